@@ -117,8 +117,18 @@ final class ShardMap {
       progress(shard.number);
       byKey.add(shard);
       byNumber[shard.number] = shard;
+      if (known != null && !known.hasAll(shard.number, ranges, byKey.size() - 1)) {
+        // The client may have seen these keys in another shard. A replica that has this epoch has
+        // all of that.
+        raise(progress(shard.number).answeredEpoch, each.getEpoch());
+      }
     }
     saw(answer);
+  }
+
+  /** True if all keys of a range of a newer map belong to this shard here. */
+  private boolean hasAll(int shard, KeyRanges newer, int index) {
+    return shardOf(newer.start(index)) == shard && shardBefore(newer.end(index)) == shard;
   }
 
   /** Returns the described leader, unless a hint has already named one of a newer epoch. */
