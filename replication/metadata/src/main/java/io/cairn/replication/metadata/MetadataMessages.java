@@ -158,6 +158,7 @@ final class MetadataMessages {
     if (origin != null) {
       message.setOrigin(origin(origin));
     }
+    message.setMergedEpoch(shard.keys().mergedEpoch());
     ShardKeys.MergePlan mergePlan = shard.keys().mergePlan();
     if (mergePlan != null) {
       message.setMergePlan(mergePlan(mergePlan));
@@ -202,7 +203,8 @@ final class MetadataMessages {
         Key.of(message.getStart().toByteArray()),
         message.getSplitAt().isEmpty() ? null : Key.of(message.getSplitAt().toByteArray()),
         message.hasMergePlan() ? mergePlan(message.getMergePlan()) : null,
-        message.hasOrigin() ? origin(message.getOrigin()) : null);
+        message.hasOrigin() ? origin(message.getOrigin()) : null,
+        message.getMergedEpoch());
   }
 
   private static Origin origin(ShardKeys.Origin origin) {
@@ -220,11 +222,17 @@ final class MetadataMessages {
   }
 
   static MergePlan mergePlan(ShardKeys.MergePlan plan) {
-    return MergePlan.newBuilder().setInto(plan.into()).setEndOffset(plan.endOffset()).build();
+    return MergePlan.newBuilder()
+        .setEpoch(plan.epoch())
+        .setInto(plan.into())
+        .setIntoEpoch(plan.intoEpoch())
+        .setEndOffset(plan.endOffset())
+        .build();
   }
 
   static ShardKeys.MergePlan mergePlan(MergePlan message) {
-    return new ShardKeys.MergePlan(message.getInto(), message.getEndOffset());
+    return new ShardKeys.MergePlan(
+        message.getEpoch(), message.getInto(), message.getIntoEpoch(), message.getEndOffset());
   }
 
   private static io.cairn.replication.metadata.v1.MergedShard toMessage(MergedShard shard) {

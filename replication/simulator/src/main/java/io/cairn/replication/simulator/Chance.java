@@ -5,42 +5,42 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /** The only source of chance in a run. */
-final class Chance {
+public final class Chance {
   private final SplittableRandom random;
 
-  Chance(long seed) {
+  public Chance(long seed) {
     random = new SplittableRandom(seed);
   }
 
   /** Returns true so often in a thousand calls. */
-  boolean perMille(int rate) {
+  public boolean perMille(int rate) {
     return rate > 0 && random.nextInt(1000) < rate;
   }
 
   /** Returns true so often in a hundred thousand calls. */
-  boolean perHundredThousand(int rate) {
+  public boolean perHundredThousand(int rate) {
     return rate > 0 && random.nextInt(100_000) < rate;
   }
 
-  boolean coin() {
+  public boolean coin() {
     return random.nextBoolean();
   }
 
   /** Both ends inclusive. */
-  int between(int min, int max) {
+  public int between(int min, int max) {
     return random.nextInt(min, max + 1);
   }
 
   /** Returns a number from this range or 0, each in half of the calls. */
-  int maybe(int min, int max) {
+  public int maybe(int min, int max) {
     return coin() ? between(min, max) : 0;
   }
 
-  <T> T pick(List<T> list) {
+  public <T> T pick(List<T> list) {
     return list.get(random.nextInt(list.size()));
   }
 
-  UUID uuid() {
+  public UUID uuid() {
     return new UUID(random.nextLong(), random.nextLong());
   }
 }

@@ -3,7 +3,6 @@ package io.cairn.replication.simulator;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.IsrMember;
-import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -11,15 +10,12 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.Proposal;
-import io.cairn.replication.simulator.SimulatedStore.Versioned;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -57,9 +53,6 @@ final class ClusterTruth {
 
   /** The place of the last division; null if there was none. */
   private ShardKeys.@Nullable Origin divided;
-
-  /** True if a neighbour has the keys now. */
-  private boolean merged;
 
   private boolean isrChecked = true;
   private boolean gaveUp;
@@ -119,9 +112,7 @@ final class ClusterTruth {
         onDivided(part.keys().originOrThrow());
       }
     }
-    if (newer.isMerged(Simulation.SHARD) && !merged) {
-      onMerged(newer.former().mergedOrNull(Simulation.SHARD));
-    }
+
     metadata = newer;
     proposals.removeIf(proposal -> !mayBeAccepted(proposal));
     isrChecked = false;
@@ -136,20 +127,6 @@ final class ClusterTruth {
         origin.endOffset(),
         committed.endOffset());
     divided = origin;
-  }
-
-  /** Nothing may be lost, and nothing may come later. */
-  private void onMerged(@Nullable MergedShard shard) {
-    merged = true;
-    NavigableMap<String, Versioned> left = new TreeMap<>();
-    committed.all().forEach(record -> SimulatedStore.applyTo(left, record));
-    Failure.require(
-        shard != null
-            && shard.endOffset() == committed.endOffset()
-            && SimulatedStore.keysOf(left).isEmpty(),
-        "the shard was merged, but {} keys were left, and its log was committed up to {}",
-        SimulatedStore.keysOf(left).size(),
-        committed.endOffset());
   }
 
   void onProposal(AlterIsr proposal) {
@@ -303,8 +280,7 @@ final class ClusterTruth {
   }
 
   private void commit(LogRecord record) {
-    Failure.require(
-        !merged, "a write was committed at offset {}, after the merge", record.baseOffset());
+
     Failure.require(
         divided == null || record.epoch() > divided.epoch(),
         "a write was committed at offset {} in epoch {}, after the shard was divided",

@@ -1,17 +1,17 @@
 package io.cairn.replication.simulator;
 
 /** A check has failed. The message says what was expected and what was seen instead. */
-final class Failure extends AssertionError {
+public final class Failure extends AssertionError {
   private static final long serialVersionUID = 1L;
 
-  Failure(String message) {
+  public Failure(String message) {
     super(message);
   }
 
   /**
    * @param problem a sentence with a {@code {}} for each value; values without one stand at its end
    */
-  static void require(boolean holds, String problem, long... values) {
+  public static void require(boolean holds, String problem, long... values) {
     if (!holds) {
       StringBuilder text = new StringBuilder(problem);
       for (long value : values) {

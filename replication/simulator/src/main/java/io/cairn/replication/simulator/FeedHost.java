@@ -267,7 +267,7 @@ final class FeedHost {
                     copy ->
                         (value.isEmpty() ? copy.tailMap(key, true) : copy.subMap(key, value))
                             .clear());
-            case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE ->
+            case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT ->
                 throw new Failure("a feed sends what changes nothing");
           });
     }

@@ -104,9 +104,9 @@ final class Operator {
     if (shard == null || shard.shard() == Simulation.SHARD || !shard.hasLeader()) {
       return;
     }
-    int into = inOrder.get(place - 1).shard();
+    ShardMetadata into = inOrder.get(place - 1);
     simulation.authority.onProposal(
-        new MergeChange.PlanMerge(shard.shard(), new MergePlan(into, Long.MAX_VALUE)),
+        new MergeChange.PlanMerge(shard.shard(), MergePlan.of(shard, into, Long.MAX_VALUE)),
         result -> {});
     simulation.authority.onProposal(
         new MergeChange.Merge(
@@ -116,7 +116,7 @@ final class Operator {
             shard.version() + 1,
             shard.epoch(),
             shard.keys().originOrThrow().endOffset()),
-        result -> {});
+        result -> simulation.counts.merges += result instanceof ChangeResult.Applied ? 1 : 0);
   }
 
   /** Forces a leader. The metadata's rules refuse that as long as another replica can lead. */

@@ -7,7 +7,6 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.FolderCheck;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
@@ -75,19 +74,8 @@ public class Parts {
     return position;
   }
 
-  /** Decides whether a shard may not be merged, because keys are left. */
-  boolean hasKeys(SimulatedStore store) {
-    return store.hasKeys();
-  }
-
   /** Makes a snapshot for another node. */
   Snapshot snapshot(SimulatedStore store, SimulatedLog log) {
-    long offset = store.appliedOffset();
-    if (offset == log.startOffset()) {
-      int crc = log.crcBeforeStart();
-      return new Snapshot(store.copy(), store.clock(), offset, crc, log.epochBeforeStart());
-    }
-    LogRecord last = log.endingAtOrAfter(offset);
-    return new Snapshot(store.copy(), store.clock(), offset, last.crc(), last.epoch());
+    return Snapshot.of(store, log);
   }
 }

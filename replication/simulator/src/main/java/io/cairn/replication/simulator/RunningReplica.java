@@ -1,7 +1,6 @@
 package io.cairn.replication.simulator;
 
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
@@ -152,13 +151,17 @@ final class RunningReplica implements Effect.Handler {
 
   @Override
   public void onProposeKeys(Effect.ProposeKeys propose) {
-    boolean keepsKeys =
-        propose.change() instanceof MergeChange.Merge && process.parts().hasKeys(disk.store);
-    process
-        .agent()
-        .propose(
-            keepsKeys ? new MergeChange.PlanMerge(Simulation.SHARD, null) : propose.change(),
-            result -> {});
+    process.agent().propose(propose.change(), result -> {});
+  }
+
+  @Override
+  public void onReadKeys(Effect.ReadKeys read) {
+    throw new Failure("the shard is copied, but nobody has planned to merge it");
+  }
+
+  @Override
+  public void onSendToShard(Effect.SendToShard send) {
+    throw new Failure("a message to shard " + send.shard() + ", which has sent none");
   }
 
   @Override

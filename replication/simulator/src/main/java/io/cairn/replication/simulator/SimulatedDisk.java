@@ -37,7 +37,7 @@ public final class SimulatedDisk {
   }
 
   /** The process was killed or the power failed. Loses some of what was not forced. */
-  void crash(Chance chance) {
+  public void crash(Chance chance) {
     failing = false;
     int kept = chance.between(forced, records.size());
     records.subList(kept, records.size()).clear();

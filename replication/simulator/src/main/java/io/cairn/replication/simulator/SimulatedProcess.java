@@ -245,8 +245,7 @@ final class SimulatedProcess {
     }
     replica().step(metadataChanged());
     ShardMetadata agreed = agent.known().shards().get(Simulation.SHARD);
-    boolean isLeft =
-        agreed == null ? agent.known().isMerged(Simulation.SHARD) : !agreed.involves(self.nodeId());
+    boolean isLeft = agreed != null && !agreed.involves(self.nodeId());
     if (isLeft && log.endOffset() > 0) {
       replica().step(new Input.Withdraw());
     }
@@ -255,11 +254,7 @@ final class SimulatedProcess {
   /** Returns false if replica and store have yet to reach the place of the division. */
   private boolean maybeMake(ShardMetadata part) {
     ShardKeys.Origin origin = part.keys().originOrThrow();
-    boolean same =
-        log.durableEndOffset() == origin.endOffset()
-            && log.endOffset() == origin.endOffset()
-            && log.lastRecordCrc() == origin.crc();
-    if (same) {
+    if (origin.isEndOf(log)) {
       if (replica().machine().status().durableEndOffset() < origin.endOffset()) {
         return false; // the report of the log is on its way
       }

@@ -32,13 +32,13 @@ public class SimulatedStore {
   public record Versioned(String value, long offset, long expiryMillis) {
 
     /** Returns null if the key is absent or deleted. */
-    static @Nullable Versioned ofOrNull(PendingTail.@Nullable Entry entry) {
+    public static @Nullable Versioned ofOrNull(PendingTail.@Nullable Entry entry) {
       return entry == null || entry.deleted()
           ? null
           : new Versioned(text(entry.value()), entry.offset(), entry.expiryMillis());
     }
 
-    PendingTail.Entry entry() {
+    public PendingTail.Entry entry() {
       return new PendingTail.Entry(offset, false, 0, expiryMillis, Key.of(value.getBytes(UTF_8)));
     }
 
@@ -85,6 +85,8 @@ public class SimulatedStore {
       String value = text(cursor.array(), cursor.valuePosition(), cursor.valueLength());
       switch (cursor.kind()) {
         case PUT -> entries.put(key, new Versioned(value, cursor.offset(), cursor.expiryMillis()));
+        case IMPORT ->
+            entries.put(key, new Versioned(value, cursor.importedVersion(), cursor.expiryMillis()));
         case DELETE -> entries.remove(key);
         case DELETE_RANGE -> entries.subMap(key, value.isEmpty() ? SYSTEM : value).clear();
         case CLOCK -> checkDeadlines(entries, cursor.expiryMillis());
@@ -152,11 +154,11 @@ public class SimulatedStore {
     return newest;
   }
 
-  ShardClock.Mark clock() {
+  public ShardClock.Mark clock() {
     return clock;
   }
 
-  List<ExpirySweep.Deadline> deadlines(
+  public List<ExpirySweep.Deadline> deadlines(
       ExpirySweep.@Nullable Deadline after, long untilMillis, int limit) {
     return entries.entrySet().stream()
         .filter(entry -> entry.getValue().expiryMillis() != 0)
@@ -171,16 +173,12 @@ public class SimulatedStore {
         .toList();
   }
 
-  static String text(Key key) {
+  public static String text(Key key) {
     return text(key.array(), key.position(), key.length());
   }
 
-  static String text(byte[] array, int position, int length) {
+  public static String text(byte[] array, int position, int length) {
     return new String(array, position, length, UTF_8);
-  }
-
-  boolean hasKeys() {
-    return !keysOf(entries).isEmpty();
   }
 
   public void flush() {
@@ -195,7 +193,7 @@ public class SimulatedStore {
     copy.install(flushedEntries, flushedOffset, flushedClock);
   }
 
-  void crash(Chance chance) {
+  public void crash(Chance chance) {
     entries.clear();
     entries.putAll(flushedEntries);
     appliedOffset = flushedOffset;
@@ -209,7 +207,7 @@ public class SimulatedStore {
     flush();
   }
 
-  @Nullable Versioned get(String key) {
+  public @Nullable Versioned get(String key) {
     return entries.get(key);
   }
 
@@ -217,7 +215,7 @@ public class SimulatedStore {
     return new TreeMap<>(entries);
   }
 
-  NavigableMap<String, Versioned> entries() {
+  public NavigableMap<String, Versioned> entries() {
     return entries;
   }
 

@@ -111,14 +111,6 @@ public final class Simulation {
     endFaults();
     timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
     new FinalChecks(this).check();
-    if (world.divisions() > 0) {
-      new LastMerge(this).run();
-    }
-  }
-
-  /** There are small faults again, behind the final checks. */
-  void beginFaultsAgain() {
-    faults = world.faults();
   }
 
   void begin() {

@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator;
 
+import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.simulator.SimulatedStore.Versioned;
 import java.util.Map;
@@ -12,7 +13,7 @@ import java.util.Map;
  * @param previousCrc the CRC of the record before the offset
  * @param previousEpoch the epoch of the record before the offset
  */
-record Snapshot(
+public record Snapshot(
     Map<String, Versioned> entries,
     ShardClock.Mark clock,
     long offset,
@@ -20,5 +21,16 @@ record Snapshot(
     long previousEpoch) {
 
   /** The snapshot of a shard without any write. */
-  static final Snapshot EMPTY = new Snapshot(Map.of(), ShardClock.Mark.NONE, 0, 0, 0);
+  public static final Snapshot EMPTY = new Snapshot(Map.of(), ShardClock.Mark.NONE, 0, 0, 0);
+
+  /** Copies a store, and finds its place in the log. */
+  public static Snapshot of(SimulatedStore store, SimulatedLog log) {
+    long offset = store.appliedOffset();
+    if (offset == log.startOffset()) {
+      return new Snapshot(
+          store.copy(), store.clock(), offset, log.crcBeforeStart(), log.epochBeforeStart());
+    }
+    LogRecord last = log.endingAtOrAfter(offset);
+    return new Snapshot(store.copy(), store.clock(), offset, last.crc(), last.epoch());
+  }
 }

@@ -29,7 +29,7 @@ package io.cairn.replication.simulator;
  * @param freshReads those of them whose data had to be new enough
  * @param forced leaders that were forced, with loss of data
  * @param divisions new shards that nodes have made of their replicas of this one
- * @param merges 1 if the shard was merged at the end
+ * @param merges new shards that were merged again
  * @param deletions replicas that nodes have deleted, because other nodes held the shard
  * @param feedMessages messages of change feeds, each of which was checked
  * @param feedRestarts crashes of subscribers, which then continued from a saved place

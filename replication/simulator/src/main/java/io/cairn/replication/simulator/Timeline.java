@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The simulated time, and what will happen when. */
-final class Timeline {
+public final class Timeline {
   private static final int MAX_EVENTS = 3_000_000;
 
   /** Everything must be done within this time after the faults. */
@@ -28,7 +28,7 @@ final class Timeline {
   private long scheduled;
   private long handled;
 
-  long nowMicros() {
+  public long nowMicros() {
     return nowMicros;
   }
 
@@ -37,11 +37,11 @@ final class Timeline {
     return handled;
   }
 
-  void schedule(long afterMicros, Runnable action) {
+  public void schedule(long afterMicros, Runnable action) {
     events.add(new Event(nowMicros + afterMicros, scheduled++, action));
   }
 
-  void handleOne() {
+  public void handleOne() {
     Event event = events.poll();
     Failure.require(
         event != null && handled++ < MAX_EVENTS,
@@ -58,7 +58,7 @@ final class Timeline {
    * @param missing returns what is not done; asked now and then
    * @throws Failure if it takes too long
    */
-  void runToRest(Runnable step, Supplier<@Nullable String> missing) {
+  public void runToRest(Runnable step, Supplier<@Nullable String> missing) {
     long end = nowMicros + LIVENESS_MICROS;
     long nextLook = nowMicros;
     long inOrderSince = Long.MAX_VALUE;

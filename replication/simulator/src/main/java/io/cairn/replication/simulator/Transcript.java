@@ -22,7 +22,7 @@ public final class Transcript {
     return new Transcript(false);
   }
 
-  void line(long nowMicros, Supplier<String> text) {
+  public void line(long nowMicros, Supplier<String> text) {
     if (kept) {
       lines.add(String.format(Locale.ROOT, "%9d %s", nowMicros, text.get()));
     }

@@ -1,7 +1,7 @@
 package io.cairn.replication.simulator;
 
 /** A bug that a developer could make, and the check that must find it. */
-interface PlantedBug {
+public interface PlantedBug {
   String name();
 
   /** Returns the beginning of the check's message. */

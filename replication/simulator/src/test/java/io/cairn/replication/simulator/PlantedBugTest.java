@@ -2,6 +2,7 @@ package io.cairn.replication.simulator;
 
 import static org.assertj.core.api.Assertions.fail;
 
+import io.cairn.replication.simulator.elastic.ElasticBug;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -63,7 +64,7 @@ class PlantedBugTest {
             DiskBug.values(),
             PeerBug.values(),
             ClusterBug.values(),
-            MergeBug.values(),
+            ElasticBug.values(),
             OperatorBug.values(),
             FeedBug.values())
         .flatMap(Arrays::stream);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Execution;
@@ -20,9 +21,11 @@ class SimulationTest {
   @Test
   void nothingIsLostOrDoneTwiceInTheFixedBatch() {
     Totals totals = new Totals();
-    for (long seed = 1; seed <= SEEDS; seed++) {
-      totals.add(run(seed));
-    }
+    LongStream.rangeClosed(1, SEEDS)
+        .parallel()
+        .mapToObj(SimulationTest::run)
+        .toList()
+        .forEach(totals::add);
     System.out.println(SEEDS + " seeds: " + totals);
     totals.requireThatMuchHappened(SEEDS);
   }

@@ -87,6 +87,17 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
   }
 
   @Override
+  public void sendToShard(int shard, ProcessId to, PeerMessage message) {
+    Shards opened = shards;
+    Shard here = opened == null ? null : opened.openOrNull(shard);
+    if (here != null && here.nodeId() == to.nodeId()) {
+      here.onOwnMessage(message);
+    } else {
+      send(shard, to, message);
+    }
+  }
+
+  @Override
   public void propose(IsrChange.AlterIsr change) {
     if (isNew(change.shard(), change.isr())) {
       LOG.info("Shard {}: proposes the in-sync replicas {}", change.shard(), change.isr());
@@ -115,8 +126,8 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
           change instanceof SplitChange.Split
               ? "its log is at rest, so it can be divided"
               : change instanceof MergeChange.Merge
-                  ? "it is empty, and a neighbour gets its keys"
-                  : "it has keys, so it stays");
+                  ? "a neighbour has a copy of its keys, so it can end"
+                  : "it has changed or could not be copied, so it is not merged now");
     }
     proposeToQuorum(shard, change);
   }

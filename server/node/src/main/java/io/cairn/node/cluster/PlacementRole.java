@@ -47,7 +47,7 @@ final class PlacementRole {
   private final Map<Integer, Long> awaySince = new HashMap<>();
   private final Map<Integer, Led> leaders = new HashMap<>();
 
-  /** Since when each empty shard was not used. */
+  /** Since when each shard was hardly read, and its log has not grown. */
   private final Map<Integer, Long> unusedSince = new HashMap<>();
 
   /** Shards in which a lost node is being replaced. */
@@ -94,8 +94,10 @@ final class PlacementRole {
             (number, usage) -> {
               ShardMetadata shard = metadata.shards().get(number);
               if (shard != null && shard.leader() == nodeId) {
-                shards.put(number, usage);
-                if (usage.isEmpty() && usage.load() == 0) {
+                Placement.ShardUsage before = shards.put(number, usage);
+                if (usage.load() == 0
+                    && before != null
+                    && before.committed() == usage.committed()) {
                   unusedSince.putIfAbsent(number, now);
                 } else {
                   unusedSince.remove(number);
@@ -150,6 +152,7 @@ final class PlacementRole {
   private void note(ClusterMetadata metadata) {
     awaySince.keySet().retainAll(metadata.nodes().keySet());
     unusedSince.keySet().retainAll(metadata.shards().keySet());
+    shards.keySet().retainAll(metadata.shards().keySet());
     leaders.keySet().retainAll(metadata.shards().keySet());
     for (NodeMetadata node : metadata.nodes().values()) {
       if (node.alive()) {
@@ -229,8 +232,9 @@ final class PlacementRole {
           split.shard(),
           leaderOf(metadata, split.shard()));
     } else if (change instanceof MergeChange.PlanMerge merge && merge.plan() != null) {
+      unusedSince.remove(merge.shard()); // if it fails, the next attempt comes as much later
       LOG.info(
-          "Shard {} is empty and not used, and is to be merged into shard {}",
+          "Shard {} is small and not used, and is to be merged into shard {}",
           merge.shard(),
           merge.plan().into());
     } else {

@@ -27,10 +27,6 @@ import org.slf4j.LoggerFactory;
  */
 final class SizeWatch {
   private static final Logger LOG = LoggerFactory.getLogger(SizeWatch.class);
-  private static final long MOST_BYTES = 8L << 30;
-
-  /** A full disk has at least about so many shards, so that some of them can move elsewhere. */
-  private static final int LEAST_PARTS = 16;
 
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -92,10 +88,7 @@ final class SizeWatch {
    */
   static boolean isLarge(int shard, long bytes, long splitSize, Placement.Disk disk) {
     boolean isKnown = disk.totalBytes() > 0;
-    long limit = splitSize;
-    if (limit == 0) {
-      limit = isKnown ? Math.min(MOST_BYTES, disk.totalBytes() / LEAST_PARTS) : MOST_BYTES;
-    }
+    long limit = disk.splitBytes(splitSize);
     return bytes > limit / 8 * (6 + shard % 5) && (!isKnown || disk.freeBytes() > 2 * bytes);
   }
 

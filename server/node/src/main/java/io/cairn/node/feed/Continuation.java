@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If a shard was divided at its place there, or behind it, the feed first gets what comes before
  * the division, with the keys of both parts.
  *
- * <p>A shard that was merged into another one had no key left. If the feed has everything of its
- * log, it only has to know when the other shard got the keys. Until it has come so far there, the
- * cursor keeps the place in the shard that is gone.
+ * <p>A merge changes no key. If the feed has everything of the log of a shard that was merged, it
+ * only has to know when the other shard got the keys. Until it has come so far there, the cursor
+ * keeps the place in the shard that is gone.
  */
 final class Continuation {
 
@@ -151,7 +151,14 @@ final class Continuation {
       return notServing(
           "Shard " + number + " was merged into shard " + into + ": continue both together.");
     }
-    FeedPosition behind = behindOrNull(source, begin, there == null ? null : there.copyFrom());
+    KeySelection ofHeir = keysAt(into, before);
+    KeySelection uncopied =
+        keys.from(at.copyFrom()).or(ofHeir.from(there == null ? null : there.copyFrom()));
+    Key copyFrom = uncopied.isEmpty() ? null : uncopied.ranges().get(0).start();
+    if (!keys.or(ofHeir).from(copyFrom).isSameAs(uncopied)) {
+      return trimmed(number); // its snapshot has a gap, and one place cannot describe that
+    }
+    FeedPosition behind = behindOrNull(source, begin, copyFrom);
     if (behind == null) {
       return trimmed(into);
     }

@@ -90,7 +90,7 @@ final class FeedMessage implements ShardFeed.Sink {
         ByteString end = slice(change, change.valuePosition(), change.valueLength());
         add(ChangeType.CHANGE_TYPE_RANGE_DELETE, key, end, value);
       }
-      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE -> {}
+      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> {}
     }
   }
 

@@ -283,10 +283,9 @@ final class Feeds implements AutoCloseable {
     if (!metadata.keysAt(shard, epoch, position.offset(), true).and(keys).isEmpty()) {
       places.add(Cursors.place(shard, position.behindDivision()));
     }
-    for (ShardMetadata part : metadata.dividedFrom(shard)) {
-      if (part.keys().originOrThrow().endOffset() == position.offset()
-          && !metadata.keysAt(part.shard(), epoch, position.offset(), true).and(keys).isEmpty()) {
-        places.add(Cursors.place(part.shard(), position)); // both logs are the same up to here
+    for (int part : metadata.dividedAt(shard, position.offset())) {
+      if (!metadata.keysAt(part, epoch, position.offset(), true).and(keys).isEmpty()) {
+        places.add(Cursors.place(part, position)); // both logs are the same up to here
       }
     }
     return places;

@@ -87,7 +87,7 @@ public final class Commits implements AutoCloseable {
   }
 
   private void tick() {
-    if (around.shards().all().size() > 1) {
+    if (around.shards().table().metadata().nextNumber() > 1) { // also if the others are merged
       run(calls::onTick);
       run(() -> shards.values().forEach(ShardCommit::onTick));
     }

@@ -161,6 +161,11 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     return shard;
   }
 
+  /** True if there was such a shard, and a neighbour has its keys now. */
+  final boolean isMerged(int number) {
+    return around.shards().table().metadata().isMerged(number);
+  }
+
   final WriteId id() {
     return id;
   }

@@ -18,6 +18,7 @@ import io.cairn.storage.ScanRange;
 import io.cairn.v1.Condition;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.OptionalValue;
+import io.cairn.v1.Seen;
 import io.cairn.v1.TxnCheck;
 import io.cairn.v1.TxnIncrement;
 import io.cairn.v1.TxnPut;
@@ -160,12 +161,14 @@ final class TxnCall extends GuardedCall<TxnResponse> {
 
   /**
    * Returns the offset up to which the client has read the ranges; 0 if it has read none of them in
-   * this shard. If other shards were merged into this one, it may have read them there. Nobody can
-   * tell what has changed since, so this returns -1, which no log goes back to.
+   * this shard. If it has read in a shard that was merged since, nobody can tell what has changed
+   * there. Then this returns -1, which no log goes back to.
    */
   private long unchangedSince() {
-    long offset = Checks.seen(request.getUnchangedSinceShardsList(), shard().number()).getOffset();
-    return offset == 0 && shard().hasMergedKeys() ? -1 : offset;
+    List<Seen> read = request.getUnchangedSinceShardsList();
+    return read.stream().anyMatch(seen -> isMerged(seen.getShard()))
+        ? -1
+        : Checks.seen(read, shard().number()).getOffset();
   }
 
   private static KeySelection selection(List<KeyRange> ranges) {

@@ -11,12 +11,15 @@ import io.cairn.peer.v1.Join;
 import io.cairn.peer.v1.JoinAnswer;
 import io.cairn.peer.v1.Offer;
 import io.cairn.peer.v1.OfferAnswer;
+import io.cairn.peer.v1.Slice;
+import io.cairn.peer.v1.SliceAck;
 import io.cairn.peer.v1.StaleEpoch;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.record.CorruptRecordException;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.OfferedWrite;
 import io.cairn.replication.core.replica.PeerMessage;
 import java.util.ArrayList;
@@ -116,6 +119,28 @@ public final class PeerCodec {
     }
 
     @Override
+    public io.cairn.peer.v1.PeerMessage.Builder slice(PeerMessage.Slice slice) {
+      LogRecord keys = LogRecord.of(LogRecord.Type.DATA, 0, 0, 0, 0, slice.operations());
+      return wire()
+          .setSlice(
+              Slice.newBuilder()
+                  .setShard(slice.shard())
+                  .setEpoch(slice.shardEpoch())
+                  .setNumber(slice.number())
+                  .setKeys(bytes(List.of(keys))));
+    }
+
+    @Override
+    public io.cairn.peer.v1.PeerMessage.Builder sliceAck(PeerMessage.SliceAck ack) {
+      return wire()
+          .setSliceAck(
+              SliceAck.newBuilder()
+                  .setShard(ack.shard())
+                  .setEpoch(ack.shardEpoch())
+                  .setNumber(ack.number()));
+    }
+
+    @Override
     public io.cairn.peer.v1.PeerMessage.Builder staleEpoch(PeerMessage.StaleEpoch stale) {
       return wire().setStaleEpoch(StaleEpoch.getDefaultInstance());
     }
@@ -183,6 +208,13 @@ public final class PeerCodec {
               wire.getOfferAnswer().getNumber(),
               wire.getOfferAnswer().getOutOfReach(),
               wire.getOfferAnswer().getPlacedOffsetsList());
+      case SLICE -> slice(epoch, wire.getSlice());
+      case SLICE_ACK ->
+          new PeerMessage.SliceAck(
+              epoch,
+              wire.getSliceAck().getShard(),
+              wire.getSliceAck().getEpoch(),
+              wire.getSliceAck().getNumber());
       case STALE_EPOCH -> new PeerMessage.StaleEpoch(epoch);
       case HELLO, HEARTBEAT, COMMIT ->
           throw new CorruptRecordException("a " + wire.getMessageCase() + " belongs to no shard");
@@ -191,6 +223,17 @@ public final class PeerCodec {
               "it is of a kind that this version of Cairn does not know: run the same version on"
                   + " all nodes");
     };
+  }
+
+  private static PeerMessage slice(long epoch, Slice wire) {
+    List<byte[]> operations = new ArrayList<>();
+    OperationCursor cursor =
+        new OperationCursor().wrap(LogRecord.parse(wire.getKeys().toByteArray()));
+    while (cursor.next()) {
+      operations.add(cursor.operation());
+    }
+    return new PeerMessage.Slice(
+        epoch, wire.getShard(), wire.getEpoch(), wire.getNumber(), operations);
   }
 
   private static List<LogRecord> records(ByteString bytes) {

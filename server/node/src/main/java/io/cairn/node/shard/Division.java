@@ -1,7 +1,6 @@
 package io.cairn.node.shard;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
@@ -43,7 +42,7 @@ final class Division {
    * @param isMember true if the cluster counts on this node for the data
    */
   void prepare(int shard, boolean isMember) throws IOException {
-    if (!isThere()) {
+    if (!place.isEndOf(divided.log())) {
       // A disk that went back in time lacks something. The leader of the new shard notices that.
       Invariant.check(
           !isMember || divided.status().role() == ReplicaStatus.Role.RECOVERING,
@@ -62,13 +61,6 @@ final class Division {
         shard,
         divided.number(),
         place.endOffset());
-  }
-
-  private boolean isThere() {
-    ReplicaLog log = divided.log();
-    return log.durableEndOffset() == place.endOffset()
-        && log.endOffset() == place.endOffset()
-        && log.lastRecordCrc() == place.crc();
   }
 
   /**

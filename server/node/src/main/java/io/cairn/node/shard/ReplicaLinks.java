@@ -11,6 +11,11 @@ public interface ReplicaLinks {
   /** Sends the message, or drops it if there is no connection to that process. Does not wait. */
   void send(int shard, ProcessId to, PeerMessage message);
 
+  /** Does the same for the replica of another shard, which may be in this process. */
+  default void sendToShard(int shard, ProcessId to, PeerMessage message) {
+    send(shard, to, message);
+  }
+
   /** Proposes the in-sync replicas to the metadata quorum. Does not wait. */
   void propose(IsrChange.AlterIsr change);
 

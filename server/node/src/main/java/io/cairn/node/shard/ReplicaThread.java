@@ -1,7 +1,6 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.metrics.ShardMetrics;
-import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
@@ -47,7 +46,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private final ShardMetrics metrics;
   private final ReplicaLinks links;
   private final Consumer<Effect.ReadLog> logReads;
-  private final Consumer<MetadataChange> keyProposals;
+  private final Consumer<Effect.ReadKeys> keyReads;
   private final CommitSignal commits;
   private final Runnable onServing;
   private final AtomicBoolean tickIsDue = new AtomicBoolean();
@@ -69,7 +68,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   /**
    * @param logReads reads the log for followers that are behind
-   * @param keyProposals carries out {@link Effect.ProposeKeys}
+   * @param keyReads reads the store for a merge
    */
   ReplicaThread(
       RunningReplica.Surroundings around,
@@ -77,13 +76,13 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       LogThread log,
       Applier applier,
       Consumer<Effect.ReadLog> logReads,
-      Consumer<MetadataChange> keyProposals) {
+      Consumer<Effect.ReadKeys> keyReads) {
     super("cairn-replica-" + around.shard(), around.failStop());
     this.replica = replica;
     this.log = log;
     this.applier = applier;
     this.logReads = logReads;
-    this.keyProposals = keyProposals;
+    this.keyReads = keyReads;
     shard = around.shard();
     failStop = around.failStop();
     metrics = around.metrics();
@@ -230,6 +229,16 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   @Override
+  public void onSendToShard(Effect.SendToShard send) {
+    links.sendToShard(send.shard(), send.to(), send.message());
+  }
+
+  @Override
+  public void onReadKeys(Effect.ReadKeys read) {
+    keyReads.accept(read);
+  }
+
+  @Override
   public void onProposeIsr(Effect.ProposeIsr propose) {
     metrics.isrProposed();
     links.propose(propose.change());
@@ -237,7 +246,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   @Override
   public void onProposeKeys(Effect.ProposeKeys propose) {
-    keyProposals.accept(propose.change());
+    links.propose(shard, propose.change());
   }
 
   @Override

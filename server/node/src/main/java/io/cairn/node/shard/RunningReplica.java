@@ -5,9 +5,8 @@ import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.metadata.MergeChange;
-import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Replica;
@@ -17,6 +16,7 @@ import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
+import io.cairn.storage.StoredRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ final class RunningReplica {
             logThread,
             applier,
             read -> later(() -> readLog(read, APPEND_PATIENCE)),
-            this::propose);
+            read -> later(() -> readKeys(read)));
   }
 
   void start() {
@@ -144,16 +144,31 @@ final class RunningReplica {
     }
   }
 
-  /** A merge would lose the keys that are left. To look for them may take a while. */
-  private void propose(MetadataChange change) {
-    ReplicaLinks links = around.links();
-    int shard = around.shard();
-    if (change instanceof MergeChange.Merge) {
-      later(
-          () -> links.propose(shard, isEmpty() ? change : new MergeChange.PlanMerge(shard, null)));
-    } else {
-      links.propose(shard, change);
+  /** Reads keys for the neighbour that this shard is merged into. */
+  private void readKeys(Effect.ReadKeys read) {
+    ScanRange range =
+        new ScanRange(
+            read.range().start().toByteArray(), read.range().end().toByteArray(), false, false);
+    List<byte[]> operations = new ArrayList<>();
+    long bytes = 0;
+    try (StoreCursor keys = store.scan(range)) {
+      while (keys.next()) {
+        StoredRecord stored = keys.record();
+        long ttlMillis = replica.clock().timeLeft(stored.expiryMillis(), System.nanoTime());
+        byte[] operation =
+            Operation.imported(
+                keys.key(), stored.value(), stored.version(), stored.modifiedMillis(), ttlMillis);
+        bytes += operation.length;
+        if (bytes > read.maxBytes() && !operations.isEmpty()) {
+          break;
+        }
+        operations.add(operation);
+      }
+    } catch (StoreClosedException | StoreException failed) {
+      LOG.info("Shard {}: its keys cannot be copied now: {}", around.shard(), failed.getMessage());
+      return;
     }
+    report(new Input.KeysRead(read, operations));
   }
 
   /** True if the store has no key. */

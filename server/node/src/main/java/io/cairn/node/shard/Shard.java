@@ -4,6 +4,7 @@ import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.Input;
@@ -56,6 +57,8 @@ public final class Shard {
   /** The last version that the replica was asked to look at; null if it is new. */
   private volatile @Nullable ClusterMetadata told;
 
+  private ShardKeys keys = ShardKeys.ALL; // guarded by this
+
   /** Makes a shard that other nodes hold. */
   Shard(int number, ProcessId self, CountDownLatch serving, CommitSignal commits) {
     this.number = number;
@@ -86,11 +89,18 @@ public final class Shard {
   }
 
   /** From now on this node holds the shard. */
-  void hold(RunningReplica opened) {
+  synchronized void hold(RunningReplica opened) {
+    opened.replica.status().onKeys(keys);
     told = null;
     log = opened.log;
     running = opened;
     replica = opened.replica;
+  }
+
+  /** Requests for these keys are about to come; see {@link ReplicaStatus#onKeys}. */
+  synchronized void onKeys(ShardKeys newer) {
+    keys = newer;
+    replica.status().onKeys(newer);
   }
 
   void start() {
@@ -232,6 +242,11 @@ public final class Shard {
     }
   }
 
+  /** Passes on a message from another shard of this node. */
+  public void onOwnMessage(PeerMessage message) {
+    maybeReport(new Input.Received(self, message));
+  }
+
   public void onConnected(ProcessId peer) {
     maybeReport(new Input.PeerConnected(peer));
   }
@@ -360,11 +375,6 @@ public final class Shard {
   public boolean isDiskStalled() {
     RunningReplica own = running;
     return own != null && own.isDiskStalled();
-  }
-
-  /** True if it has keys of shards that were merged into it, whose logs are gone. */
-  public boolean hasMergedKeys() {
-    return metadata.former().hasMergedInto(number, 0);
   }
 
   void maybeFlush() {

@@ -274,7 +274,7 @@ public final class Shards {
 
   /** Requests reach the cluster's shards from now on. */
   void adopt(ClusterMetadata metadata) {
-    metadata.shards().keySet().forEach(this::shard);
+    metadata.shards().forEach((number, agreed) -> shard(number).onKeys(agreed.keys()));
     table = ShardTable.of(metadata, open.values());
   }
 

@@ -62,16 +62,8 @@ final class StoreWriter implements AutoCloseable {
   private void addOperation(long modifiedMillis) {
     byte[] array = cursor.array();
     switch (cursor.kind()) {
-      case PUT ->
-          batch.put(
-              array,
-              cursor.keyPosition(),
-              cursor.keyLength(),
-              cursor.valuePosition(),
-              cursor.valueLength(),
-              cursor.offset(),
-              modifiedMillis,
-              cursor.expiryMillis());
+      case PUT -> put(cursor.offset(), modifiedMillis);
+      case IMPORT -> put(cursor.importedVersion(), cursor.importedMillis());
       case DELETE -> batch.delete(array, cursor.keyPosition(), cursor.keyLength());
       case DELETE_RANGE ->
           batch.deleteRange(
@@ -95,6 +87,18 @@ final class StoreWriter implements AutoCloseable {
     if (cursor.hasClock()) {
       batch.clock(cursor.expiryMillis(), modifiedMillis);
     }
+  }
+
+  private void put(long version, long modifiedMillis) {
+    batch.put(
+        cursor.array(),
+        cursor.keyPosition(),
+        cursor.keyLength(),
+        cursor.valuePosition(),
+        cursor.valueLength(),
+        version,
+        modifiedMillis,
+        cursor.expiryMillis());
   }
 
   /** Deletes what lies before and behind the range. */

@@ -12,8 +12,11 @@ import io.cairn.client.Change;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.client.KeyRange;
+import io.cairn.client.VersionedValue;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
+import io.cairn.client.WriteOption;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.SplitChange;
@@ -24,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Empty shards are merged with their neighbours, and programs notice nothing. */
+/** Small shards are merged with their neighbours, and programs notice nothing. */
 @Tag("cluster")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
@@ -134,6 +138,69 @@ class MergeTest {
     }
   }
 
+  /** The copy takes several slices, and goes to another node. */
+  @Test
+  void keysKeepTheirVersionsAndTimes() {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      try (CairnClient client = CairnClient.connect(endpoints(cluster, 3))) {
+        Map<String, VersionedValue> before = new TreeMap<>();
+        for (String key : List.of("x1", "x2", "x3")) {
+          client.put(bytes(key), bytes(key.repeat(200_000)));
+          before.put(key, Objects.requireNonNull(client.get(bytes(key))));
+        }
+        client.put(bytes("y"), bytes("1"), WriteOption.expireAfter(Duration.ofHours(1)));
+        lengthenFirstLog(client);
+        mergeSoon(cluster);
+        awaitShards(cluster, 0);
+        before.forEach((key, old) -> assertThat(client.get(bytes(key))).isEqualTo(old));
+        assertThat(Objects.requireNonNull(client.get(bytes("y"))).ttlMillis())
+            .isBetween(1L, 3_660_000L);
+        assertThat(client.put(bytes("x3"), bytes("new")))
+            .isGreaterThan(Objects.requireNonNull(before.get("x3")).version());
+      }
+    }
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  /** A shard is merged only into a longer log. */
+  private static void lengthenFirstLog(CairnClient client) {
+    for (int i = 0; i < 20; i++) {
+      client.put(bytes("a"), bytes(Integer.toString(i)));
+    }
+  }
+
+  /** The log that had the change is gone when the transaction ends. */
+  @Test
+  void aTransactionNoticesAChangeInAShardThatWasMergedSinceItsScan() {
+    try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
+      cluster.startAll();
+      cluster.awaitInSync(1);
+      try (CairnClient client =
+          CairnClient.builder().endpoints(endpoints(cluster, 1)).deadline(PATIENCE).build()) {
+        lengthenFirstLog(client);
+        AtomicBoolean first = new AtomicBoolean(true);
+        int keys =
+            client.transact(
+                transaction -> {
+                  int found = transaction.scan(KeyRange.between(bytes("b"), bytes("z"))).size();
+                  if (first.getAndSet(false)) {
+                    client.put(bytes("x"), bytes("1"));
+                    mergeSoon(cluster);
+                    awaitShards(cluster, 0);
+                  }
+                  transaction.put(bytes("a"), bytes("counted"));
+                  return found;
+                });
+        assertThat(keys).isEqualTo(1);
+      }
+    }
+  }
+
   /** Raises a number, reads it back, and returns the last one. */
   private static int count(DistributedKVStore store, AtomicBoolean end) {
     int number = 0;
@@ -145,7 +212,7 @@ class MergeTest {
   }
 
   @Test
-  void aShardWithAKeyStaysAndItsNumberIsNotGivenAgain() {
+  void theNumberOfAMergedShardIsNotGivenAgain() {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
       cluster.startAll();
       cluster.awaitInSync(1);
@@ -190,9 +257,7 @@ class MergeTest {
           assertThat(first.ended()).isNotDone();
         }
         byte[] late = Objects.requireNonNull(newest.get());
-        for (int i = 0; i < 20; i++) {
-          store.put("a", Integer.toString(i)); // the log of the neighbour must be the longer one
-        }
+        lengthenFirstLog(client);
         mergeSoon(cluster);
         awaitShards(cluster, 0);
         store.put("z", "2");

@@ -234,7 +234,8 @@ class ShardsTest {
         1,
         new ShardMetadata(
             1,
-            new ShardKeys(Key.of(new byte[] {9}), null, null, new ShardKeys.Origin(0, 1, 1_000, 7)),
+            new ShardKeys(
+                Key.of(new byte[] {9}), null, null, new ShardKeys.Origin(0, 1, 1_000, 7), 0),
             replicas,
             null,
             2,

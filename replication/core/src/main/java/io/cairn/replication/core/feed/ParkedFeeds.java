@@ -202,7 +202,7 @@ public final class ParkedFeeds {
           KeySelection kept = KeySelection.keptOrNull(record);
           wake(all, feed -> kept != null && !feed.fits(kept), woken);
         }
-        case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE -> {}
+        case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, IMPORT -> {}
       }
     }
   }

@@ -46,6 +46,11 @@ public final class EpochHistory {
     return 0;
   }
 
+  /** See {@link #epochBefore(List, long)}. */
+  public long epochBefore(long offset) {
+    return epochBefore(entries, offset);
+  }
+
   /** A record of this epoch was appended at this offset. */
   public void append(long epoch, long offset) {
     Invariant.check(
@@ -79,13 +84,11 @@ public final class EpochHistory {
    * @param offset not below the log's start, and not behind its end
    */
   public static long epochBefore(List<EpochStart> history, long offset) {
-    long epoch = 0;
-    for (EpochStart start : history) {
-      if (offset > 0 && (epoch == 0 || start.startOffset() < offset)) {
-        epoch = start.epoch();
-      }
+    int i = history.size() - 1;
+    while (i > 0 && history.get(i).startOffset() >= offset) {
+      i--;
     }
-    return epoch;
+    return i < 0 || offset <= 0 ? 0 : history.get(i).epoch();
   }
 
   /**

@@ -135,6 +135,25 @@ public record ClusterMetadata(
     return 2 * nextNumber() - shards.size();
   }
 
+  /** Returns the neighbour of a plan, or null if it has no leader in the epoch of the plan. */
+  public @Nullable ShardMetadata heirOrNull(ShardKeys.MergePlan plan) {
+    ShardMetadata heir = shards.get(plan.into());
+    return heir != null && heir.hasLeader() && heir.epoch() == plan.intoEpoch() ? heir : null;
+  }
+
+  /**
+   * True if a shard can still be merged by this plan. Both shards have the leaders of the plan, and
+   * the keys would have as many copies as a STRONG write needs (I15).
+   */
+  boolean canMerge(ShardMetadata shard, ShardKeys.MergePlan plan) {
+    ShardMetadata heir = heirOrNull(plan);
+    return heir != null
+        && shard.hasLeader()
+        && shard.epoch() == plan.epoch()
+        && shard.pending() == null
+        && heir.isr().size() >= minInsyncReplicas(heir.replicas().size());
+  }
+
   /** True if one of the two shards begins where the other one ends. */
   boolean areNeighbours(int one, int other) {
     List<Integer> inOrder = shardsByKey().stream().map(ShardMetadata::shard).toList();
@@ -155,8 +174,21 @@ public record ClusterMetadata(
 
   /** True if the shard was divided at this offset of its log. */
   public boolean isDividedAt(int shard, long offset) {
-    return dividedFrom(shard).stream()
-        .anyMatch(part -> part.keys().originOrThrow().endOffset() == offset);
+    return !dividedAt(shard, offset).isEmpty();
+  }
+
+  /**
+   * Returns the shards that were divided from one at this offset, also if they were merged since.
+   */
+  public List<Integer> dividedAt(int shard, long offset) {
+    SortedMap<Integer, ShardKeys.@Nullable Origin> origins = new TreeMap<>();
+    shards.forEach((number, part) -> origins.put(number, part.keys().origin()));
+    former.merged().forEach(gone -> origins.put(gone.shard(), gone.origin()));
+    origins
+        .values()
+        .removeIf(
+            origin -> origin == null || origin.shard() != shard || origin.endOffset() != offset);
+    return List.copyOf(origins.keySet());
   }
 
   /**
@@ -308,6 +340,18 @@ public record ClusterMetadata(
     return new ClusterMetadata(version, level, settings, nodes, changed, forgotten, former);
   }
 
+  /**
+   * Changes the plans of a shard. If that takes back a merge, the neighbour begins a new epoch,
+   * whose first record drops the keys that were copied. So it gets at most one copy of a shard in
+   * an epoch.
+   */
+  ClusterMetadata withPlans(ShardMetadata shard, ShardKeys keys) {
+    ClusterMetadata changed = withShard(shard.withKeys(keys));
+    ShardKeys.MergePlan old = shard.keys().mergePlan();
+    ShardMetadata heir = old == null ? null : heirOrNull(old);
+    return heir == null ? changed : changed.withShard(heir.withLeader(heir.leader()));
+  }
+
   /** Ends a shard. Its neighbour has the keys from the next epoch on. */
   ClusterMetadata withMerged(ShardMetadata shard, int into, long lastEpoch, long endOffset) {
     ShardMetadata heir = Invariant.checkPresent(shards.get(into), "a neighbour is a shard");
@@ -325,7 +369,7 @@ public record ClusterMetadata(
     changed.remove(shard.shard());
     changed.put(
         into,
-        heir.withKeys(heir.keys().withStart(start))
+        heir.withKeys(heir.keys().withMerged(start, gone.sinceEpoch()))
             .withLeader(heir.leader())
             .atVersion(heir.version() + 1));
     return new ClusterMetadata(

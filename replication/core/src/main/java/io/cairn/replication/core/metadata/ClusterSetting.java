@@ -80,11 +80,11 @@ public enum ClusterSetting {
     }
   },
 
-  /** How long an empty shard is kept that nobody uses; 0 for an hour. */
+  /** How long a small shard is kept that nobody uses; 0 for an hour. */
   MERGE_AFTER(8, "merge-after", Unit.MILLIS, 7 * 24 * 3_600_000) {
     @Override
     public String sentence(int value) {
-      return "A shard that was empty and not used for "
+      return "A small shard that was not used for "
           + (value == 0 ? "an hour" : value + " ms")
           + " is merged with a neighbour.";
     }

@@ -9,9 +9,9 @@ import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A step of the merge of an empty shard into a neighbour. First the controller {@linkplain
- * PlanMerge plans} it. Then the leader of the empty shard answers nobody any more, and {@linkplain
- * Merge ends} the shard. docs/cluster-protocol.md has the rules.
+ * A step of the merge of a small shard into a neighbour. First the controller {@linkplain PlanMerge
+ * plans} it. The leader of the small shard copies its keys to the neighbour. Then it stops
+ * answering, and {@linkplain Merge ends} the shard. docs/cluster-protocol.md has the rules.
  */
 public sealed interface MergeChange extends MetadataChange {
 
@@ -23,7 +23,7 @@ public sealed interface MergeChange extends MetadataChange {
   }
 
   /**
-   * Asks the leader of a shard to end it, if it is still empty.
+   * Asks the leader of a shard to copy its keys to a neighbour, and to end it.
    *
    * @param plan null to take back an earlier plan
    */
@@ -39,31 +39,44 @@ public sealed interface MergeChange extends MetadataChange {
       if (old == null) {
         return unknownShard(shard);
       }
-      if (plan != null && old.keys().splitAt() != null) {
-        return refused(Refusal.CHANGE_PENDING, "shard " + shard + " is about to be divided");
+      if (plan == null) {
+        return new Applied(old.keys().mergePlan() == null ? before : takenBack(before, old));
       }
-      if (plan != null && !before.areNeighbours(shard, plan.into())) {
+      if (old.keys().splitAt() != null || old.keys().mergePlan() != null) {
+        return refused(
+            Refusal.CHANGE_PENDING, "shard " + shard + " is about to be divided or merged");
+      }
+      if (!before.areNeighbours(shard, plan.into())) {
         return refused(
             Refusal.INVALID,
             "shard " + plan.into() + " has no keys next to those of shard " + shard);
       }
-      return new Applied(before.withShard(old.withKeys(old.keys().withMergePlan(plan))));
+      if (!before.canMerge(old, plan)) {
+        return refused(
+            Refusal.STALE_EPOCH,
+            "the leaders or replicas of shards " + shard + " and " + plan.into() + " have changed");
+      }
+      return new Applied(before.withPlans(old, old.keys().withMergePlan(plan)));
     }
   }
 
+  private static ClusterMetadata takenBack(ClusterMetadata before, ShardMetadata shard) {
+    return before.withPlans(shard, shard.keys().withMergePlan(null));
+  }
+
   /**
-   * Ends an empty shard, as it was planned. The neighbour has its keys from its next epoch on. This
-   * is a compare-and-set on epoch and version.
+   * Ends a shard, as it was planned. The neighbour has its keys from its next epoch on. This is a
+   * compare-and-set on epoch and version.
    *
    * <p>The versions of a key are offsets, and must not fall. So if the log has become longer than
-   * that of the neighbour was when the merge was planned, or the two are no longer neighbours, this
-   * takes the plan back instead.
+   * that of the neighbour was when the merge was planned, this takes the plan back instead. So it
+   * does if the neighbour has another epoch, and has dropped the copy.
    *
    * @param leader the node that leads the shard
    * @param expectedVersion the version of the shard's metadata that the leader knew
    * @param lastEpoch the epoch of the last record of its log
-   * @param endOffset the end of its log. All of it is committed, no key is left, and the leader
-   *     accepts and answers nothing more in this epoch.
+   * @param endOffset the end of its log. All of it is committed, the neighbour has committed a copy
+   *     of the keys, and the leader accepts and answers nothing more in this epoch.
    */
   record Merge(
       int shard, int leader, long epoch, long expectedVersion, long lastEpoch, long endOffset)
@@ -94,8 +107,8 @@ public sealed interface MergeChange extends MetadataChange {
         return refused(Refusal.INVALID, "shard " + shard + " is not to be merged now");
       }
       return new Applied(
-          endOffset > plan.endOffset() || !before.areNeighbours(shard, plan.into())
-              ? before.withShard(old.withKeys(old.keys().withMergePlan(null)))
+          endOffset > plan.endOffset() || !before.canMerge(old, plan)
+              ? takenBack(before, old)
               : before.withMerged(old, plan.into(), lastEpoch, endOffset));
     }
   }

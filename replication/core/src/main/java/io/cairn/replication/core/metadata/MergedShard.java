@@ -4,7 +4,7 @@ import io.cairn.replication.core.record.KeySelection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard that is gone. It was empty, and a neighbour has its keys now.
+ * A shard that is gone. A neighbour has its keys now.
  *
  * @param shard its number, which no other shard gets
  * @param keys the keys that it had

@@ -6,7 +6,6 @@ import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
 import io.cairn.replication.core.metadata.ReplicaChange.AddReplica;
 import io.cairn.replication.core.metadata.ReplicaChange.CancelAdd;
 import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
-import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
@@ -25,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first rule that has something to do wins: replace what is lost, empty the nodes that
  * leave, separate replicas in one zone, relieve full disks, spread the data, spread the leaders,
- * divide a shard that keeps a node busy, merge one that nobody uses. The two that spread lower a
- * sum with every move, so they come to an end.
+ * divide a shard that keeps a node busy, merge a small one that nobody uses. The two that spread
+ * lower a sum with every move, so they come to an end.
  */
 public final class Placement {
   /** Replicas of a shard if the cluster has no setting. */
@@ -58,7 +57,27 @@ public final class Placement {
    *
    * @param totalBytes 0 if unknown. Such a node gets no replicas.
    */
-  public record Disk(long totalBytes, long freeBytes) {}
+  public record Disk(long totalBytes, long freeBytes) {
+    private static final long MOST_SHARD_BYTES = 8L << 30;
+
+    /** A full disk has at least about so many shards, so that some of them can move elsewhere. */
+    private static final int LEAST_SHARDS = 16;
+
+    /**
+     * Returns the size at which a shard on this disk is divided, in bytes.
+     *
+     * @param setBytes {@link ClusterSetting#SPLIT_SIZE} in bytes; 0 to choose it by the size of the
+     *     disk
+     */
+    public long splitBytes(long setBytes) {
+      if (setBytes > 0) {
+        return setBytes;
+      }
+      return totalBytes == 0
+          ? MOST_SHARD_BYTES
+          : Math.min(MOST_SHARD_BYTES, totalBytes / LEAST_SHARDS);
+    }
+  }
 
   /**
    * The size and the load of a shard, as its leader measures them.
@@ -69,7 +88,7 @@ public final class Placement {
    *     none, and null as long as that is unknown. A leader looks for one only if the shard keeps
    *     it busy.
    * @param committed the offset below which its log is committed
-   * @param isEmpty true if it has no key
+   * @param isEmpty true if it has no key. Its bytes may still count what was deleted.
    */
   public record ShardUsage(
       long bytes, long load, @Nullable Key middle, long committed, boolean isEmpty) {
@@ -87,7 +106,7 @@ public final class Placement {
    * @param lost nodes that have been away for so long that they are replaced
    * @param repaired shards whose pending change replaces a lost node
    * @param restless shards whose leader has changed a moment ago
-   * @param unused shards that have been empty for long, and that nobody has used
+   * @param unused shards that nobody has used for long
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -145,9 +164,10 @@ public final class Placement {
     boolean isHeld = metadata.settings().get(ClusterSetting.PLACEMENT_HOLD) != 0;
     List<Runnable> rules =
         isHeld
-            ? List.of(this::empty) // that is a command
+            ? List.of(this::cancelMerges, this::empty) // to drain a node is a command
             : List.of(
                 this::cancel,
+                this::cancelMerges,
                 this::repair,
                 this::empty,
                 this::shrink,
@@ -470,32 +490,17 @@ public final class Placement {
         .anyMatch(keys -> keys.splitAt() != null || keys.mergePlan() != null);
   }
 
-  /** Has a neighbour take over the keys of a shard that nobody uses. One at a time. */
-  private void merge() {
-    if (facts.unused.isEmpty() || hasPlan()) {
-      return;
-    }
-    List<ShardMetadata> inOrder = metadata.shardsByKey();
-    for (int i = 0; i < inOrder.size(); i++) {
-      ShardMetadata shard = inOrder.get(i);
-      if (facts.unused.contains(shard.shard()) && isSettled(shard)) {
-        ShardMetadata heir =
-            inOrder.subList(Math.max(0, i - 1), Math.min(inOrder.size(), i + 2)).stream()
-                .filter(other -> !other.equals(shard) && isSettled(other))
-                .filter(other -> usage(other).committed >= usage(shard).committed)
-                .min(Comparator.comparing(this::weight))
-                .orElse(null);
-        if (heir != null) {
-          changes.add(
-              new PlanMerge(shard.shard(), new MergePlan(heir.shard(), usage(heir).committed)));
-          return;
-        }
-      }
-    }
+  private void cancelMerges() {
+    changes.addAll(Merges.cancellations(metadata));
   }
 
-  private static boolean isSettled(ShardMetadata shard) {
-    return shard.hasLeader() && shard.pending() == null;
+  /** Has a neighbour take over the keys of a shard that nobody uses. One at a time. */
+  private void merge() {
+    PlanMerge next =
+        facts.unused.isEmpty() || hasPlan() ? null : new Merges(metadata, facts).nextOrNull();
+    if (next != null) {
+      changes.add(next);
+    }
   }
 
   private ShardUsage usage(ShardMetadata shard) {

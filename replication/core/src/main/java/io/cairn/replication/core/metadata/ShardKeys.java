@@ -1,6 +1,7 @@
 package io.cairn.replication.core.metadata;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.Key;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param splitAt where it is to be divided; null for nowhere
  * @param mergePlan if it is to end; else null. One of the two plans is null.
  * @param origin null if the shard was not divided from another one
+ * @param mergedEpoch the newest epoch with which it got the keys of a neighbour; 0 for none
  */
 public record ShardKeys(
-    Key start, @Nullable Key splitAt, @Nullable MergePlan mergePlan, @Nullable Origin origin) {
+    Key start,
+    @Nullable Key splitAt,
+    @Nullable MergePlan mergePlan,
+    @Nullable Origin origin,
+    long mergedEpoch) {
 
   /** Those of a shard that has never been divided, in a cluster with no other. */
   public static final ShardKeys ALL = from(Key.EMPTY);
@@ -27,15 +33,32 @@ public record ShardKeys(
    * @param endOffset everything below it is in both, and committed
    * @param crc the CRC of that last record
    */
-  public record Origin(int shard, long epoch, long endOffset, int crc) {}
+  public record Origin(int shard, long epoch, long endOffset, int crc) {
+
+    /** True if a log of the other shard ends here, all of it on disk. */
+    public boolean isEndOf(ReplicaLog log) {
+      return log.durableEndOffset() == endOffset
+          && log.endOffset() == endOffset
+          && log.lastRecordCrc() == crc;
+    }
+  }
 
   /**
-   * A neighbour is to get the keys, because this shard has been empty for long.
+   * A neighbour is to get the keys, because this shard is small and nobody uses it. The plan holds
+   * for one epoch of each shard.
    *
+   * @param epoch the epoch of this shard
    * @param into the neighbour
+   * @param intoEpoch the epoch of the neighbour in which it gets a copy of the keys
    * @param endOffset the neighbour's log was committed up to here when this was planned
    */
-  public record MergePlan(int into, long endOffset) {}
+  public record MergePlan(long epoch, int into, long intoEpoch, long endOffset) {
+
+    /** Returns a plan for the present epochs of both shards. */
+    public static MergePlan of(ShardMetadata shard, ShardMetadata into, long endOffset) {
+      return new MergePlan(shard.epoch(), into.shard(), into.epoch(), endOffset);
+    }
+  }
 
   public ShardKeys {
     Invariant.check(splitAt == null || mergePlan == null, "a shard has one plan");
@@ -43,7 +66,7 @@ public record ShardKeys(
 
   /** Returns the keys of a new shard. */
   public static ShardKeys from(Key start) {
-    return new ShardKeys(start, null, null, null);
+    return new ShardKeys(start, null, null, null, 0);
   }
 
   /** Only for a shard that was divided from another one. */
@@ -53,15 +76,16 @@ public record ShardKeys(
 
   /** Takes back another plan. */
   ShardKeys withSplitAt(@Nullable Key key) {
-    return new ShardKeys(start, key, null, origin);
+    return new ShardKeys(start, key, null, origin, mergedEpoch);
   }
 
   /** Takes back another plan. */
   ShardKeys withMergePlan(@Nullable MergePlan plan) {
-    return new ShardKeys(start, null, plan, origin);
+    return new ShardKeys(start, null, plan, origin, mergedEpoch);
   }
 
-  ShardKeys withStart(Key newStart) {
-    return new ShardKeys(newStart, splitAt, mergePlan, origin);
+  /** The shard has the keys of a neighbour too, from this epoch on. */
+  ShardKeys withMerged(Key newStart, long epoch) {
+    return new ShardKeys(newStart, splitAt, mergePlan, origin, epoch);
   }
 }

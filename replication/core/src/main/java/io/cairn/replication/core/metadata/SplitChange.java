@@ -53,7 +53,7 @@ public sealed interface SplitChange extends MetadataChange {
             Refusal.INVALID,
             "this cluster has " + MAX_SHARDS + " shards, the most that it can have");
       }
-      return new Applied(before.withShard(old.withKeys(old.keys().withSplitAt(at))));
+      return new Applied(before.withPlans(old, old.keys().withSplitAt(at)));
     }
   }
 
@@ -114,7 +114,7 @@ public sealed interface SplitChange extends MetadataChange {
           new ShardMetadata(
               number,
               new ShardKeys(
-                  at, null, null, new ShardKeys.Origin(shard, lastEpoch, endOffset, lastCrc)),
+                  at, null, null, new ShardKeys.Origin(shard, lastEpoch, endOffset, lastCrc), 0),
               old.replicas(),
               null,
               leader,

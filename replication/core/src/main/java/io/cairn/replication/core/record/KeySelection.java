@@ -87,7 +87,7 @@ public final class KeySelection {
       case PUT, DELETE -> contains(key);
       case DELETE_RANGE ->
           overlaps(key, new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength()));
-      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE -> false;
+      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> false;
     };
   }
 
@@ -126,6 +126,11 @@ public final class KeySelection {
       }
     }
     return of(common);
+  }
+
+  /** Returns the keys from this one on; none for null. */
+  public KeySelection from(@Nullable Key first) {
+    return and(of(first == null ? List.of() : List.of(new Range(first, Key.EMPTY))));
   }
 
   /** Returns the keys that at least one of both has. */

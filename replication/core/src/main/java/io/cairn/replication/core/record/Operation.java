@@ -15,7 +15,7 @@ import java.util.NavigableMap;
  *
  * <pre>
  *   u8  kind                    1 PUT, 2 DELETE, 3 DELETE_RANGE, 4 NO_OP, 5 CLOCK,
- *                               6 SYSTEM_PUT, 7 SYSTEM_DELETE, 8 KEEP_RANGE
+ *                               6 SYSTEM_PUT, 7 SYSTEM_DELETE, 8 KEEP_RANGE, 9 IMPORT
  *   u8  flags                   bit 0: write id present, bit 1: expiry present, bit 2: offerable,
  *                               bit 3: a DELETE of a key whose time was over,
  *                               bit 4: the next operation belongs to the same transaction
@@ -26,6 +26,7 @@ import java.util.NavigableMap;
  *   key                         DELETE_RANGE, KEEP_RANGE: first key of the range; empty: from the
  *                               first
  *   value                       the same: end of the range, exclusive; empty: to the last
+ *                               IMPORT: i64 version, i64 time of the write, then the value
  * </pre>
  *
  * All numbers are little-endian.
@@ -43,6 +44,9 @@ public final class Operation {
   static final int FLAG_JOINED = 16;
   static final int KNOWN_FLAGS =
       FLAG_WRITE_ID | FLAG_EXPIRY | FLAG_OFFERABLE | FLAG_EXPIRED | FLAG_JOINED;
+
+  /** The bytes before the value of an IMPORT. */
+  static final int IMPORT_HEAD_BYTES = 2 * Long.BYTES;
 
   /** Stands for no client id. A retry of the write cannot be recognised. */
   public static final long NO_CLIENT = 0;
@@ -73,10 +77,16 @@ public final class Operation {
      * The shard has the keys of this range only. What it had of others belongs to another shard by
      * now, and is dropped. No change for anybody who watches keys.
      */
-    KEEP_RANGE(8);
+    KEEP_RANGE(8),
+    /**
+     * Puts a key of a neighbour that is being merged into this shard, with the version and the time
+     * that it has there. Only the store gets it. Nobody reads it before a {@link #KEEP_RANGE}
+     * includes the key.
+     */
+    IMPORT(9);
 
     private static final Kind[] BY_CODE = {
-      null, PUT, DELETE, DELETE_RANGE, NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE
+      null, PUT, DELETE, DELETE_RANGE, NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT
     };
 
     final byte code;
@@ -168,6 +178,21 @@ public final class Operation {
         0);
   }
 
+  /**
+   * See {@link Kind#IMPORT}.
+   *
+   * @param modifiedMillis when the key was written, in milliseconds since 1970
+   * @param ttlMillis how long the key has left; 0 if it does not expire
+   */
+  public static byte[] imported(
+      byte[] key, byte[] value, long version, long modifiedMillis, long ttlMillis) {
+    byte[] whole = new byte[IMPORT_HEAD_BYTES + value.length];
+    LONG.set(whole, 0, version);
+    LONG.set(whole, Long.BYTES, modifiedMillis);
+    System.arraycopy(value, 0, whole, IMPORT_HEAD_BYTES, value.length);
+    return encode(Kind.IMPORT, ByteSource.of(key), ByteSource.of(whole), -ttlMillis, NO_CLIENT, 0);
+  }
+
   public static byte[] noOp() {
     return noOp(NO_CLIENT, 0);
   }
@@ -213,9 +238,10 @@ public final class Operation {
     return operation[0] == Kind.PUT.code || operation[0] == Kind.DELETE.code;
   }
 
-  /** True if an encoded operation is a put of a key that expires. */
+  /** True if an encoded operation puts or imports a key that expires. */
   public static boolean isExpiring(byte[] operation) {
-    return operation[0] == Kind.PUT.code && (operation[1] & FLAG_EXPIRY) != 0;
+    return (operation[1] & FLAG_EXPIRY) != 0
+        && (operation[0] == Kind.PUT.code || operation[0] == Kind.IMPORT.code);
   }
 
   /** Returns 0 if the key does not expire. */
@@ -315,7 +341,7 @@ public final class Operation {
         NavigableMap<Key, ?> from = keys.tailMap(key, true);
         (end.length() == 0 ? from : from.headMap(end, false)).clear();
       }
-      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE -> {}
+      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> {}
     }
   }
 

@@ -29,7 +29,7 @@ public final class OperationCursor {
   private int operationPosition;
   private int keyPosition;
   private int keyLength;
-  private int valueLength;
+  private int valuePosition;
 
   public OperationCursor wrap(LogRecord record) {
     bytes = record.bytes();
@@ -69,9 +69,12 @@ public final class OperationCursor {
       expiryMillis = 0;
     }
     keyLength = (int) Operation.INT.get(bytes, position);
-    valueLength = (int) Operation.INT.get(bytes, position + 4);
     keyPosition = position + 8;
-    nextPosition = keyPosition + keyLength + valueLength;
+    valuePosition = keyPosition + keyLength;
+    nextPosition = valuePosition + (int) Operation.INT.get(bytes, position + 4);
+    if (kind == Operation.Kind.IMPORT) {
+      valuePosition += Operation.IMPORT_HEAD_BYTES;
+    }
     return true;
   }
 
@@ -132,7 +135,7 @@ public final class OperationCursor {
     int valueLength = (int) Operation.INT.get(bytes, position + 4);
     position += 8;
     if (keyLength < 0
-        || valueLength < 0
+        || valueLength < (kind == Operation.Kind.IMPORT.code ? Operation.IMPORT_HEAD_BYTES : 0)
         || (long) keyLength + valueLength > bytes.length - position) {
       throw new CorruptRecordException(
           "operation "
@@ -199,6 +202,16 @@ public final class OperationCursor {
     return expiryMillis;
   }
 
+  /** Returns the version that the key of an IMPORT keeps. */
+  public long importedVersion() {
+    return (long) Operation.LONG.get(bytes, keyPosition + keyLength);
+  }
+
+  /** Returns when the key of an IMPORT was written, in milliseconds since 1970. */
+  public long importedMillis() {
+    return (long) Operation.LONG.get(bytes, keyPosition + keyLength + Long.BYTES);
+  }
+
   /** Returns the bytes of the record. The key and the value are slices of them. */
   public byte[] array() {
     return bytes;
@@ -213,10 +226,10 @@ public final class OperationCursor {
   }
 
   public int valuePosition() {
-    return keyPosition + keyLength;
+    return valuePosition;
   }
 
   public int valueLength() {
-    return valueLength;
+    return nextPosition - valuePosition;
   }
 }

@@ -3,6 +3,8 @@ package io.cairn.replication.core.replica;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import java.util.List;
 
@@ -23,6 +25,10 @@ public sealed interface Effect {
     void onApply(Apply apply);
 
     void onSend(Send send);
+
+    void onSendToShard(SendToShard send);
+
+    void onReadKeys(ReadKeys read);
 
     void onProposeIsr(ProposeIsr propose);
 
@@ -146,6 +152,32 @@ public sealed interface Effect {
     }
   }
 
+  /**
+   * Send the message to the replica of another shard, which may be in this process. It may get
+   * lost.
+   */
+  record SendToShard(int shard, ProcessId to, PeerMessage message) implements Effect {
+    @Override
+    public void handTo(Handler handler) {
+      handler.onSendToShard(this);
+    }
+  }
+
+  /**
+   * Read the first keys of the range from the store, at least one and as many as fit into the
+   * bytes, and report {@link Input.KeysRead}. Not urgent. If the store cannot be read, report
+   * nothing.
+   *
+   * @param plan the merge that they are for
+   */
+  record ReadKeys(ShardKeys.MergePlan plan, KeySelection.Range range, int maxBytes)
+      implements Effect {
+    @Override
+    public void handTo(Handler handler) {
+      handler.onReadKeys(this);
+    }
+  }
+
   /** Propose the change of the metadata. The replica sees the result in the metadata. */
   record ProposeIsr(IsrChange.AlterIsr change) implements Effect {
     @Override
@@ -163,11 +195,8 @@ public sealed interface Effect {
   }
 
   /**
-   * Propose that the shard is divided or merged. A merge only if the store has no key: else take
-   * the plan back. The replica sees the result in the metadata.
-   *
-   * @param change a {@link io.cairn.replication.core.metadata.SplitChange.Split} or a {@link
-   *     io.cairn.replication.core.metadata.MergeChange.Merge}
+   * Propose that the shard is divided or merged, or that a merge is given up. The replica sees the
+   * result in the metadata.
    */
   record ProposeKeys(MetadataChange change) implements Effect {
     @Override

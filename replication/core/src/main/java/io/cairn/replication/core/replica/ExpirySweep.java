@@ -71,6 +71,12 @@ public final class ExpirySweep {
   /** When the last mark was made, on the shard's clock; 0 for none in this epoch. */
   private long markedMillis;
 
+  /**
+   * True if a key was due that a neighbour has copied here. It may belong to this shard in the next
+   * epoch. So its deadline must not be forgotten, and there is no mark until then.
+   */
+  private boolean hasSkipped;
+
   // The batch under way
 
   /** Counts the proposals without an answer, and one while there may be more. */
@@ -102,6 +108,7 @@ public final class ExpirySweep {
       place = null;
       done = 0;
       markedMillis = 0;
+      hasSkipped = false;
     }
     if (due == null) {
       return;
@@ -143,7 +150,9 @@ public final class ExpirySweep {
     node.propose(
         new Guard(look, List.of(Operation.expire(key)), newest -> null),
         result -> {
-          failed |= !(result instanceof WriteResult.NotMet);
+          boolean isOutside = result.equals(new WriteResult.Refused(WriteResult.Refusal.MOVED));
+          hasSkipped |= isOutside;
+          failed |= !isOutside && !(result instanceof WriteResult.NotMet);
           answered.run();
         });
   }
@@ -168,7 +177,9 @@ public final class ExpirySweep {
   private void maybeMark(Due end) {
     boolean isTime =
         markedMillis == 0 || end.millis() - markedMillis >= markMillis || done >= MARK_DEADLINES;
-    if (isTime && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())) {
+    if (isTime
+        && !hasSkipped
+        && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())) {
       byte[] mark = Operation.clock(end.millis());
       // Only in the same epoch: the keys of another leader may have earlier deadlines.
       Guard sameEpoch =

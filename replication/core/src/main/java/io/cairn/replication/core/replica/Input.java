@@ -5,6 +5,7 @@ import io.cairn.replication.core.log.RetryWindow;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
 import java.util.List;
 
 /** Something that happens to a replica. */
@@ -82,6 +83,14 @@ public sealed interface Input {
    *     no longer has that one
    */
   record LogRead(ProcessId to, long fromOffset, List<LogRecord> records) implements Input {}
+
+  /**
+   * The result of {@link Effect.ReadKeys}.
+   *
+   * @param operations one {@link Operation#imported} for each key, in key order; empty if the range
+   *     has no key
+   */
+  record KeysRead(Effect.ReadKeys read, List<byte[]> operations) implements Input {}
 
   /** From now on messages can be sent to this process. */
   record PeerConnected(ProcessId peer) implements Input {}

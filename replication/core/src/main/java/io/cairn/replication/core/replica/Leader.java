@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 /**
  * A replica's time as the leader of one epoch. Decides what is committed, and which followers may
  * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
- * Followers}, {@link InSyncReplicas} and {@link IncomingOffer}. Checks I3.
+ * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping} and {@link
+ * IncomingCopy}. Checks I3.
  */
 final class Leader {
   private final ReplicaContext context;
@@ -32,6 +33,7 @@ final class Leader {
   private final IncomingOffer incomingOffer;
   private final LeaderWrites writes;
   private final Reshaping reshaping;
+  private final IncomingCopy incomingCopy;
 
   /** The log end when the epoch began. */
   private final long epochStartOffset;
@@ -54,11 +56,12 @@ final class Leader {
     isr = new InSyncReplicas(context, followers, agreed, epochStartOffset);
     waiting = new WaitingRequests(status);
     reads = new LeaderReads(context, isr, followers, waiting);
-    MergedKeys mergedKeys = new MergedKeys(context, metadata);
+    MergedKeys mergedKeys = new MergedKeys(context, metadata, metadata.keysOf(agreed));
     incomingOffer = new IncomingOffer(context, mergedKeys);
     writes =
         new LeaderWrites(context, metadata, agreed, followers, waiting, incomingOffer, mergedKeys);
     reshaping = new Reshaping(context);
+    incomingCopy = new IncomingCopy(context, writes);
     for (IsrMember member : agreed.isr()) {
       if (member.nodeId() != context.self().nodeId()) {
         followers.progress(member.nodeId());
@@ -101,7 +104,7 @@ final class Leader {
    */
   private void maybeReshape(boolean isTick, Consumer<Effect> effects) {
     ShardMetadata agreed = isr.agreed();
-    reshaping.onTick(agreed, isTick);
+    reshaping.onTick(agreed, isTick, effects);
     pause(effects);
     MetadataChange next = reshaping.nextOrNull(agreed, isAtRest());
     if (next != null) {
@@ -128,6 +131,7 @@ final class Leader {
   private void applyMetadata() {
     ShardMetadata shard = isr.agreed();
     status.lacksInSync(shard.isr().size() < metadata.minInsyncReplicas(shard.replicas().size()));
+    reshaping.onMetadata(metadata, shard);
     reads.onLease(metadata.readLease());
     reads.onMaximalIsr();
   }
@@ -160,6 +164,7 @@ final class Leader {
     }
     reads.maybeConfirm(effects);
     incomingOffer.maybeAnswer(effects);
+    incomingCopy.maybeAnswer(effects);
   }
 
   void onLogDurable(Consumer<Effect> effects) {
@@ -346,6 +351,20 @@ final class Leader {
     return followers.neededOffset();
   }
 
+  // Merges
+
+  void onKeysRead(Input.KeysRead keys, Consumer<Effect> effects) {
+    reshaping.onKeysRead(keys, effects);
+  }
+
+  void onSlice(ProcessId from, PeerMessage.Slice slice) {
+    incomingCopy.onSlice(from, slice);
+  }
+
+  void onSliceAck(PeerMessage.SliceAck ack, Consumer<Effect> effects) {
+    reshaping.onSliceAck(ack, effects);
+  }
+
   // Time
 
   void onTick(long nowNanos, LogSpace space, Consumer<Effect> effects) {
@@ -367,6 +386,9 @@ final class Leader {
     writes.onTick(nowNanos, effects);
     maybeRelease(effects);
     incomingOffer.maybePlace(writes, space, effects);
+    if (!reshaping.isPausing()) {
+      incomingCopy.onTick(effects);
+    }
     followers.onTick(isr.agreed(), effects);
     maybePropose(effects);
     advance(effects);

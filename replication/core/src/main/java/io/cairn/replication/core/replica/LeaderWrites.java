@@ -433,7 +433,7 @@ final class LeaderWrites {
     return gathered.operations();
   }
 
-  // Writes that were cut off elsewhere: no client waits for them
+  // Writes that were cut off elsewhere, and keys of a neighbour: no client waits for them
 
   boolean canTakeOffered(long bytes, LogSpace spaceNow) {
     return spaceNow == LogSpace.AVAILABLE && hasMemoryFor(bytes);

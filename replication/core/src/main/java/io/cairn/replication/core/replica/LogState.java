@@ -73,6 +73,7 @@ final class LogState {
     status.durableEndOffset(start.logEndOffset());
     status.highWatermark(start.highWatermark());
     status.appliedOffset(start.appliedOffset());
+    status.appliedEpoch(epochHistory.epochBefore(start.appliedOffset()));
     status.flushedOffset(start.flushedOffset());
   }
 
@@ -332,6 +333,7 @@ final class LogState {
         appliedOffset,
         handedToStoreEndOffset);
     status.appliedOffset(appliedOffset);
+    status.appliedEpoch(epochHistory.epochBefore(appliedOffset));
     pendingTail.removeBelow(appliedOffset);
     while (unapplied.hasBelow(appliedOffset)) {
       unappliedBytes -= unapplied.removeFirst().memoryBytes();

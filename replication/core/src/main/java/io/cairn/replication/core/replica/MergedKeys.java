@@ -8,8 +8,8 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * The keys that a shard has from others that were merged into it. What had happened to them before
- * is not in its log.
+ * The keys that a shard has from others that were merged, into it or into a shard that had them
+ * before. What had happened to them before is not in its log.
  */
 final class MergedKeys {
 
@@ -21,22 +21,26 @@ final class MergedKeys {
   private final List<Since> all;
 
   /** Call it when an epoch begins, before its first record. */
-  MergedKeys(ReplicaContext context, ClusterMetadata metadata) {
+  MergedKeys(ReplicaContext context, ClusterMetadata metadata, KeySelection keys) {
     all =
         metadata.former().merged().stream()
-            .filter(merged -> merged.into() == context.shard())
+            .filter(merged -> keys.overlaps(KeySelection.of(List.of(merged.keys()))))
             .map(merged -> since(context, merged))
             .toList();
   }
 
   private static Since since(ReplicaContext context, MergedShard merged) {
+    KeySelection keys = KeySelection.of(List.of(merged.keys()));
+    if (merged.into() != context.shard()) {
+      return new Since(merged.endOffset(), keys); // the offsets of a key rise from shard to shard
+    }
     long offset =
         context.log().epochHistory().stream()
             .filter(start -> start.epoch() >= merged.sinceEpoch())
             .mapToLong(EpochStart::startOffset)
             .findFirst()
             .orElse(context.status().logEndOffset());
-    return new Since(offset, KeySelection.of(List.of(merged.keys())));
+    return new Since(offset, keys);
   }
 
   /** True if the shard did not have the key yet at this offset. */

@@ -40,10 +40,14 @@ public sealed interface PeerMessage {
 
     R offerAnswer(OfferAnswer answer);
 
+    R slice(Slice slice);
+
+    R sliceAck(SliceAck ack);
+
     R staleEpoch(StaleEpoch stale);
   }
 
-  /** A message from a follower to its leader. */
+  /** A message to a leader, from a follower or from the leader of a neighbour. */
   sealed interface ToLeader extends PeerMessage {
     void arrive(ProcessId from, Leader leader, Consumer<Effect> effects);
 
@@ -262,6 +266,51 @@ public sealed interface PeerMessage {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.offerAnswer(this);
+    }
+  }
+
+  /**
+   * Some keys of a shard that is being merged, from its leader to the leader of the neighbour.
+   *
+   * @param epoch the epoch of the neighbour
+   * @param shard the shard that is being merged
+   * @param shardEpoch its epoch
+   * @param number counts the slices of the copy. A slice that is repeated keeps its number.
+   * @param operations one IMPORT for each key; at least one
+   */
+  record Slice(long epoch, int shard, long shardEpoch, long number, List<byte[]> operations)
+      implements ToLeader {
+    public Slice {
+      operations = List.copyOf(operations);
+    }
+
+    @Override
+    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
+      leader.onSlice(from, this);
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.slice(this);
+    }
+  }
+
+  /**
+   * The neighbour has committed a {@link Slice}.
+   *
+   * @param epoch the epoch of the shard that is being merged
+   * @param shard the neighbour
+   * @param shardEpoch its epoch
+   */
+  record SliceAck(long epoch, int shard, long shardEpoch, long number) implements ToLeader {
+    @Override
+    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
+      leader.onSliceAck(this, effects);
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.sliceAck(this);
     }
   }
 

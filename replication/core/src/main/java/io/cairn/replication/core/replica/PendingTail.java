@@ -89,7 +89,7 @@ public final class PendingTail {
         case PUT -> entries.put(ownKey(), entry(modifiedMillis, false));
         case DELETE -> entries.put(ownKey(), entry(modifiedMillis, true));
         case DELETE_RANGE -> addRange(modifiedMillis);
-        case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE -> {}
+        case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> {}
       }
     }
   }

@@ -137,6 +137,10 @@ public final class Replica {
       if (leader != null) {
         leader.onLogRead(read, effects);
       }
+    } else if (input instanceof Input.KeysRead keys) {
+      if (leader != null) {
+        leader.onKeysRead(keys, effects);
+      }
     } else if (input instanceof Input.PeerConnected connected) {
       if (follower != null) {
         follower.onConnected(connected.peer(), effects);
@@ -220,6 +224,7 @@ public final class Replica {
       onMerged(effects);
       return;
     }
+    status.onKeys(agreed.keys());
     if (agreed.epoch() > status.epoch()) {
       becomeFollower(agreed.epoch(), effects);
     }

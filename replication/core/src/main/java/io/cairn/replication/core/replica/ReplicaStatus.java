@@ -2,13 +2,15 @@ package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardKeys;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The role of a replica, and how far its log and store are. Any thread may read it; only the thread
- * that steps the replica writes.
+ * that steps the replica writes, except in {@link #onKeys}.
  *
  * <p>{@code appliedOffset <= highWatermark <= durableEndOffset <= logEndOffset}. All ends are
  * exclusive.
@@ -103,6 +105,12 @@ public final class ReplicaStatus {
   private volatile long highWatermark;
   private volatile long appliedOffset;
   private volatile long flushedOffset;
+
+  /** The epoch of the last record in the store. */
+  private volatile long appliedEpoch;
+
+  /** The newest {@link ShardKeys#mergedEpoch} that anybody has reported. */
+  private final AtomicLong mergedEpoch = new AtomicLong();
 
   ReplicaStatus() {}
 
@@ -223,9 +231,23 @@ public final class ReplicaStatus {
     return switch (role) {
       case RECOVERING, REBUILDING, HALTED -> WriteResult.Refusal.NOT_SERVING;
       case WITHDRAWN -> WriteResult.Refusal.NOT_LEADER;
-      case FOLLOWER -> strong || !holdsShard ? WriteResult.Refusal.NOT_LEADER : null;
-      case OPENING_EPOCH, LEADER -> null;
+      case FOLLOWER ->
+          strong || !holdsShard ? WriteResult.Refusal.NOT_LEADER : mergeRefusalOrNull();
+      case OPENING_EPOCH, LEADER -> mergeRefusalOrNull();
     };
+  }
+
+  /** The keys of a merged neighbour are not in the pending tail, so the store must have them. */
+  private WriteResult.@Nullable Refusal mergeRefusalOrNull() {
+    return appliedEpoch < mergedEpoch.get() ? WriteResult.Refusal.NOT_SERVING : null;
+  }
+
+  /**
+   * The shard has these keys. The node reports that before it passes on a request for them, which
+   * may be before the replica gets the metadata. Any thread.
+   */
+  public void onKeys(ShardKeys keys) {
+    mergedEpoch.accumulateAndGet(keys.mergedEpoch(), Math::max);
   }
 
   /**
@@ -336,6 +358,10 @@ public final class ReplicaStatus {
 
   void appliedOffset(long value) {
     appliedOffset = value;
+  }
+
+  void appliedEpoch(long value) {
+    appliedEpoch = value;
   }
 
   void flushedOffset(long value) {

@@ -1,17 +1,22 @@
 package io.cairn.replication.core.replica;
 
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's part when its shard gives keys away: some of them in a division, all of them in a
- * merge. It lets new writes wait until all others are committed and answered. Then every in-sync
- * replica has the whole log, and both parts of a division can begin with it. Only then it proposes
- * the {@link SplitChange.Split} or the {@link MergeChange.Merge}.
+ * merge. A merge begins with an {@link OutgoingCopy}. Then it lets new writes wait until all others
+ * are committed and answered. Then every in-sync replica has the whole log, and both parts of a
+ * division can begin with it. Only then it proposes the {@link SplitChange.Split} or the {@link
+ * MergeChange.Merge}.
  *
  * <p>The proposal may arrive late. So from then on no write may be accepted until the metadata
  * shows another version of the shard, which makes the proposal void, or another epoch.
@@ -38,6 +43,9 @@ final class Reshaping {
   private int ticks = AGAIN_TICKS;
   private int plannedTicks;
 
+  /** Null unless the shard is to be merged. */
+  private @Nullable OutgoingCopy copy;
+
   Reshaping(ReplicaContext context) {
     this.context = context;
   }
@@ -55,12 +63,43 @@ final class Reshaping {
     return pausing && proposedVersion > 0;
   }
 
+  /** Begins the copy for a new plan, or ends the one for an old plan. */
+  void onMetadata(ClusterMetadata metadata, ShardMetadata agreed) {
+    MergePlan plan = agreed.keys().mergePlan();
+    ShardMetadata heir = plan == null ? null : metadata.heirOrNull(plan);
+    NodeMetadata node = heir == null ? null : metadata.nodes().get(heir.leader());
+    if (plan == null || node == null || plan.epoch() != agreed.epoch()) {
+      copy = null;
+    } else if (copy == null || !copy.plan().equals(plan)) {
+      copy =
+          new OutgoingCopy(context, plan, node.process(), metadata.keysOf(agreed).ranges().get(0));
+    }
+  }
+
+  void onKeysRead(Input.KeysRead keys, Consumer<Effect> effects) {
+    if (copy != null) {
+      copy.onKeysRead(keys, effects);
+    }
+  }
+
+  void onSliceAck(PeerMessage.SliceAck ack, Consumer<Effect> effects) {
+    if (copy != null) {
+      copy.onAck(ack, effects);
+    }
+  }
+
+  private boolean isCopied() {
+    return copy != null && copy.isComplete();
+  }
+
   /** Call it with each tick, and with new metadata. */
-  void onTick(ShardMetadata agreed, boolean isTick) {
+  void onTick(ShardMetadata agreed, boolean isTick, Consumer<Effect> effects) {
+    if (copy != null && isTick) {
+      copy.onTick(effects);
+    }
     ticks += isTick ? 1 : 0;
     ShardKeys keys = agreed.keys();
-    boolean isPlanned =
-        (keys.splitAt() != null || keys.mergePlan() != null) && agreed.pending() == null;
+    boolean isPlanned = (keys.splitAt() != null || isCopied()) && agreed.pending() == null;
     plannedTicks = isPlanned ? plannedTicks + (isTick ? 1 : 0) : 0;
     boolean mustStay = proposedVersion == agreed.version();
     if (pausing) {
@@ -70,7 +109,7 @@ final class Reshaping {
         proposedVersion = 0;
         ticks = 0;
       }
-    } else if (plannedTicks >= NOTICE_TICKS && ticks >= AGAIN_TICKS) {
+    } else if (isPlanned && (isCopied() || plannedTicks >= NOTICE_TICKS) && ticks >= AGAIN_TICKS) {
       pausing = true;
       ticks = 0;
     }
@@ -83,13 +122,16 @@ final class Reshaping {
    *     to come in
    */
   @Nullable MetadataChange nextOrNull(ShardMetadata agreed, boolean isAtRest) {
-    boolean isDue =
-        proposedVersion != agreed.version()
-            || ticks >= context.options().replication().proposalTicks();
-    ReplicaStatus status = context.status();
+    boolean mayRepeat = ticks >= context.options().replication().proposalTicks();
     boolean isMerge = agreed.keys().mergePlan() != null;
-    boolean isWhole = !isMerge || status.appliedOffset() == status.logEndOffset();
-    if (!pausing || !isAtRest || !isDue || !isWhole) {
+    if (isMerge && (copy == null || copy.hasFailed()) && mayRepeat) {
+      ticks = 0;
+      return new MergeChange.PlanMerge(context.shard(), null);
+    }
+    boolean isDue = proposedVersion != agreed.version() || mayRepeat;
+    ReplicaStatus status = context.status();
+
+    if (!pausing || !isAtRest || !isDue || (isMerge && !isCopied())) {
       return null;
     }
     proposedVersion = agreed.version();

@@ -91,7 +91,7 @@ final class MemoryReplica implements FeedSource {
       }
       case KEEP_RANGE ->
           entries.keySet().removeIf(each -> each.compareTo(key) < 0 || isBehind(each, end));
-      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE -> {}
+      case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, IMPORT -> {}
     }
   }
 

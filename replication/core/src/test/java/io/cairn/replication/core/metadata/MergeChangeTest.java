@@ -25,7 +25,12 @@ class MergeChangeTest {
   }
 
   private void plan(int shard, int into) {
-    cluster.apply(new MergeChange.PlanMerge(shard, new MergePlan(into, 100)));
+    cluster.apply(planOf(shard, into));
+  }
+
+  private MergeChange.PlanMerge planOf(int shard, int into) {
+    return new MergeChange.PlanMerge(
+        shard, MergePlan.of(cluster.shard(shard), cluster.shard(into), 100));
   }
 
   /** The proposal of the present leader. */
@@ -88,7 +93,32 @@ class MergeChangeTest {
     cluster.apply(merge(1, 7));
     cluster.apply(merge(2, 7));
     assertThat(cluster.shard(2).keys().mergePlan()).isNull();
-    cluster.refuse(new MergeChange.PlanMerge(2, new MergePlan(1, 100)), Refusal.INVALID);
+    cluster.refuse(new MergeChange.PlanMerge(2, new MergePlan(1, 1, 1, 100)), Refusal.INVALID);
+  }
+
+  @Test
+  void theNeighbourGetsOneCopyInAnEpoch() {
+    MergeChange.PlanMerge first = planOf(1, 0);
+    cluster.apply(first);
+    cluster.refuse(first, Refusal.CHANGE_PENDING);
+    cluster.apply(new MergeChange.PlanMerge(1, null));
+    cluster.refuse(first, Refusal.STALE_EPOCH);
+
+    plan(1, 0);
+    cluster.apply(new IsrChange.Transfer(0, cluster.shard(0).epoch(), 3)); // drops the copy
+    cluster.apply(merge(1, 7));
+    assertThat(cluster.shard(1).keys().mergePlan()).isNull();
+  }
+
+  @Test
+  void keysDoNotGoToTooFewReplicas() {
+    plan(1, 0);
+    ShardMetadata heir = cluster.shard(0);
+    ProcessId leader = MetadataFixture.node(cluster.metadata, heir.leader()).process();
+    cluster.apply(
+        new IsrChange.AlterIsr(0, heir.leader(), heir.epoch(), heir.version(), List.of(leader)));
+    cluster.apply(merge(1, 7));
+    assertThat(cluster.shard(1).keys().mergePlan()).isNull();
   }
 
   @Test
@@ -99,7 +129,7 @@ class MergeChangeTest {
     cluster.apply(new SplitChange.PlanSplit(1, key("k")));
     cluster.refuse(late, Refusal.STALE_VERSION);
     cluster.refuse(merge(1, 7), Refusal.INVALID);
-    cluster.refuse(new MergeChange.PlanMerge(1, new MergePlan(0, 100)), Refusal.CHANGE_PENDING);
+    cluster.refuse(planOf(1, 0), Refusal.CHANGE_PENDING);
     cluster.apply(new SplitChange.PlanSplit(1, null));
     plan(1, 0);
     late = merge(1, 7);
@@ -121,6 +151,7 @@ class MergeChangeTest {
           new SplitChange.Split(0, old.leader(), old.epoch(), old.version(), old.epoch(), end, 0));
       plan(number, 0);
       cluster.apply(merge(number, end + 5));
+      assertThat(cluster.metadata.dividedAt(0, end)).containsExactly(number);
       epochs[turn + 1] = cluster.shard(0).epoch();
     }
     assertThat(hasD(epochs[0], 9)).isTrue();

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -321,10 +322,22 @@ class PlacementProperties {
     ends.putAll(Map.of(0, 10L, 1, 20L, 2, 15L));
     assertThat(plan().changes()).as("no version may fall").isEmpty();
     ends.put(2, 20L);
-    MetadataChange merge = new MergeChange.PlanMerge(1, new ShardKeys.MergePlan(2, 20));
+    MetadataChange merge =
+        new MergeChange.PlanMerge(1, ShardKeys.MergePlan.of(shard(1), shard(2), 20));
+    shardBytes.put(1, (512L << 20) + 1);
+    assertThat(plan().changes()).as("it is not small").isEmpty();
+    shardBytes.put(1, 512L << 20);
     assertThat(plan().changes()).containsExactly(merge);
     apply(merge);
     assertThat(plan().changes()).as("it is under way").isEmpty();
+    apply(new IsrChange.Transfer(2, shard(2).epoch(), shard(2).leader() % 3 + 1));
+    assertThat(plan().changes())
+        .as("the neighbour has dropped the copy")
+        .containsExactly(new MergeChange.PlanMerge(1, null));
+  }
+
+  private ShardMetadata shard(int number) {
+    return Objects.requireNonNull(metadata.shards().get(number));
   }
 
   @Test

@@ -73,10 +73,9 @@ public final class RandomChanges {
               number,
               random.nextInt(9) == 0
                   ? null
-                  : new ShardKeys.MergePlan(
-                      shards
-                          .get(Math.abs(place + 1 - 2 * random.nextInt(2)) % shards.size())
-                          .shard(),
+                  : ShardKeys.MergePlan.of(
+                      shard,
+                      shards.get(Math.abs(place + 1 - 2 * random.nextInt(2)) % shards.size()),
                       end + random.nextInt(500)));
       case 16 ->
           new MergeChange.Merge(

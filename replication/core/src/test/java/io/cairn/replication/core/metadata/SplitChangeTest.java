@@ -38,7 +38,7 @@ class SplitChangeTest {
     assertThat(old.isr()).isEqualTo(other.isr());
     assertThat(old.keys().splitAt()).isNull();
     assertThat(other.keys())
-        .isEqualTo(new ShardKeys(key("m"), null, null, new ShardKeys.Origin(0, epoch, 100, 7)));
+        .isEqualTo(new ShardKeys(key("m"), null, null, new ShardKeys.Origin(0, epoch, 100, 7), 0));
     assertThat(cluster.metadata.keysOf(old).contains(key("lz"))).isTrue();
     assertThat(cluster.metadata.keysOf(old).contains(key("m"))).isFalse();
   }

@@ -38,6 +38,7 @@ class LogRecordProperties {
         case SYSTEM_PUT -> Operation.systemPut(first, second, client, sequence);
         case SYSTEM_DELETE -> Operation.systemDelete(first);
         case KEEP_RANGE -> Operation.keepRange(Key.of(key), Key.of(value));
+        case IMPORT -> Operation.imported(key, value, client, sequence, -expiry);
       };
     }
   }
@@ -90,7 +91,13 @@ class LogRecordProperties {
 
   private static void assertOperation(OperationCursor cursor, Write write, long offset) {
     boolean noOp = write.kind == Operation.Kind.NO_OP || write.kind == Operation.Kind.CLOCK;
-    boolean expires = write.kind == Operation.Kind.PUT || write.kind == Operation.Kind.CLOCK;
+    boolean imported = write.kind == Operation.Kind.IMPORT;
+    if (imported) {
+      assertThat(cursor.importedVersion()).isEqualTo(write.client);
+      assertThat(cursor.importedMillis()).isEqualTo(write.sequence);
+    }
+    boolean expires =
+        imported || write.kind == Operation.Kind.PUT || write.kind == Operation.Kind.CLOCK;
     boolean deletes =
         write.kind == Operation.Kind.DELETE || write.kind == Operation.Kind.SYSTEM_DELETE;
     boolean hasValue = !noOp && !deletes;
@@ -98,6 +105,7 @@ class LogRecordProperties {
         !noOp
             && write.kind != Operation.Kind.SYSTEM_DELETE
             && write.kind != Operation.Kind.KEEP_RANGE
+            && !imported
             && write.client != Operation.NO_CLIENT;
     assertThat(cursor.offset()).isEqualTo(offset);
     assertThat(cursor.kind()).isEqualTo(write.kind);
@@ -175,7 +183,7 @@ class LogRecordProperties {
     fixCrc(kind);
     assertThatThrownBy(() -> LogRecord.parse(kind))
         .isInstanceOf(CorruptRecordException.class)
-        .hasMessageContaining("operation 0 has unknown kind 9: a newer version");
+        .hasMessageContaining("operation 0 has unknown kind 10: a newer version");
   }
 
   private static void fixCrc(byte[] bytes) {

@@ -7,7 +7,6 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.LogEnd;
-import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -316,13 +315,18 @@ final class ClusterScenario {
     }
 
     @Override
+    public void onReadKeys(Effect.ReadKeys read) {
+      throw new AssertionError("a story has no neighbour to copy keys to");
+    }
+
+    @Override
+    public void onSendToShard(Effect.SendToShard send) {
+      throw new AssertionError("a story has no other shard");
+    }
+
+    @Override
     public void onProposeKeys(Effect.ProposeKeys propose) {
-      boolean isMerge = propose.change() instanceof MergeChange.Merge;
-      tell(
-          "proposes to "
-              + (isMerge ? "end" : "divide")
-              + " the shard, whose log ends at "
-              + replica.status().logEndOffset());
+      tell("proposes to divide the shard, whose log ends at " + replica.status().logEndOffset());
       events.add(() -> agree(propose.change()));
     }
 
@@ -363,6 +367,16 @@ final class ClusterScenario {
 
     /** Describes messages. An empty text stands for a heartbeat or its answer. */
     private final class MessageText implements PeerMessage.Visitor<String> {
+      @Override
+      public String slice(PeerMessage.Slice slice) {
+        return "slice " + slice.number();
+      }
+
+      @Override
+      public String sliceAck(PeerMessage.SliceAck ack) {
+        return "has slice " + ack.number();
+      }
+
       @Override
       public String join(PeerMessage.Join join) {
         return "join, my log ends at " + join.logEndOffset();

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -26,9 +28,10 @@ class MergeTest {
   private static final long TICK_NANOS = 50_000_000;
 
   private final List<Effect> effects = new ArrayList<>();
-  private final Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+  private Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
   private ClusterMetadata metadata = TestMetadata.of(1, 1, 1, List.of(ONE, TWO), List.of(ONE));
   private long nowNanos;
+  private List<byte[]> stored = List.of();
 
   private void step(Input input) {
     effects.clear();
@@ -56,17 +59,20 @@ class MergeTest {
   }
 
   private void divide() {
+    apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 1));
     apply(new SplitChange.PlanSplit(0, Key.of("m".getBytes(UTF_8))));
     ShardMetadata shard = shard(0);
     apply(new SplitChange.Split(0, 1, shard.epoch(), shard.version(), shard.epoch(), 0, 0));
   }
 
   private MetadataChange proposalAfterTicks() {
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 1_000; i++) {
       nowNanos += TICK_NANOS;
       step(new Input.Tick(nowNanos));
-      for (Effect effect : effects) {
-        if (effect instanceof Effect.ProposeKeys propose) {
+      for (Effect effect : List.copyOf(effects)) {
+        if (effect instanceof Effect.ReadKeys read) {
+          step(new Input.KeysRead(read, stored));
+        } else if (effect instanceof Effect.ProposeKeys propose) {
           return propose.change();
         }
       }
@@ -87,7 +93,7 @@ class MergeTest {
   void fromTheProposalOnTheLeaderAnswersNothing() {
     divide();
     agree();
-    apply(new MergeChange.PlanMerge(0, new MergePlan(1, 1_000)));
+    apply(new MergeChange.PlanMerge(0, MergePlan.of(shard(0), shard(1), 1_000)));
     agree();
     assertThat(mayRead()).isTrue();
     MetadataChange merge = proposalAfterTicks();
@@ -95,11 +101,11 @@ class MergeTest {
     assertThat(mayRead()).isFalse();
     assertThat(put("a", 1, true)).isEmpty();
 
-    apply(new MergeChange.PlanMerge(0, null)); // a key was found
+    apply(new MergeChange.PlanMerge(0, null));
     step(new Input.MetadataChanged(metadata, 0, nowNanos));
     assertThat(mayRead()).isTrue();
 
-    apply(new MergeChange.PlanMerge(0, new MergePlan(1, 1_000)));
+    apply(new MergeChange.PlanMerge(0, MergePlan.of(shard(0), shard(1), 1_000)));
     ShardMetadata shard = shard(0);
     apply(new MergeChange.Merge(0, 1, shard.epoch(), shard.version(), 1, 2));
     assertThat(metadata.isMerged(0)).isTrue();
@@ -131,7 +137,7 @@ class MergeTest {
   private void mergeBack() {
     divide();
     agree();
-    apply(new MergeChange.PlanMerge(1, new MergePlan(0, 1_000)));
+    apply(new MergeChange.PlanMerge(1, MergePlan.of(shard(1), shard(0), 1_000)));
     ShardMetadata shard = shard(1);
     apply(new MergeChange.Merge(1, 1, shard.epoch(), shard.version(), 1, 2));
     agree();
@@ -147,6 +153,27 @@ class MergeTest {
     assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
     assertThat(put("a", 3, false)).isEmpty();
     assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
+  }
+
+  @Test
+  void soItMayAfterAFurtherDivision() {
+    mergeBack();
+    divide();
+    replica = new Replica(ONE, 2, ReplicaOptions.defaults(), Start.empty());
+    agree();
+    assertThat(put("x", 1, false))
+        .containsExactly(new WriteResult.Unknown(WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW));
+  }
+
+  @Test
+  void aCopyThatNobodyAnswersIsGivenUp() {
+    divide();
+    agree();
+    stored = List.of(Operation.imported(new byte[] {'a'}, new byte[1], 1, 0, 0));
+    apply(new MergeChange.PlanMerge(0, MergePlan.of(shard(0), shard(1), 1_000)));
+    agree();
+    assertThat(proposalAfterTicks()).isEqualTo(new MergeChange.PlanMerge(0, null));
+    assertThat(mayRead()).isTrue();
   }
 
   /** The other shard may have had a newer value, and have deleted it. */

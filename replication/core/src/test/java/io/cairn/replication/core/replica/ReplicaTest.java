@@ -8,6 +8,8 @@ import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.log.RetryWindow;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
@@ -84,6 +86,9 @@ class ReplicaTest {
             new Input.LogDurable(0, 2, 0),
             new Input.Applied(2),
             new Input.Committed(1),
+            new Input.KeysRead(
+                new Effect.ReadKeys(new MergePlan(1, 1, 1, 0), KeySelection.ALL.ranges().get(0), 1),
+                List.of()),
             new Input.Flushed(2),
             new Input.Read(List.of(ReadBarrier.applied("read"))),
             new Input.PeerConnected(TestMetadata.process(2)),

@@ -230,7 +230,7 @@ final class Scenario {
         case PUT -> text.append(' ').append(key).append('=').append(value);
         case DELETE -> text.append(' ').append(key);
         case DELETE_RANGE -> text.append(" '" + key + "'..'" + value + "'");
-        case NO_OP, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE -> {}
+        case NO_OP, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> {}
         case CLOCK -> text.append(' ').append(cursor.expiryMillis());
       }
     }

@@ -1,0 +1,114 @@
+package io.cairn.replication.core.replica;
+
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies the keys of a shard that is to be merged to the leader of its neighbour, one slice at a
+ * time. The shard serves meanwhile. A write makes the copy worthless, because it is of one offset.
+ */
+final class OutgoingCopy {
+  /** The neighbour takes one slice a tick, so a copy runs at 20 MiB a second at most. */
+  private static final int SLICE_BYTES = 1 << 20;
+
+  /** The copy is given up when a slice was tried so often. */
+  private static final int MAX_ATTEMPTS = 20;
+
+  private final ReplicaContext context;
+  private final MergePlan plan;
+  private final ProcessId to;
+
+  /** The copy has everything below, and nothing else. */
+  private final long endOffset;
+
+  /** The keys that the neighbour has yet to commit; null for none. */
+  private KeySelection.@Nullable Range rest;
+
+  /** The slice without an answer; null while the next one is read. */
+  private PeerMessage.@Nullable Slice sent;
+
+  private long slices;
+  private int attempts;
+  private int ticksUntilAttempt;
+
+  /**
+   * @param to the leader of the neighbour
+   * @param keys those of the shard
+   */
+  OutgoingCopy(ReplicaContext context, MergePlan plan, ProcessId to, KeySelection.Range keys) {
+    this.context = context;
+    this.plan = plan;
+    this.to = to;
+    endOffset = context.status().logEndOffset();
+    rest = keys;
+  }
+
+  MergePlan plan() {
+    return plan;
+  }
+
+  /** True if the neighbour has committed all keys, as they are at the end of the log. */
+  boolean isComplete() {
+    return rest == null && !hasFailed();
+  }
+
+  /** True if it will never be complete. */
+  boolean hasFailed() {
+    return context.status().logEndOffset() != endOffset || attempts > MAX_ATTEMPTS;
+  }
+
+  void onTick(Consumer<Effect> effects) {
+    if (--ticksUntilAttempt <= 0 && context.status().appliedOffset() >= endOffset) {
+      maybeAttempt(effects);
+    }
+  }
+
+  private void maybeAttempt(Consumer<Effect> effects) {
+    if (rest == null || hasFailed()) {
+      return;
+    }
+    attempts++;
+    ticksUntilAttempt = context.options().replication().resendTicks();
+    int maxBytes =
+        Math.min(SLICE_BYTES, context.options().maxRecordBytes() - LogRecord.HEADER_BYTES);
+    effects.accept(
+        sent == null
+            ? new Effect.ReadKeys(plan, rest, maxBytes)
+            : new Effect.SendToShard(plan.into(), to, sent));
+  }
+
+  void onKeysRead(Input.KeysRead keys, Consumer<Effect> effects) {
+    if (sent != null || !keys.read().plan().equals(plan) || !keys.read().range().equals(rest)) {
+      return; // the read was repeated, or is for an earlier plan
+    }
+    if (keys.operations().isEmpty()) {
+      rest = null;
+    } else {
+      sent =
+          new PeerMessage.Slice(
+              plan.intoEpoch(), context.shard(), plan.epoch(), ++slices, keys.operations());
+      maybeAttempt(effects);
+    }
+  }
+
+  void onAck(PeerMessage.SliceAck ack, Consumer<Effect> effects) {
+    boolean isOfPlan = ack.shard() == plan.into() && ack.shardEpoch() == plan.intoEpoch();
+    if (sent == null || rest == null || !isOfPlan || ack.number() != sent.number() || hasFailed()) {
+      return; // the answer was repeated, or comes too late
+    }
+    byte[] last = Operation.key(sent.operations().get(sent.operations().size() - 1)).toByteArray();
+    Key next = Key.of(Arrays.copyOf(last, last.length + 1));
+    rest = KeySelection.of(List.of(rest)).restFrom(next);
+    sent = null;
+    attempts = 0;
+    maybeAttempt(effects);
+  }
+}

@@ -1,0 +1,229 @@
+package io.cairn.replication.simulator.elastic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.Operation.ByteSource;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.replication.simulator.Chance;
+import io.cairn.replication.simulator.SimulatedStore.Versioned;
+import io.cairn.replication.simulator.history.Action;
+import io.cairn.replication.simulator.history.Answer;
+import io.cairn.replication.simulator.history.Invocation;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client with a map of the shards that may be old. Makes one request at a time, and sends it
+ * again with the same write id until it has an answer.
+ *
+ * <p>Each letter is a register. The letter with {@link #CONSTANT} is written once, and the letter
+ * with {@link #EXPIRING} has a time to live.
+ */
+final class Client {
+  static final List<String> LETTERS = List.of("a", "b", "c", "d", "e", "f", "g", "h");
+  static final String CONSTANT = "-constant";
+  static final String EXPIRING = "-expiring";
+
+  private final ElasticSimulation simulation;
+  private final Chance chance;
+  private final long id;
+  private final ArrayDeque<Invocation> script = new ArrayDeque<>();
+
+  /** The largest high watermark that it has seen, by shard. */
+  private final Map<Integer, Long> seen = new TreeMap<>();
+
+  private ClusterMetadata map;
+  private String letter;
+  private long sequence;
+  private boolean done;
+
+  private Client(ElasticSimulation simulation, long id) {
+    this.simulation = simulation;
+    this.id = id;
+    chance = simulation.chance;
+    map = simulation.controller.metadata();
+    letter = chance.pick(LETTERS);
+    simulation.schedule(1, this::next);
+  }
+
+  /** Writes the constant keys. */
+  static Client filling(ElasticSimulation simulation) {
+    Client client = new Client(simulation, 100);
+    LETTERS.forEach(each -> client.script.add(client.strong(each + CONSTANT, Action.write(each))));
+    return client;
+  }
+
+  /**
+   * Runs as long as there are faults. It writes one letter for a while, so other shards become
+   * unused.
+   */
+  static Client wandering(ElasticSimulation simulation, int id) {
+    return new Client(simulation, id);
+  }
+
+  /** Reads each register, so that a lost write makes the history impossible. */
+  static Client readingAll(ElasticSimulation simulation) {
+    Client client = new Client(simulation, 101);
+    LETTERS.forEach(each -> client.script.add(client.strong(each, Action.read())));
+    return client;
+  }
+
+  static Key key(String text) {
+    return Key.of(text.getBytes(UTF_8));
+  }
+
+  static Key anyKey(Chance chance) {
+    return key(chance.pick(LETTERS));
+  }
+
+  boolean isDone() {
+    return done;
+  }
+
+  private Invocation strong(String key, Action action) {
+    return new Invocation(id, key, action, Consistency.STRONG);
+  }
+
+  private void next() {
+    sequence++;
+    Invocation invocation = simulation.hasFaults() ? draw() : script.poll();
+    done = invocation == null;
+    if (invocation != null) {
+      new Call(invocation).attempt();
+    }
+  }
+
+  private Invocation draw() {
+    letter = chance.perMille(100) ? chance.pick(LETTERS) : letter;
+    Action write = Action.write(id + "." + sequence);
+    return switch (chance.between(1, 16)) {
+      case 1, 2, 3 -> strong(letter, write);
+      case 4 -> new Invocation(id, letter, write, Consistency.EVENTUAL);
+      case 5 -> strong(letter, Action.delete());
+      case 6 -> strong(letter + EXPIRING, write);
+      case 7, 8, 9 -> strong(letter, Action.read());
+      case 10, 11, 12 -> strong(chance.pick(LETTERS), Action.read());
+      default ->
+          new Invocation(id, chance.pick(LETTERS) + CONSTANT, Action.read(), Consistency.EVENTUAL);
+    };
+  }
+
+  /** A request and its attempts. */
+  private final class Call {
+    private final Invocation invocation;
+    private final Key key;
+    private final long number = sequence;
+    private final int ttlMillis;
+    private final int entry;
+
+    /** The attempts that may have been applied, or may still be. */
+    private int doubtful;
+
+    private long seenOffset;
+    private boolean answered;
+
+    Call(Invocation invocation) {
+      this.invocation = invocation;
+      key = key(invocation.key());
+      ttlMillis = invocation.key().endsWith(EXPIRING) ? chance.between(100, 4_000) : 0;
+      entry = simulation.ledger.invoke(invocation, ttlMillis);
+    }
+
+    void attempt() {
+      ShardMetadata shard = Controller.ownerOf(map, key);
+      boolean isRead = invocation.action().kind() == Action.Kind.READ;
+      boolean toAny = !shard.hasLeader() || (isRead && invocation.level() == Consistency.EVENTUAL);
+      Host host = simulation.host(toAny ? chance.pick(shard.replicas()) : shard.leader());
+      boolean first = doubtful++ == 0;
+      seenOffset = first ? seen.getOrDefault(shard.shard(), 0L) : seenOffset;
+      long offset = seenOffset;
+      simulation.deliver(
+          () -> {
+            HostedReplica replica =
+                host.table().shards().isEmpty()
+                    ? null
+                    : host.replicaOrNull(Controller.ownerOf(host.table(), key).shard());
+            if (replica != null && isRead) {
+              replica.read(
+                  invocation.key(),
+                  invocation.level(),
+                  found -> simulation.deliver(() -> onRead(found)));
+            } else if (replica != null) {
+              write(replica, offset, first);
+            }
+          });
+      // Now and then it pauses for so long that the shard is another one afterwards.
+      simulation.schedule(
+          chance.between(10_000, chance.perMille(20) ? 6_000_000 : 150_000), this::maybeRepeat);
+    }
+
+    private void maybeRepeat() {
+      if (!answered) {
+        map = chance.coin() ? simulation.controller.metadata() : map;
+        attempt();
+      }
+    }
+
+    private void write(HostedReplica replica, long offset, boolean first) {
+      ByteSource bytes = ByteSource.of(key.toByteArray());
+      String value = invocation.action().value();
+      byte[] operation =
+          value == null
+              ? Operation.delete(bytes, id, number)
+              : Operation.put(bytes, ByteSource.of(value.getBytes(UTF_8)), -ttlMillis, id, number);
+      if (invocation.level() == Consistency.EVENTUAL) {
+        Operation.markOfferable(operation);
+      }
+      HostedReplica.Writer writer =
+          new HostedReplica.Writer(
+              result -> {
+                long committed = replica.status().highWatermark();
+                simulation.deliver(
+                    () -> {
+                      seen.merge(replica.shard, committed, Math::max);
+                      onResult(result);
+                    });
+              });
+      replica.submit(
+          new Proposal(operation, invocation.level(), id, number, offset, first, writer));
+    }
+
+    private void onResult(WriteResult result) {
+      if (result instanceof WriteResult.Confirmed) {
+        simulation.count(ElasticSimulation.Event.WRITE);
+        complete(Answer.done());
+      } else if (result instanceof WriteResult.Refused refused) {
+        if (--doubtful > 0 && refused.reason() == WriteResult.Refusal.SEEN_OFFSET_TOO_OLD) {
+          complete(Answer.unknown());
+        }
+      } else if (!result.equals(
+          new WriteResult.Unknown(WriteResult.UnknownReason.LEADERSHIP_LOST))) {
+        complete(Answer.unknown());
+      }
+    }
+
+    private void onRead(@Nullable Versioned found) {
+      simulation.ledger.onRead(invocation, found);
+      complete(Answer.value(found == null ? null : found.value()));
+    }
+
+    private void complete(Answer answer) {
+      if (!answered) {
+        answered = true;
+        simulation.log(() -> invocation + ": " + answer);
+        simulation.ledger.complete(entry, answer);
+        simulation.schedule(
+            chance.between(1, simulation.hasFaults() ? 150_000 : 100), Client.this::next);
+      }
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package io.cairn.replication.simulator.elastic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.Replica;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.simulator.SimulatedStore.Versioned;
+import io.cairn.replication.simulator.Snapshot;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of a node that concern several shards. A test plants a bug by replacing one of them.
+ */
+public class ElasticParts {
+
+  ChangeResult apply(ClusterMetadata metadata, MetadataChange change) {
+    return metadata.apply(change);
+  }
+
+  void step(Replica replica, Input input, Consumer<Effect> effects) {
+    replica.step(input, effects);
+  }
+
+  /** Returns what a new shard begins with; null while the store lacks a part of the common log. */
+  @Nullable Snapshot forkOrNull(Snapshot parent, ShardKeys.Origin origin) {
+    return parent.offset() < origin.endOffset() ? null : parent;
+  }
+
+  /** True if the replicas must not hear of new metadata until the new shards are made. */
+  boolean forksFirst() {
+    return true;
+  }
+
+  boolean mayRead(ReplicaStatus status, Consistency level) {
+    return status.readRefusalOrNull(level) == null;
+  }
+
+  /** Decides, after a read has looked, whether the key still belongs to the shard. */
+  boolean stillHas(int shard, int owner) {
+    return shard == owner;
+  }
+
+  /** Returns the operation that copies a key to the neighbour. */
+  byte[] imported(String key, Versioned entry, long ttlMillis) {
+    return Operation.imported(
+        key.getBytes(UTF_8), entry.value().getBytes(UTF_8), entry.offset(), 0, ttlMillis);
+  }
+}

@@ -1,0 +1,318 @@
+package io.cairn.replication.simulator.elastic;
+
+import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.LogEnd;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeChange.Register;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.Release;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.simulator.Failure;
+import io.cairn.replication.simulator.SimulatedDisk;
+import io.cairn.replication.simulator.SimulatedLog;
+import io.cairn.replication.simulator.SimulatedStore;
+import io.cairn.replication.simulator.Snapshot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node with a folder for each shard that it holds. Opens, divides and deletes them in the order
+ * in which a real node does.
+ */
+final class Host {
+
+  /** The log and the store of a replica. They survive a crash. */
+  record Folder(SimulatedDisk log, SimulatedStore store) {
+    static Folder of(Snapshot snapshot) {
+      Folder folder = new Folder(new SimulatedDisk(), new SimulatedStore());
+      new SimulatedLog(folder.log)
+          .reset(snapshot.offset(), snapshot.previousCrc(), snapshot.previousEpoch());
+      folder.store.install(snapshot.entries(), snapshot.offset(), snapshot.clock());
+      return folder;
+    }
+  }
+
+  final ElasticSimulation simulation;
+  final int id;
+  private final Map<Integer, Folder> folders = new TreeMap<>();
+  private final Map<Integer, HostedReplica> replicas = new TreeMap<>();
+  private ProcessId self;
+  private boolean up;
+  private int opened;
+  private boolean adopting;
+  private LogSpace space = LogSpace.AVAILABLE;
+
+  /** The newest metadata that has arrived. */
+  private ClusterMetadata heard = ClusterMetadata.empty();
+
+  /** The metadata by which requests find their shards. */
+  private ClusterMetadata table = ClusterMetadata.empty();
+
+  Host(ElasticSimulation simulation, int id) {
+    this.simulation = simulation;
+    this.id = id;
+    self = new ProcessId(id, simulation.chance.uuid(), 0);
+  }
+
+  ProcessId self() {
+    return self;
+  }
+
+  ClusterMetadata table() {
+    return table;
+  }
+
+  Set<Integer> shards() {
+    return folders.keySet();
+  }
+
+  @Nullable HostedReplica replicaOrNull(int shard) {
+    return replicas.get(shard);
+  }
+
+  /** Returns the node's monotonic clock, which begins anywhere. */
+  long nanos() {
+    return 1_000 * simulation.nowMicros() + 1_000_000_000_000L * id;
+  }
+
+  long wallMillis() {
+    return 1_000_000 + simulation.nowMicros() / 1_000;
+  }
+
+  /** Runs an action later, if this process still runs then. */
+  void schedule(long afterMicros, Runnable action) {
+    long incarnation = self.incarnation();
+    simulation.schedule(
+        afterMicros,
+        () -> {
+          if (up && self.incarnation() == incarnation) {
+            action.run();
+          }
+        });
+  }
+
+  // Start and end
+
+  void start() {
+    if (!up) {
+      up = true;
+      self = new ProcessId(id, self.storeId(), self.incarnation() + 1);
+      simulation.log(() -> "n" + id + " starts with shards " + folders.keySet());
+      new TreeMap<>(folders).forEach(this::open);
+      schedule(simulation.chance.between(1, ElasticSimulation.TICK_MICROS), () -> tick(true));
+    }
+  }
+
+  private HostedReplica open(int shard, Folder folder) {
+    HostedReplica replica = new HostedReplica(this, shard, folder, opened++);
+    folders.put(shard, folder);
+    replicas.put(shard, replica);
+    replica.recover();
+    replica.step(new Input.LogSpaceChanged(space));
+    return replica;
+  }
+
+  void crash(int downMicros) {
+    if (up) {
+      simulation.log(() -> "n" + id + " crashes");
+      simulation.count(ElasticSimulation.Event.CRASH);
+      up = false;
+      adopting = false;
+      heard = ClusterMetadata.empty();
+      table = heard;
+      replicas.clear();
+      for (Folder folder : folders.values()) {
+        folder.log.crash(simulation.chance);
+        folder.store.crash(simulation.chance);
+      }
+      simulation.schedule(downMicros, this::start);
+    }
+  }
+
+  void fillDisk(int micros) {
+    setSpace(LogSpace.EXHAUSTED);
+    simulation.schedule(micros, () -> setSpace(LogSpace.AVAILABLE));
+  }
+
+  private void setSpace(LogSpace changed) {
+    space = changed;
+    replicas.values().forEach(replica -> replica.step(new Input.LogSpaceChanged(changed)));
+  }
+
+  // The controller
+
+  private void tick(boolean beats) {
+    schedule(ElasticSimulation.TICK_MICROS, () -> tick(!beats));
+    replicas.values().forEach(HostedReplica::tick);
+    if (!isRegistered()) {
+      propose(
+          new Register(
+              id,
+              self.storeId(),
+              self.incarnation(),
+              List.of("n" + id),
+              heard.version(),
+              Release.UNKNOWN));
+    }
+    if (beats) {
+      heartbeat();
+    }
+  }
+
+  private void heartbeat() {
+    List<LogEnd> ends = new ArrayList<>();
+    Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
+    replicas.forEach(
+        (shard, replica) -> {
+          ReplicaStatus status = replica.status();
+          ends.add(new LogEnd(shard, id, status.logEpoch(), status.durableEndOffset()));
+          if (status.role() == Role.LEADER) {
+            long bytes = (long) replica.store.entries().size() << 24;
+            led.put(
+                shard,
+                new Placement.ShardUsage(bytes, 0, null, status.highWatermark(), bytes == 0));
+          }
+        });
+    ProcessId from = self;
+    boolean ready = isRegistered() && !adopting;
+    long version = heard.version();
+    simulation.deliver(
+        id,
+        ElasticSimulation.CONTROLLER,
+        () -> simulation.controller.onHeartbeat(from, ready, ends, led, version));
+  }
+
+  private boolean isRegistered() {
+    NodeMetadata node = heard.nodes().get(id);
+    return node != null && node.process().equals(self);
+  }
+
+  void propose(MetadataChange change) {
+    simulation.deliver(id, ElasticSimulation.CONTROLLER, () -> simulation.controller.apply(change));
+  }
+
+  // Shards come and go
+
+  void onMetadata(ClusterMetadata newer) {
+    if (up && newer.version() > heard.version()) {
+      heard = newer;
+      maybeAdopt();
+    }
+  }
+
+  private void maybeAdopt() {
+    if (!adopting) {
+      adopting = true;
+      adopt(heard);
+    }
+  }
+
+  /**
+   * Opens one missing shard at a time. Then requests find them, and last the replicas hear of it.
+   */
+  private void adopt(ClusterMetadata metadata) {
+    for (ShardMetadata agreed : metadata.shards().values()) {
+      if (agreed.involves(id) && !replicas.containsKey(agreed.shard())) {
+        if (!simulation.parts.forksFirst()) {
+          replicas.values().forEach(replica -> replica.onMetadata(metadata));
+        }
+        schedule(
+            simulation.delayMicros(),
+            () -> {
+              maybeOpen(agreed);
+              adopt(metadata);
+            });
+        return;
+      }
+    }
+    table = metadata;
+    replicas.values().forEach(HostedReplica::onTable);
+    schedule(simulation.delayMicros(), () -> tell(metadata));
+  }
+
+  private void maybeOpen(ShardMetadata agreed) {
+    ShardKeys.Origin origin = agreed.keys().origin();
+    HostedReplica parent = origin == null ? null : replicas.get(origin.shard());
+    if (origin == null || parent == null || !parent.endsAt(origin)) {
+      Failure.require(
+          origin == null || !agreed.isr().contains(self.member()),
+          "I13: node {} is in sync, but cannot make the new shard {}",
+          id,
+          agreed.shard());
+      open(agreed.shard(), Folder.of(Snapshot.EMPTY));
+    } else if (parent.status().durableEndOffset() >= origin.endOffset()) {
+      parent.step(new Input.Committed(origin.endOffset()));
+      Snapshot fork = simulation.parts.forkOrNull(parent.snapshot(), origin);
+      if (fork != null) {
+        simulation.log(() -> "n" + id + " makes shard " + agreed.shard() + " at " + origin);
+        open(agreed.shard(), Folder.of(fork))
+            .step(new Input.EarlierWrites(parent.replica.copyRetryWindow()));
+      }
+    }
+  }
+
+  /**
+   * Tells the replicas in the order of their numbers, so a divided shard comes before the new one.
+   */
+  private void tell(ClusterMetadata metadata) {
+    for (HostedReplica replica : List.copyOf(replicas.values())) {
+      replica.onMetadata(metadata);
+      ShardMetadata agreed = metadata.shards().get(replica.shard);
+      boolean isLeft = agreed == null ? metadata.isMerged(replica.shard) : !agreed.involves(id);
+      if (isLeft && replica.status().role() == Role.FOLLOWER) {
+        simulation.log(() -> "n" + id + " deletes shard " + replica.shard);
+        replica.step(new Input.Withdraw());
+        replicas.remove(replica.shard);
+        folders.remove(replica.shard);
+        if (agreed != null) {
+          simulation.count(ElasticSimulation.Event.MOVE);
+        }
+      }
+    }
+    adopting = false;
+    if (heard.version() > metadata.version()) {
+      maybeAdopt();
+    }
+  }
+
+  /**
+   * Replaces a replica by a copy of the leader's store, unless the node is no longer to hold it.
+   */
+  void fetch(HostedReplica replica) {
+    ShardMetadata agreed = heard.shards().get(replica.shard);
+    HostedReplica source =
+        agreed == null || !agreed.hasLeader()
+            ? null
+            : simulation.host(agreed.leader()).replicaOrNull(replica.shard);
+    if (agreed == null || !agreed.involves(id)) {
+      replica.later(() -> reopen(replica, replica.folder));
+    } else if (source == null || source.status().role() != Role.LEADER) {
+      schedule(ElasticSimulation.TICK_MICROS, () -> fetch(replica));
+    } else {
+      simulation.count(ElasticSimulation.Event.SNAPSHOT);
+      Folder copy = Folder.of(source.snapshot());
+      replica.later(() -> reopen(replica, copy));
+    }
+  }
+
+  /** A node does not reopen a shard while it opens others. */
+  private void reopen(HostedReplica old, Folder folder) {
+    if (adopting) {
+      schedule(ElasticSimulation.TICK_MICROS, () -> reopen(old, folder));
+    } else {
+      open(old.shard, folder).onMetadata(table);
+      maybeAdopt();
+    }
+  }
+}
