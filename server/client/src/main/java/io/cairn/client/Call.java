@@ -7,6 +7,7 @@ import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> {
 
   private static final String BY_CALLER = "The caller cancelled the call.";
+
+  /** A call that waits for a leader makes its last attempt so long before its deadline. */
+  private static final long LAST_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ClientState client;
   private final Rpc<Q, A, R> rpc;
@@ -257,6 +261,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
       return;
     }
     long pauseNanos = route.pauseNanos(node, failure);
+    if (route.awaitsLeader() && leftNanos() > 2 * LAST_ATTEMPT_NANOS) {
+      pauseNanos = Math.min(pauseNanos, leftNanos() - LAST_ATTEMPT_NANOS);
+    }
     if (pauseNanos < leftNanos()) {
       client.waiting().retryLater(this, pauseNanos);
     } else {

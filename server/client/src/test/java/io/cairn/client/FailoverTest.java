@@ -385,6 +385,18 @@ class FailoverTest {
         .hasMessageStartingWith("The node says NOT_ENOUGH_REPLICAS. Tried ");
   }
 
+  /** The pauses grow to a second, and a leader may come in the last one. */
+  @Test
+  void aCallWithoutALeaderUsesItsWholeDeadline() {
+    node(0).faults.addAll(Collections.nCopies(1000, FakeNode.refuse(Failure.NOT_SERVING)));
+    long end = fixture.timer.nanoTime() + TimeUnit.SECONDS.toNanos(15);
+
+    assertThatThrownBy(() -> client.put(KEY, VALUE)).isInstanceOf(UnavailableException.class);
+
+    assertThat(end - fixture.timer.nanoTime())
+        .isLessThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(200));
+  }
+
   @Test
   void anOffsetThatIsTooOldIsAskedOfTheLeader() {
     cluster.lead(0, 1);
