@@ -339,6 +339,7 @@ final class Feeds implements AutoCloseable {
   /** Lets time pass for all feeds. Does not wait. */
   void tick() {
     byShard.values().forEach(ShardFeeds::tick);
+    byShard.keySet().removeIf(shard -> around.shards().openOrNull(shard) == null); // it was merged
     long nowNanos = System.nanoTime();
     open.forEach(subscription -> subscription.tick(nowNanos));
   }

@@ -89,8 +89,13 @@ public final class Commits implements AutoCloseable {
   private void tick() {
     if (around.shards().table().metadata().nextNumber() > 1) { // also if the others are merged
       run(calls::onTick);
-      run(() -> shards.values().forEach(ShardCommit::onTick));
+      run(this::tickShards);
     }
+  }
+
+  private void tickShards() {
+    shards.values().forEach(ShardCommit::onTick);
+    shards.values().removeIf(commit -> !commit.shard.isHeld() && isMerged(commit.shard.number()));
   }
 
   /**

@@ -1,8 +1,8 @@
 package io.cairn.node.shard;
 
 import io.cairn.replication.core.Invariant;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ public final class FailStop {
 
   private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
   private final Consumer<Failure> onFailure;
-  private final List<Runnable> wakeUps = new CopyOnWriteArrayList<>();
+  private final Set<Runnable> wakeUps = ConcurrentHashMap.newKeySet();
 
   /**
    * @param onFailure called once, on the thread that found the failure, so it must not wait for
@@ -52,6 +52,11 @@ public final class FailStop {
    */
   void onFailureWake(Runnable wakeUp) {
     wakeUps.add(wakeUp);
+  }
+
+  /** Lets go of a callback whose thread has ended, and so of all that the thread had. */
+  void forget(Runnable wakeUp) {
+    wakeUps.remove(wakeUp);
   }
 
   public boolean hasFailed() {

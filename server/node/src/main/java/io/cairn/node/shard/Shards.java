@@ -276,6 +276,9 @@ public final class Shards {
   void adopt(ClusterMetadata metadata) {
     metadata.shards().forEach((number, agreed) -> shard(number).onKeys(agreed.keys()));
     table = ShardTable.of(metadata, open.values());
+    for (Map<Integer, ?> byShard : List.<Map<Integer, ?>>of(serving, commits, opened, open)) {
+      byShard.keySet().removeIf(number -> metadata.isMerged(number) && !isHeld(number));
+    }
   }
 
   boolean isHeld(int number) {

@@ -34,6 +34,7 @@ abstract class Worker<T> {
   private final FailStop failStop;
   private final long patienceNanos;
   private final OnDemandThread thread;
+  private final Runnable wakeUp;
 
   /** Held by the thread that does the work. */
   private final AtomicBoolean turn = new AtomicBoolean();
@@ -62,7 +63,8 @@ abstract class Worker<T> {
     this.failStop = failStop;
     this.patienceNanos = patienceNanos;
     thread = new OnDemandThread(name, this::loop);
-    failStop.onFailureWake(thread::wake);
+    wakeUp = thread::wake;
+    failStop.onFailureWake(wakeUp);
   }
 
   /**
@@ -250,6 +252,7 @@ abstract class Worker<T> {
         end(items);
         ended = true;
       }
+      failStop.forget(wakeUp);
       endAgain();
     } catch (Throwable failure) {
       failStop.fail(name + " failed", failure);

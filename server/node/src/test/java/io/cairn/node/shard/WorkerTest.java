@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,27 @@ class WorkerTest {
     worker.stop();
     worker.join();
     assertThat(worker.done).containsExactly(1);
+  }
+
+  /** Replicas come and go for as long as a node runs, and each has megabytes of buffers. */
+  @Test
+  void nobodyHoldsOnToAWorkerThatHasEnded() {
+    WeakReference<Recorder> ended = new WeakReference<>(ended());
+    await()
+        .atMost(LIMIT)
+        .until(
+            () -> {
+              System.gc();
+              return ended.get() == null;
+            });
+  }
+
+  private Recorder ended() {
+    Recorder worker = new Recorder();
+    worker.start();
+    worker.stop();
+    worker.join();
+    return worker;
   }
 
   @Test
