@@ -16,6 +16,11 @@ import org.rocksdb.RocksDBException;
 /** Reads the applied offset of a checkpoint, which proves that it can be opened. */
 final class CheckpointReader {
 
+  /**
+   * Without a limit RocksDB reads the index of every file, while the calls of a divided shard wait.
+   */
+  private static final int OPEN_FILES = 20;
+
   private CheckpointReader() {}
 
   static long appliedOffset(Path directory) throws RocksDBException, IOException {
@@ -24,7 +29,8 @@ final class CheckpointReader {
             new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY),
             new ColumnFamilyDescriptor(StoreFormat.META_FAMILY.getBytes(StandardCharsets.UTF_8)));
     List<ColumnFamilyHandle> handles = new ArrayList<>();
-    try (DBOptions options = new DBOptions();
+    try (DBOptions options =
+            new DBOptions().setMaxOpenFiles(OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
         RocksDB copy = RocksDB.openReadOnly(options, directory.toString(), families, handles)) {
       try {
         byte[] value = copy.get(handles.get(1), StoreFormat.APPLIED_KEY);
