@@ -10,8 +10,6 @@
   <name>Cairn reliability run</name>
 
   <properties>
-    <!-- The clients of these tests run for minutes, so they have the better compiler. -->
-    <tests.jvm>-XX:+UseSerialGC</tests.jvm>
     <tests.programs.forks>2</tests.programs.forks>
   </properties>
 

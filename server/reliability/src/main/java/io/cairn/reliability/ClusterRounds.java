@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a cluster under load in rounds. Each round has some seconds of faults. Then all nodes must
@@ -34,6 +35,8 @@ final class ClusterRounds implements AutoCloseable {
   private final FaultyCluster cluster;
   private final List<CairnClient> clients = new ArrayList<>();
   private final ClusterReport report = new ClusterReport();
+  private final ColdKeys cold;
+  private @Nullable Reshaper reshaper;
 
   /**
    * @param withDisks true if each node gets its own file system
@@ -59,14 +62,18 @@ final class ClusterRounds implements AutoCloseable {
               .deadline(Duration.ofSeconds(8))
               .build());
     }
+    cold = new ColdKeys(clients.get(0));
   }
 
   /**
    * Runs rounds with random faults from this list, until the time has passed or a round has failed.
+   *
+   * @param reshapes true if a {@link Reshaper} runs beside the faults
    */
-  ClusterReport run(List<String> names, Duration duration) throws Exception {
+  ClusterReport run(List<String> names, boolean reshapes, Duration duration) throws Exception {
     long begin = System.nanoTime();
     start();
+    reshaper = reshapes ? new Reshaper(cluster, new Random(random.nextLong())) : null;
     while (report.good() && System.nanoTime() - begin < duration.toNanos()) {
       long faultsEnd = System.nanoTime() + FAULTS_OF_A_ROUND_NANOS;
       round(() -> System.nanoTime() < faultsEnd ? names.get(random.nextInt(names.size())) : "");
@@ -87,6 +94,7 @@ final class ClusterRounds implements AutoCloseable {
   private void start() throws IOException {
     cluster.startAll();
     cluster.awaitInSync(WHOLE_AGAIN_SECONDS);
+    cold.write();
   }
 
   /** Stops all nodes, and checks that their logs contain each write once. */
@@ -141,8 +149,11 @@ final class ClusterRounds implements AutoCloseable {
             report.failovers(),
             story);
     List<String> violations = new ArrayList<>();
-    List<String> lost = List.of();
+    List<String> lost = new ArrayList<>();
     long checked = 0;
+    if (reshaper != null) {
+      reshaper.resume();
+    }
     try {
       for (String name = faults.next(); !name.isEmpty(); name = faults.next()) {
         strike(name, stage);
@@ -152,6 +163,9 @@ final class ClusterRounds implements AutoCloseable {
       violations.add(String.valueOf(never.getMessage()));
     } finally {
       cluster.wires().heal();
+      if (reshaper != null) {
+        reshaper.pause();
+      }
       users.stop();
       for (SingleNodeUser user : ofOneNode) {
         user.stop();
@@ -171,7 +185,11 @@ final class ClusterRounds implements AutoCloseable {
         violations.addAll(transfers.check(clients.get(0)));
         violations.addAll(overShards.check(clients.get(0)));
         violations.addAll(appends.check(clients.get(0)));
-        lost = found.lost();
+        lost.addAll(found.lost());
+        lost.addAll(cold.lost());
+        if (reshaper != null) {
+          stage.tell(reshaper.summary());
+        }
         checked = found.operations();
       } catch (FaultyCluster.NotInTimeException never) {
         violations.add(String.valueOf(never.getMessage()));

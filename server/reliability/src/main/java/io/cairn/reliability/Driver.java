@@ -4,6 +4,7 @@ import io.cairn.reliability.Experiment.Report;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
@@ -44,7 +45,12 @@ public final class Driver {
       throw new IllegalArgumentException("NODES is " + nodes + ": the cluster has 3 or 5.");
     }
     boolean all = args.length < 6 || args[5].equals("all");
-    List<String> names = all ? Nemeses.possible() : List.of(args[5].split(",", -1));
+    List<String> names =
+        new ArrayList<>(all ? Nemeses.possible() : List.of(args[5].split(",", -1)));
+    boolean reshapes = names.remove(Reshaper.NAME);
+    if (names.isEmpty()) {
+      throw new IllegalArgumentException(Reshaper.NAME + " runs beside faults: name one too.");
+    }
     names.forEach(Nemeses::named);
     long seed = args.length > 6 ? Long.parseLong(args[6]) : new Random().nextLong();
     System.out.printf(
@@ -57,7 +63,7 @@ public final class Driver {
     Experiment experiment = new Experiment(cairn, directory, new Random(seed), System.out);
     try (ClusterRounds rounds =
         new ClusterRounds(experiment, nodes, seed, Nemeses.needDisks(names))) {
-      ClusterReport report = rounds.run(names, duration);
+      ClusterReport report = rounds.run(names, reshapes, duration);
       System.out.println("cluster: " + report);
       return report.good();
     }

@@ -16,7 +16,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -43,6 +45,7 @@ final class FaultyCluster implements AutoCloseable {
   private final int nodes;
   private final List<ClusterMember> members = new ArrayList<>();
   private final ClusterMember spare;
+  private final Set<String> starts = new ConcurrentSkipListSet<>(FIRST_STARTS);
   private Wires wires;
 
   /**
@@ -198,6 +201,7 @@ final class FaultyCluster implements AutoCloseable {
           found[0] = newestOrNull();
           return found[0] != null && found[0].getShardsCount() >= SHARDS;
         });
+    found[0].getShardsList().forEach(shard -> starts.add(shard.getStart().toStringUtf8()));
     return found[0];
   }
 
@@ -215,9 +219,10 @@ final class FaultyCluster implements AutoCloseable {
     return newest;
   }
 
-  /** Returns the first keys of the shards. */
+  /** Returns all keys at which a shard was seen to begin, also if it was merged since. */
   List<String> starts() {
-    return view().getShardsList().stream().map(shard -> shard.getStart().toStringUtf8()).toList();
+    view();
+    return List.copyOf(starts);
   }
 
   /** Waits until the shard has a leader, and returns its number. */
@@ -290,7 +295,7 @@ final class FaultyCluster implements AutoCloseable {
         throw new NotInTimeException(
             "waited " + limitSeconds + " s in vain for " + what + "; " + describeAll());
       }
-      NodeProcess.pauseMillis(50);
+      NodeProcess.pauseMillis(200);
     }
   }
 

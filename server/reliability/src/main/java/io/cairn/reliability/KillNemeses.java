@@ -70,7 +70,9 @@ final class KillNemeses {
       int controller = stage.cluster().awaitController();
       DescribeResponse view = stage.cluster().view();
       Optional<ShardDescription> led =
-          view.getShardsList().stream().filter(s -> s.getLeader() == controller).findFirst();
+          view.getShardsList().stream()
+              .filter(s -> s.getShard() < FaultyCluster.SHARDS && s.getLeader() == controller)
+              .findFirst();
       if (led.isPresent()) {
         stage.killLeader(led.get().getShard(), controller, true);
       } else {

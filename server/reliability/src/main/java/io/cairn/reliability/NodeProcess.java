@@ -129,7 +129,7 @@ final class NodeProcess implements AutoCloseable {
               e);
         }
         channel.resetConnectBackoff();
-        pauseMillis(20);
+        pauseMillis(100);
       }
     }
   }

@@ -95,34 +95,34 @@ final class OperatorNemeses {
     return view.getShardsList().stream().anyMatch(shard -> shard.getStart().equals(at));
   }
 
-  /** Has a shard made that has no keys, and waits until the cluster has merged it again. */
+  /** Has a shard made of the {@link ColdKeys}, and waits until the cluster has merged it again. */
   static final class Merge implements Nemesis {
-    private static final ByteString BEHIND_ALL_KEYS = ByteString.copyFromUtf8("~");
+    private static final ByteString START = ByteString.copyFromUtf8(ColdKeys.PREFIX);
 
     @Override
     public void strike(Stage stage) throws Exception {
       FaultyCluster cluster = stage.cluster();
-      stage.tell("an empty shard is made, and merged");
+      stage.tell("an unused shard is made, and merged");
       change(
           cluster,
-          ChangeRequest.newBuilder()
-              .setSplitShard(SplitShard.newBuilder().setAt(BEHIND_ALL_KEYS))
-              .build());
-      cluster.await("an empty shard", 60, () -> begins(cluster.view(), BEHIND_ALL_KEYS));
-      change(cluster, mergeAfter("500ms"));
+          ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(START)).build());
+      cluster.await("an unused shard", 60, () -> begins(cluster.view(), START));
+      setMergeAfter(cluster, "500ms");
       if (stage.random().nextBoolean()) {
         stage.pause(0, 3_000);
         transfer(stage, stage.anyShard());
       }
-      cluster.await("its end", 90, () -> !begins(cluster.view(), BEHIND_ALL_KEYS));
-      change(cluster, mergeAfter("0"));
+      cluster.await("its end", 90, () -> !begins(cluster.view(), START));
+      setMergeAfter(cluster, "0");
     }
+  }
 
-    private static ChangeRequest mergeAfter(String value) {
-      return ChangeRequest.newBuilder()
-          .setSetSetting(SetSetting.newBuilder().setName("merge-after").setValue(value))
-          .build();
-    }
+  static void setMergeAfter(FaultyCluster cluster, String value) {
+    change(
+        cluster,
+        ChangeRequest.newBuilder()
+            .setSetSetting(SetSetting.newBuilder().setName("merge-after").setValue(value))
+            .build());
   }
 
   /** Changes the read lease, or turns it off. */

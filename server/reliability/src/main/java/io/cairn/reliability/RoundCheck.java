@@ -33,7 +33,7 @@ final class RoundCheck {
   private final List<String> lost = new ArrayList<>();
   private long operations;
 
-  /** The first keys of the shards. Keys that are in one shard now have always been in one. */
+  /** All keys at which a shard has begun. Keys between two of them have always been in one. */
   private final List<String> starts;
 
   private RoundCheck(Recorder recorder, List<String> starts) {
@@ -78,7 +78,7 @@ final class RoundCheck {
   }
 
   /**
-   * Waits until all nodes have the same content, and returns it. EVENTUAL reads show each node's
+   * Waits until all replicas have the same content, and returns it. EVENTUAL reads show each node's
    * own data.
    */
   private Map<String, Entry> agreedContent(FaultyCluster cluster) {
@@ -88,7 +88,7 @@ final class RoundCheck {
           "equal contents of all nodes",
           30,
           () -> {
-            cluster.members().forEach(m -> states.put(m.nodeId(), content(m)));
+            readReplicas(cluster, states);
             return ConvergenceChecker.check(states).isOk();
           });
     } catch (FaultyCluster.NotInTimeException differ) {
@@ -97,7 +97,29 @@ final class RoundCheck {
     return states.getOrDefault(1, Map.of());
   }
 
-  private Map<String, Entry> content(ClusterMember member) {
+  /** Reads the first replica of each shard into the first state, and so on. */
+  private static void readReplicas(FaultyCluster cluster, Map<Integer, Map<String, Entry>> states) {
+    states.clear();
+    TreeMap<String, List<Integer>> replicas = new TreeMap<>();
+    cluster
+        .view()
+        .getShardsList()
+        .forEach(shard -> replicas.put(shard.getStart().toStringUtf8(), shard.getReplicasList()));
+    int most = replicas.values().stream().mapToInt(List::size).max().orElseThrow();
+    replicas.putIfAbsent(Registers.END, List.of());
+    String start = Registers.FIRST;
+    for (String end : replicas.subMap(start, false, Registers.END, true).keySet()) {
+      List<Integer> nodes = replicas.floorEntry(start).getValue();
+      for (int i = 0; i < most; i++) {
+        states
+            .computeIfAbsent(i + 1, unused -> new HashMap<>())
+            .putAll(content(cluster.member(nodes.get(i % nodes.size())), start, end));
+      }
+      start = end;
+    }
+  }
+
+  private static Map<String, Entry> content(ClusterMember member, String start, String end) {
     Map<String, Entry> content = new HashMap<>();
     try {
       Iterator<ScanResponse> chunks =
@@ -107,8 +129,8 @@ final class RoundCheck {
                   ScanRequest.newBuilder()
                       .setRange(
                           KeyRange.newBuilder()
-                              .setStart(ByteString.copyFromUtf8(Registers.FIRST))
-                              .setEnd(ByteString.copyFromUtf8(Registers.END)))
+                              .setStart(ByteString.copyFromUtf8(start))
+                              .setEnd(ByteString.copyFromUtf8(end)))
                       .setConsistency(io.cairn.v1.Consistency.CONSISTENCY_EVENTUAL)
                       .build());
       chunks.forEachRemaining(
