@@ -47,7 +47,7 @@
 # What may fail together with this node, such as its rack or data centre. The replicas of a shard are in different zones if there are enough. Empty: nothing.
 #cluster.zone: ""
 
-# After this time without a word from a node, it is taken to have failed: others take over what it leads.
+# After this time without a word from a node, it is taken to have failed: others take over what it leads. Up to 8 times as long for nodes with hundreds of shards.
 # 200ms to 10m
 #cluster.failure-timeout: 1s
 

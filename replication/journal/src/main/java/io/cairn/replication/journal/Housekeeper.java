@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +31,12 @@ final class Housekeeper implements AutoCloseable {
 
   /** Pause before the next segment is filled. It leaves the disk to a new epoch's first writes. */
   private static final long REST_NANOS = 1_000_000_000;
+
+  /**
+   * Only so many quiet logs of a process work ahead at a time; the others try again in their next
+   * turn. After a failover hundreds want to, and would take the processors from the heartbeats.
+   */
+  private static final Semaphore QUIET_AT_WORK = new Semaphore(2);
 
   private final Path directory;
 
@@ -208,6 +215,10 @@ final class Housekeeper implements AutoCloseable {
   private void turn() throws IOException {
     runChores();
     lookAtSpace();
+    boolean isQuiet = appendedSoFar() < LEAST_AHEAD_BYTES;
+    if (isQuiet && !QUIET_AT_WORK.tryAcquire()) {
+      return;
+    }
     try {
       fillAhead();
       failedWithRoom = false;
@@ -220,6 +231,10 @@ final class Housekeeper implements AutoCloseable {
         throw e;
       }
       failedWithRoom = hasRoomToFill();
+    } finally {
+      if (isQuiet) {
+        QUIET_AT_WORK.release();
+      }
     }
   }
 

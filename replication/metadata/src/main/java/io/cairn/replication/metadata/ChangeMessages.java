@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MergeChange;
@@ -19,6 +20,7 @@ import io.cairn.replication.metadata.v1.CancelAdd;
 import io.cairn.replication.metadata.v1.CreateShard;
 import io.cairn.replication.metadata.v1.CreateShards;
 import io.cairn.replication.metadata.v1.Elect;
+import io.cairn.replication.metadata.v1.IsrChanges;
 import io.cairn.replication.metadata.v1.LeaderChange;
 import io.cairn.replication.metadata.v1.Leave;
 import io.cairn.replication.metadata.v1.Merge;
@@ -109,6 +111,14 @@ final class ChangeMessages {
                 candidate.nodeId(), candidate.storeId(), candidate.incarnation()));
       }
       return message().setAlterIsr(alterIsr);
+    }
+
+    @Override
+    public MetadataChangeMessage.Builder isrBatch(IsrBatch batch) {
+      IsrChanges.Builder all = IsrChanges.newBuilder();
+      batch.changes().forEach(change -> all.addChanges(alterIsr(change).getAlterIsr()));
+      batch.elections().forEach(election -> all.addElections(elect(election).getElect()));
+      return message().setIsrBatch(all);
     }
 
     @Override
@@ -288,6 +298,14 @@ final class ChangeMessages {
       case LEAVE ->
           new NodeChange.Leave(message.getLeave().getNodeId(), message.getLeave().getLeaving());
       case ALTER_ISR -> alterIsr(message.getAlterIsr());
+      case ISR_BATCH ->
+          new IsrBatch(
+              message.getIsrBatch().getChangesList().stream()
+                  .map(ChangeMessages::alterIsr)
+                  .toList(),
+              message.getIsrBatch().getElectionsList().stream()
+                  .map(ChangeMessages::elect)
+                  .toList());
       case TRANSFER -> {
         LeaderChange transfer = message.getTransfer();
         yield new IsrChange.Transfer(
@@ -297,11 +315,7 @@ final class ChangeMessages {
         LeaderChange force = message.getForceLeader();
         yield new IsrChange.ForceLeader(force.getShard(), force.getEpoch(), force.getTarget());
       }
-      case ELECT -> {
-        Elect elect = message.getElect();
-        yield new IsrChange.Elect(
-            elect.getShard(), elect.getEpoch(), knownEnds(elect.getKnownEndsList()));
-      }
+      case ELECT -> elect(message.getElect());
       case RESIGN -> {
         Resign resign = message.getResign();
         yield new IsrChange.Resign(resign.getShard(), resign.getLeader(), resign.getEpoch());
@@ -406,6 +420,11 @@ final class ChangeMessages {
                 new LogEnd(
                     end.getShard(), end.getNodeId(), end.getLastEpoch(), end.getDurableEndOffset()))
         .toList();
+  }
+
+  private static IsrChange.Elect elect(Elect message) {
+    return new IsrChange.Elect(
+        message.getShard(), message.getEpoch(), knownEnds(message.getKnownEndsList()));
   }
 
   private static IsrChange.AlterIsr alterIsr(AlterIsr message) {

@@ -12,6 +12,7 @@ import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -198,6 +199,17 @@ class MetadataCodecProperties {
             Combinators.combine(ints, ids, longs, ends).as(NodeChange.Failed::new),
             ints.map(NodeChange.Remove::new),
             Combinators.combine(ints, ints, longs, longs, isr).as(IsrChange.AlterIsr::new),
+            Combinators.combine(ints, ints, longs, longs, isr)
+                .as(IsrChange.AlterIsr::new)
+                .list()
+                .ofMaxSize(3)
+                .flatMap(
+                    changes ->
+                        Combinators.combine(ints, longs, ends)
+                            .as(IsrChange.Elect::new)
+                            .list()
+                            .ofMaxSize(3)
+                            .map(elections -> new IsrBatch(changes, elections))),
             Combinators.combine(ints, longs, ints).as(IsrChange.Transfer::new),
             Combinators.combine(ints, longs, ints).as(IsrChange.ForceLeader::new),
             Combinators.combine(ints, ints.list().ofMaxSize(3), longs)

@@ -89,6 +89,7 @@ final class ControllerRole {
   void onMetadata(ClusterMetadata newer) {
     metadata = newer;
     detector.onMetadata(newer);
+    watch.onPatience(newer.patience());
     levelRise.onMetadata(newer);
   }
 
@@ -115,6 +116,13 @@ final class ControllerRole {
       onHint(from.nodeId(), suspect);
     }
     maybeCampaign();
+  }
+
+  /** See {@link FailureDetector#onSignOfLife}. */
+  void onSignOfLife(ProcessId from) {
+    if (detector.onSignOfLife(from)) {
+      watch.onHeartbeat(from.nodeId());
+    }
   }
 
   /** Handles what a process, which may be this one, reports about itself. */

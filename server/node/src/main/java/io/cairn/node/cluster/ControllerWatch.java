@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 
 /**
@@ -11,6 +12,7 @@ final class ControllerWatch {
   private final int timeoutTicks;
   private int controller = NodeMetadata.NONE;
   private int silentTicks;
+  private int patience = 1;
 
   /**
    * @param self the id of this node
@@ -19,6 +21,11 @@ final class ControllerWatch {
   ControllerWatch(int self, int timeoutTicks) {
     this.self = self;
     this.timeoutTicks = timeoutTicks;
+  }
+
+  /** See {@link ClusterMetadata#patience}. */
+  void onPatience(int timeouts) {
+    patience = timeouts;
   }
 
   void onHeartbeat(int nodeId) {
@@ -40,10 +47,12 @@ final class ControllerWatch {
       silentTicks = 0;
       return false;
     }
-    if (controller == self || controller == NodeMetadata.NONE || silentTicks >= timeoutTicks) {
+    if (controller == self
+        || controller == NodeMetadata.NONE
+        || silentTicks >= patience * timeoutTicks) {
       return false;
     }
     silentTicks += elapsedTicks;
-    return silentTicks >= timeoutTicks;
+    return silentTicks >= patience * timeoutTicks;
   }
 }

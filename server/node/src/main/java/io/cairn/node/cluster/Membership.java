@@ -8,9 +8,12 @@ import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.LevelCheck;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrBatch;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LevelRise;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
@@ -21,7 +24,11 @@ import io.cairn.replication.core.metadata.Registration;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -44,6 +51,7 @@ final class Membership {
   /** Longest wait for the end of this node's previous process, in failure timeouts. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
+  private static final int BATCH_TICKS = 5;
   private static final long ADOPT_AGAIN_MILLIS = 1_000;
   private static final long LEVEL_AGAIN_MILLIS = 1_000;
 
@@ -81,12 +89,26 @@ final class Membership {
   /** The newest metadata that the cluster's thread has yet to look at. It skips those between. */
   private final AtomicReference<@Nullable ClusterMetadata> heard = new AtomicReference<>();
 
+  /** The processes whose shards have sent something since the last tick. */
+  private final Set<ProcessId> senders = ConcurrentHashMap.newKeySet();
+
   private volatile boolean leaving;
   private volatile boolean registered; // written only by the cluster's thread
 
   // Used only by the cluster's thread
   private ClusterMetadata metadata = ClusterMetadata.empty();
-  private boolean adopting;
+
+  /** The newest metadata that all shards have got. */
+  private ClusterMetadata told = metadata;
+
+  /** The metadata for which shards are being opened or deleted; null if none are. */
+  private @Nullable ClusterMetadata adopting;
+
+  /** The proposals of leaders that wait for the answer to earlier ones, but not for long. */
+  private final Map<Integer, AlterIsr> gathered = new TreeMap<>();
+
+  private int unansweredBatches;
+  private int ticksSinceBatch;
   private long lastTickNanos = System.nanoTime();
 
   /**
@@ -144,6 +166,31 @@ final class Membership {
                 }));
   }
 
+  /** Proposes the in-sync replicas of a shard, together with those of others. Any thread. */
+  void proposeIsr(AlterIsr change) {
+    thread.run(
+        () -> {
+          gathered.put(change.shard(), change);
+          if (unansweredBatches == 0) {
+            maybeProposeGathered();
+          }
+        });
+  }
+
+  private void maybeProposeGathered() {
+    if (!gathered.isEmpty()) {
+      unansweredBatches++;
+      ticksSinceBatch = 0;
+      propose(
+          new IsrBatch(List.copyOf(gathered.values()), List.of()),
+          result -> {
+            unansweredBatches--;
+            maybeProposeGathered();
+          });
+      gathered.clear();
+    }
+  }
+
   /** True if the cluster has registered this process, as far as this node knows. */
   boolean isRegistered() {
     return registered;
@@ -179,6 +226,11 @@ final class Membership {
 
   void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
     thread.run(() -> heartbeats.onHeartbeat(from, heartbeat));
+  }
+
+  /** A message of a shard has come. On a busy connection heartbeats are late, or are not sent. */
+  void onSignOfLife(ProcessId from) {
+    senders.add(from);
   }
 
   /** The connection to a process broke. */
@@ -282,24 +334,28 @@ final class Membership {
 
   /**
    * Passes the metadata to the shards. Before that, shards that come to this node are opened, and
-   * those that have left it are deleted.
+   * those that have left it are deleted. That can take long, so the others do not wait for it: one
+   * of them may have lost its leader.
    */
   private void tellShards() {
-    if (adopting) {
-      return;
+    if (adopting == null
+        && !metadata.shards().isEmpty()
+        && !shards.adopt(metadata, this::onAdopted)) {
+      adopting = metadata;
     }
-    adopting = !metadata.shards().isEmpty() && !shards.adopt(metadata, this::onAdopted);
-    if (!adopting) {
-      ClusterMetadata newest = metadata;
-      shards.all().forEach(shard -> shard.onMetadata(newest));
+    for (Shard shard : shards.all()) {
+      if (adopting == null || metadata.isUntouched(shard.number(), self.nodeId(), told, adopting)) {
+        shard.onMetadata(metadata);
+      }
     }
+    told = adopting == null ? metadata : told;
   }
 
   private void onAdopted(boolean done) {
     thread.runAfter(
         done ? 0 : ADOPT_AGAIN_MILLIS,
         () -> {
-          adopting = false;
+          adopting = null;
           tellShards();
         });
   }
@@ -331,8 +387,15 @@ final class Membership {
     if (!registered && !leaving) {
       register();
     }
+    if (++ticksSinceBatch >= BATCH_TICKS) {
+      maybeProposeGathered();
+    }
     if (heartbeats.tick()) {
       sendHeartbeat();
+    }
+    for (ProcessId sender : senders) {
+      senders.remove(sender);
+      controllerRole.onSignOfLife(sender);
     }
     int lost = controllerRole.lostControllerOrNone(elapsed);
     if (lost != NodeMetadata.NONE) {
@@ -388,7 +451,7 @@ final class Membership {
   }
 
   private void sendHeartbeat() {
-    heartbeats.send(registered && !adopting, leaving, metadata);
+    heartbeats.send(registered && adopting == null, leaving, metadata);
   }
 
   // Stopping

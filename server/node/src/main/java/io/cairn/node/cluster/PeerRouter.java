@@ -102,7 +102,10 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
     if (isNew(change.shard(), change.isr())) {
       LOG.info("Shard {}: proposes the in-sync replicas {}", change.shard(), change.isr());
     }
-    proposeToQuorum(change.shard(), change);
+    Membership started = membership;
+    if (started != null) {
+      started.proposeIsr(change);
+    }
   }
 
   @Override
@@ -171,6 +174,10 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
         started.onMessage(from.nodeId(), message.getCommit());
       }
       return;
+    }
+    Membership joined = membership;
+    if (joined != null) {
+      joined.onSignOfLife(from);
     }
     Shards opened = shards;
     Shard shard = opened == null ? null : opened.openOrNull(message.getShard());

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts texts into a configuration. Collects all problems before it throws. */
 final class ConfigReader {
-  private static final int MAX_SPLIT_KEYS = 255;
+  private static final int MAX_SPLIT_KEYS = 1_000;
 
   private final Map<Setting, LoadedConfig.Value> values = new HashMap<>();
   private final List<String> problems;

@@ -114,7 +114,8 @@ public final class Settings {
           200,
           600_000,
           "After this time without a word from a node, it is taken to have failed: others take"
-              + " over what it leads.");
+              + " over what it leads."
+              + " Up to 8 times as long for nodes with hundreds of shards.");
   public static final Setting LAG_TIMEOUT =
       duration(
           "replication.lag-timeout",

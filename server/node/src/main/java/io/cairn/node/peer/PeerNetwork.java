@@ -58,6 +58,11 @@ public final class PeerNetwork implements AutoCloseable {
   /** Short, to notice a node that hangs, because its connections stay open. */
   private static final long KEEP_ALIVE_SECONDS = 2;
 
+  /**
+   * The answer to a ping waits behind all other messages. A busy node must keep its connections.
+   */
+  private static final long ANSWER_SECONDS = 8;
+
   /** Limits the wait at an address without a machine, where nobody refuses the connection. */
   private static final int CONNECT_MILLIS = 2_000;
 
@@ -95,7 +100,7 @@ public final class PeerNetwork implements AutoCloseable {
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES)
               .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-              .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+              .keepAliveTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
               .permitKeepAliveTime(1, TimeUnit.SECONDS)
               .permitKeepAliveWithoutCalls(true)
               .addService(service)
@@ -200,7 +205,7 @@ public final class PeerNetwork implements AutoCloseable {
         .directExecutor()
         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
         .keepAliveWithoutCalls(true)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
         .build();

@@ -115,9 +115,13 @@ final class Adoption {
     Set<Shard> divided = new LinkedHashSet<>();
     for (ShardMetadata agreed : metadata.shards().values()) {
       ShardKeys.Origin origin = agreed.keys().origin();
+      // Once the old shard has heard of the division, its log and its store may move on at any
+      // time.
       Shard other =
-          origin == null || !shards.isHeld(origin.shard()) ? null : shards.shard(origin.shard());
-      if (other != null && !known.contains(agreed.shard())) {
+          origin == null || known.contains(agreed.shard()) || !shards.isHeld(origin.shard())
+              ? null
+              : shards.shard(origin.shard());
+      if (other != null) {
         divided.add(other); // the new shard may be open already, if the disk was full before
       }
       if (ending.getAsBoolean() || !isMissing(agreed)) {
@@ -131,7 +135,6 @@ final class Adoption {
       shard.start();
       if (other != null) {
         other.tellEarlierWrites(shard);
-        divided.add(other); // the new replica must hear that before it takes part
       }
       shards.tellHeld(shard);
     }

@@ -1,8 +1,10 @@
 package io.cairn.node.shard;
 
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.record.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -26,6 +28,12 @@ final class LogGroup extends Worker<LogThread> {
 
   /** Reports a group while the next one is being written. */
   private final Worker<LogThread> reports;
+
+  /**
+   * Limits the logs that begin a file at the same time. After a failover all of them do. With
+   * hundreds of threads at work, heartbeats would be late, and the next failover would follow.
+   */
+  private final Semaphore newFiles = new Semaphore(16, true);
 
   private final AtomicInteger working = new AtomicInteger();
   private volatile long busyUntilNanos = System.nanoTime();
@@ -77,6 +85,20 @@ final class LogGroup extends Worker<LogThread> {
       put(log);
     }
     wake();
+  }
+
+  /** Appends a record. If it needs a new file, the calling thread may have to wait for its turn. */
+  void append(ReplicaLog log, LogRecord record) {
+    if (log.isQuick(record)) {
+      log.append(record);
+      return;
+    }
+    newFiles.acquireUninterruptibly();
+    try {
+      log.append(record);
+    } finally {
+      newFiles.release();
+    }
   }
 
   /** A log's own thread begins to write. */

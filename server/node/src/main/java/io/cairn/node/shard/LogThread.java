@@ -267,7 +267,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   @Override
   public void onAppend(Effect.Append append) {
     LogRecord record = append.record();
-    log.append(record);
+    others.append(log, record);
     groupRecords++;
     groupOperations += record.count();
     groupBytes += record.lengthBytes();

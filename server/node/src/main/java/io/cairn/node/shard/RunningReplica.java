@@ -61,6 +61,7 @@ final class RunningReplica {
   /** Number of times that a reader of the log waits for the log thread. */
   private static final int APPEND_PATIENCE = 1_000;
 
+  private static final int FEW_SHARDS = 32;
   private static final long SMALL_FLUSH_BYTES = 4 << 20;
   private static final long NOTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long APPEND_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -120,6 +121,18 @@ final class RunningReplica {
   void report(Input input) {
     replicaThread.put(input);
     replicaThread.wake();
+  }
+
+  /**
+   * Reports news that all shards of the node may get at once. If they are many, the next tick takes
+   * it along. To start a thread for each would hold up the caller, which also sends or reads
+   * heartbeats.
+   */
+  void reportNews(Input input, int shards) {
+    replicaThread.put(input);
+    if (shards <= FEW_SHARDS) {
+      replicaThread.wake();
+    }
   }
 
   /** Runs the task on the replica's thread, when the replica has taken all that came before. */

@@ -187,11 +187,11 @@ public final class Shard {
 
   // Reports of the cluster
 
-  /**
-   * Passes on a newer version of the metadata, unless it changes only other shards. Called by one
-   * thread at a time, in the order of the versions.
-   */
-  public void onMetadata(ClusterMetadata newer) {
+  /** Passes on a newer version of the metadata, unless it changes only other shards. */
+  public synchronized void onMetadata(ClusterMetadata newer) {
+    if (newer.version() < metadata.version()) {
+      return; // another thread has overtaken the caller
+    }
     ClusterMetadata before = told;
     metadata = newer;
     told = newer;
@@ -203,7 +203,7 @@ public final class Shard {
     if (own == null) {
       replica.step(input, effect -> {}); // no other thread steps it, and it has nothing to do
     } else {
-      own.report(input);
+      own.reportNews(input, metadata.shards().size());
     }
   }
 
@@ -258,7 +258,7 @@ public final class Shard {
   private void maybeReport(Input input) {
     RunningReplica own = running;
     if (own != null) {
-      own.report(input);
+      own.reportNews(input, metadata.shards().size());
     }
   }
 

@@ -145,10 +145,10 @@ class ShardsTest {
 
   /**
    * A shard that was divided from another one long ago moves to this node, which holds that other
-   * one. Its writes must be known here before the new replica hears of the metadata.
+   * one. That one has moved on, so the new replica is not made of it, and does not wait for it.
    */
   @Test
-  void aReplicaThatMovesHereWaitsForTheShardItWasDividedFrom() throws Exception {
+  void aReplicaThatMovesHereTakesNothingOfTheShardItWasDividedFrom() throws Exception {
     Shards shards = openWithAnother();
     CountDownLatch busy = new CountDownLatch(1);
     try {
@@ -157,9 +157,6 @@ class ShardsTest {
       shards.all().get(0).whenTaken(() -> awaitQuietly(busy));
       CompletableFuture<Boolean> adopted = new CompletableFuture<>();
       assertThat(shards.adopt(moved, adopted::complete)).isFalse();
-      await().until(() -> shards.table().metadata().equals(moved));
-      assertThat(adopted).isNotDone();
-      busy.countDown();
       assertThat(adopted.get(30, TimeUnit.SECONDS)).isTrue();
 
       CountDownLatch taken = new CountDownLatch(1);

@@ -16,6 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,9 @@ public record ClusterMetadata(
     SortedMap<Integer, ShardMetadata> shards,
     SortedSet<Integer> forgotten,
     FormerShards former) {
+
+  private static final int REPLICAS_PER_PATIENCE = 50;
+  private static final int MAX_PATIENCE = 8;
 
   /** Makes the metadata of a cluster in which no shard was ever merged. */
   public ClusterMetadata(
@@ -245,6 +249,16 @@ public record ClusterMetadata(
         .toList();
   }
 
+  /**
+   * Returns the factor for the timeouts of a failover: 1, and 1 more for each 50 replicas on a
+   * node, up to 8. To move hundreds of leaders keeps all nodes so busy that one wrong guess would
+   * lead to the next.
+   */
+  public int patience() {
+    int replicas = shards.values().stream().mapToInt(shard -> shard.replicas().size()).sum();
+    return Math.min(MAX_PATIENCE, 1 + replicas / Math.max(1, nodes.size()) / REPLICAS_PER_PATIENCE);
+  }
+
   /** Returns how long leaders may answer STRONG reads without asking the followers. */
   public ReadLease readLease() {
     return settings.readLease();
@@ -295,6 +309,21 @@ public record ClusterMetadata(
         && settings.equals(other.settings)
         && nodes.equals(other.nodes)
         && Objects.equals(shards.get(shard), other.shards.get(shard));
+  }
+
+  /**
+   * True if a replica may get this version while its node still opens or deletes other shards: no
+   * keys have changed their shard, and the replica itself neither comes nor goes.
+   *
+   * @param told the version that all replicas of the node have got
+   * @param adopting the version for which the node opens or deletes shards
+   */
+  public boolean isUntouched(
+      int shard, int nodeId, ClusterMetadata told, ClusterMetadata adopting) {
+    return keyChanges() == told.keyChanges()
+        && Stream.of(told, adopting, this)
+            .map(each -> each.shards.get(shard))
+            .allMatch(agreed -> agreed != null && agreed.involves(nodeId));
   }
 
   private static void checkSuccessor(ShardMetadata before, @Nullable ShardMetadata shard) {

@@ -5,11 +5,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Decides for the controller which nodes have failed and which are back. It also takes the
@@ -24,9 +26,13 @@ public final class FailureDetector {
   /** How long to wait for in-sync replicas that do not run, in timeouts. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
+  /** Other messages stand in for heartbeats during so many failure timeouts. */
+  private static final int SIGN_TIMEOUTS = 5;
+
   private final int timeoutTicks;
   private final int hintTicks;
   private final int proposeAgainTicks;
+  private int patience = 1;
   private final SortedMap<Integer, WatchedProcess> processes = new TreeMap<>();
 
   /** The tick at which another leader was last proposed, by shard. */
@@ -69,6 +75,7 @@ public final class FailureDetector {
 
   public void onMetadata(ClusterMetadata newer) {
     metadata = newer;
+    patience = newer.patience();
     processes.keySet().retainAll(newer.nodes().keySet());
     for (NodeMetadata node : newer.nodes().values()) {
       WatchedProcess known = processes.get(node.nodeId());
@@ -94,6 +101,26 @@ public final class FailureDetector {
     if (process != null && process.is(storeId, incarnation)) {
       process.onHeard(ready, ends);
     }
+  }
+
+  /**
+   * A process has sent something else than a heartbeat, perhaps so much that its heartbeats do not
+   * come through. That counts for a while. A process that sends none for longer hangs in part.
+   *
+   * <p>Call it at most once a tick for each process.
+   *
+   * @return true if it counts
+   */
+  public boolean onSignOfLife(ProcessId from) {
+    WatchedProcess process = processes.get(from.nodeId());
+    if (process == null
+        || !process.is(from.storeId(), from.incarnation())
+        || process.signsOfLife >= SIGN_TIMEOUTS * timeoutTicks) {
+      return false;
+    }
+    process.signsOfLife++;
+    process.heardAt = now;
+    return true;
   }
 
   /**
@@ -178,12 +205,14 @@ public final class FailureDetector {
       }
     }
     boolean nodesChange = !changes.isEmpty(); // such a change may elect leaders itself
+    List<IsrChange.Elect> elections = new ArrayList<>();
     for (ShardMetadata shard : metadata.shards().values()) {
       if (!paused && !nodesChange) {
-        maybeElect(shard, changes);
+        maybeElect(shard, elections);
       }
       maybeHandOver(shard, changes);
     }
+    changes.addAll(elections.size() > 1 ? List.of(new IsrBatch(List.of(), elections)) : elections);
     return changes;
   }
 
@@ -192,21 +221,26 @@ public final class FailureDetector {
    * all nodes they come back one by one. The first one may run on an old copy of its disk, which
    * only the longer logs of the others show.
    */
-  private void maybeElect(ShardMetadata shard, List<MetadataChange> changes) {
+  private void maybeElect(ShardMetadata shard, List<IsrChange.Elect> elections) {
     if (shard.hasLeader() || shard.isr().stream().noneMatch(metadata::isElectable)) {
       leaderlessSince.remove(shard.shard());
       return;
     }
     long since = leaderlessSince.computeIfAbsent(shard.shard(), number -> now);
     boolean waited = now - since >= (long) PATIENCE_TIMEOUTS * timeoutTicks;
-    if ((waited || metadata.canElect(shard, knownEnds())) && maybeProposeLeader(shard)) {
-      changes.add(new IsrChange.Elect(shard.shard(), shard.epoch(), knownEnds()));
+    List<LogEnd> ends =
+        processes.values().stream()
+            .filter(process -> !process.isInDoubt())
+            .flatMap(process -> Stream.ofNullable(process.ends.get(shard.shard())))
+            .toList();
+    if ((waited || metadata.canElect(shard, ends)) && maybeProposeLeader(shard)) {
+      elections.add(new IsrChange.Elect(shard.shard(), shard.epoch(), ends));
     }
   }
 
   private boolean maybeProposeLeader(ShardMetadata shard) {
     Long before = leaderProposedAt.get(shard.shard());
-    if (before != null && now - before < proposeAgainTicks) {
+    if (before != null && now - before < (long) patience * proposeAgainTicks) {
       return false;
     }
     leaderProposedAt.put(shard.shard(), now);
@@ -234,7 +268,7 @@ public final class FailureDetector {
   private List<LogEnd> knownEnds() {
     return processes.values().stream()
         .filter(process -> !process.isInDoubt())
-        .flatMap(process -> process.ends.stream())
+        .flatMap(process -> process.ends.values().stream())
         .toList();
   }
 
@@ -244,6 +278,9 @@ public final class FailureDetector {
 
     private NodeMetadata node;
     private long heardAt;
+
+    /** The ticks with other messages since the last heartbeat. */
+    private int signsOfLife;
 
     /** The nodes that gave a hint since the last heartbeat. */
     private final SortedSet<Integer> reporters = new TreeSet<>();
@@ -257,7 +294,9 @@ public final class FailureDetector {
     private boolean leaving;
     private boolean diskFull;
     private long proposedAt = NEVER;
-    private List<LogEnd> ends = List.of();
+
+    /** By shard. */
+    private final Map<Integer, LogEnd> ends = new TreeMap<>();
 
     WatchedProcess(NodeMetadata node) {
       this.node = node;
@@ -276,10 +315,14 @@ public final class FailureDetector {
     }
 
     void onHeard(boolean isReady, List<LogEnd> newest) {
+      signsOfLife = 0;
       heardAt = now;
       reporters.clear();
       ready = isReady;
-      ends = newest.stream().filter(end -> end.nodeId() == node.nodeId()).toList();
+      ends.clear();
+      newest.stream()
+          .filter(end -> end.nodeId() == node.nodeId())
+          .forEach(end -> ends.put(end.shard(), end));
     }
 
     void onHint(int reporter) {
@@ -307,7 +350,7 @@ public final class FailureDetector {
 
     boolean hasFailed() {
       return leaving
-          || now - heardAt >= timeoutTicks
+          || now - heardAt >= (long) patience * timeoutTicks
           || (!reporters.isEmpty() && (now - hintedAt >= hintTicks || allOthersGaveAHint()));
     }
 
@@ -337,10 +380,7 @@ public final class FailureDetector {
     }
 
     LogEnd endOf(int shard) {
-      return ends.stream()
-          .filter(end -> end.shard() == shard)
-          .findFirst()
-          .orElseGet(() -> new LogEnd(shard, node.nodeId(), -1, -1));
+      return ends.getOrDefault(shard, new LogEnd(shard, node.nodeId(), -1, -1));
     }
 
     boolean mayBeReady() {
@@ -348,7 +388,7 @@ public final class FailureDetector {
     }
 
     boolean maybePropose() {
-      if (proposedAt != NEVER && now - proposedAt < proposeAgainTicks) {
+      if (proposedAt != NEVER && now - proposedAt < (long) patience * proposeAgainTicks) {
         return false;
       }
       proposedAt = now;

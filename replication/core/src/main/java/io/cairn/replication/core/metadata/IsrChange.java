@@ -4,6 +4,7 @@ import static io.cairn.replication.core.metadata.ClusterMetadata.refused;
 import static io.cairn.replication.core.metadata.ClusterMetadata.unknownNode;
 import static io.cairn.replication.core.metadata.ClusterMetadata.unknownShard;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ public sealed interface IsrChange extends MetadataChange {
   /** The part of {@link MetadataChange.Visitor} for these changes. */
   interface Cases<R> {
     R alterIsr(AlterIsr change);
+
+    R isrBatch(IsrBatch batch);
 
     R elect(Elect change);
 
@@ -64,6 +67,11 @@ public sealed interface IsrChange extends MetadataChange {
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {
+      ChangeResult refusal = refusalOrNull(before);
+      return refusal == null ? new Applied(before.withShard(shardAfter(before))) : refusal;
+    }
+
+    @Nullable ChangeResult refusalOrNull(ClusterMetadata before) {
       ShardMetadata old = before.shards().get(shard);
       if (old == null) {
         return unknownShard(shard);
@@ -84,7 +92,7 @@ public sealed interface IsrChange extends MetadataChange {
       }
       for (ProcessId candidate : isr) {
         if (!old.isr().contains(candidate.member())) {
-          ChangeResult refusal = refusalOrNull(before, old, candidate);
+          ChangeResult refusal = newcomerRefusalOrNull(before, old, candidate);
           if (refusal != null) {
             return refusal;
           }
@@ -101,12 +109,19 @@ public sealed interface IsrChange extends MetadataChange {
                 + needed
                 + " others are in sync");
       }
-      boolean allSeen =
-          isr.stream().allMatch(named -> named.equals(before.processOrNull(named.nodeId())));
-      return new Applied(before.withShard(allSeen ? after.checkedAt(before.version() + 1) : after));
+      return null;
     }
 
-    private static @Nullable ChangeResult refusalOrNull(
+    /** Only for a change that is not refused. */
+    ShardMetadata shardAfter(ClusterMetadata before) {
+      ShardMetadata after =
+          after(before, Invariant.checkPresent(before.shards().get(shard), "the shard exists"));
+      boolean allSeen =
+          isr.stream().allMatch(named -> named.equals(before.processOrNull(named.nodeId())));
+      return allSeen ? after.checkedAt(before.version() + 1) : after;
+    }
+
+    private static @Nullable ChangeResult newcomerRefusalOrNull(
         ClusterMetadata before, ShardMetadata shard, ProcessId candidate) {
       NodeMetadata node = before.nodes().get(candidate.nodeId());
       if (node == null) {
@@ -160,10 +175,14 @@ public sealed interface IsrChange extends MetadataChange {
       if (old == null) {
         return unknownShard(shard);
       }
-      if (old.epoch() != epoch || old.hasLeader()) {
+      if (!isDue(old)) {
         return otherEpoch(old, epoch);
       }
       return new Applied(before.withShard(before.elect(old, knownEnds)));
+    }
+
+    boolean isDue(ShardMetadata agreed) {
+      return agreed.epoch() == epoch && !agreed.hasLeader();
     }
   }
 

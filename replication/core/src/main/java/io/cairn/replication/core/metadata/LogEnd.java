@@ -1,6 +1,11 @@
 package io.cairn.replication.core.metadata;
 
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * The last known end of a replica's durable log. It decides which of several replicas should lead.
@@ -11,4 +16,11 @@ import java.util.Comparator;
 public record LogEnd(int shard, int nodeId, long lastEpoch, long durableEndOffset) {
   static final Comparator<LogEnd> SHORTEST_FIRST =
       Comparator.comparingLong(LogEnd::lastEpoch).thenComparingLong(LogEnd::durableEndOffset);
+
+  /** Returns a function from each shard to its ends. There may be thousands of both. */
+  static Function<ShardMetadata, List<LogEnd>> byShard(List<LogEnd> all) {
+    Map<Integer, List<LogEnd>> ends = new TreeMap<>();
+    all.forEach(end -> ends.computeIfAbsent(end.shard, unused -> new ArrayList<>()).add(end));
+    return shard -> ends.getOrDefault(shard.shard(), List.of());
+  }
 }

@@ -7,6 +7,7 @@ package io.cairn.replication.core.metadata;
 public sealed interface MetadataChange
     permits NodeChange,
         IsrChange,
+        IsrBatch,
         ReplicaChange,
         SplitChange,
         MergeChange,

@@ -157,8 +157,9 @@ public sealed interface NodeChange extends MetadataChange {
           new ProcessId(nodeId, storeId, incarnation),
           node -> {
             ClusterMetadata after = before.withNode(node.withAlive(true));
+            var ends = LogEnd.byShard(knownEnds);
             return after.withEachShard(
-                shard -> shard.hasLeader() ? shard : after.maybeElect(shard, knownEnds));
+                shard -> shard.hasLeader() ? shard : after.maybeElect(shard, ends.apply(shard)));
           });
     }
   }
@@ -258,10 +259,11 @@ public sealed interface NodeChange extends MetadataChange {
         before.withEachShard(
             shard -> shard.leader() == node.nodeId() ? shard.withLeader(NodeMetadata.NONE) : shard);
     ClusterMetadata changed = left.withNode(node);
+    var ends = LogEnd.byShard(knownEnds);
     return changed.withEachShard(
         shard ->
             isLedBy(before, shard.shard(), node.nodeId())
-                ? changed.maybeElect(shard, knownEnds).atVersion(shard.version())
+                ? changed.maybeElect(shard, ends.apply(shard)).atVersion(shard.version())
                 : shard);
   }
 

@@ -34,6 +34,9 @@ public final class Placement {
   /** Moves at a time in the whole cluster, beside those that replace or empty a node. */
   private static final int MAX_MOVES = 2;
 
+  /** Leaders that move at a time. Each move makes every replica begin a new file. */
+  private static final int MAX_TRANSFERS = 8;
+
   /** A node with a fuller disk gives replicas away. */
   private static final double FULL = 0.85;
 
@@ -259,7 +262,9 @@ public final class Placement {
       }
       for (ShardMetadata shard : metadata.shards().values()) {
         if (shard.leader() == node.nodeId()) {
-          handOver(shard);
+          if (changes.size() < MAX_TRANSFERS) {
+            handOver(shard);
+          }
         } else if (shard.pending() == null && shard.replicas().contains(node.nodeId())) {
           replace(shard, node.nodeId(), REPAIR_FULL);
         }
@@ -418,7 +423,7 @@ public final class Placement {
     for (ShardMetadata shard : busiestFirst()) {
       long load = load(shard);
       Integer target = relieverOrNull(shard, load, led);
-      if (target != null) {
+      if (target != null && changes.size() < MAX_TRANSFERS) {
         changes.add(new Transfer(shard.shard(), shard.epoch(), target));
         led.merge(shard.leader(), -load, Long::sum);
         led.merge(target, load, Long::sum);

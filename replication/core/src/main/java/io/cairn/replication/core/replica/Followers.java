@@ -228,23 +228,37 @@ final class Followers {
   }
 
   /**
-   * Begins a round each tick, or less often if nobody needs one: the followers have the whole log
-   * and know that it is committed. Between the rounds of a shard at rest there are seconds.
+   * Begins a round each tick, or less often if it would tell nothing new. A node may have hundreds
+   * of shards that wait for its disk or for a failed node. Between the rounds of a shard at rest
+   * there are seconds.
    *
-   * @param needed true if a replica needs a round each tick
+   * @param inSync the maximal ISR
    * @param isLeased true if reads may need one each tick, while the shard is in use
    * @return true if one has begun
    */
-  boolean maybeBeginRound(boolean needed, boolean isLeased, Consumer<Effect> effects) {
+  boolean maybeBeginRound(List<IsrMember> inSync, boolean isLeased, Consumer<Effect> effects) {
     ticksSinceRound++;
+    boolean needed = sentHighWatermark != status.highWatermark() || isAnyComingBack(inSync);
     boolean used = needed || sentHighWatermark != status.logEndOffset();
     unusedTicks = used ? 0 : Math.min(unusedTicks + 1, options.restTicks());
     int pause = isAtRest() ? options.restTicks() : isLeased ? 1 : options.quietRoundTicks();
-    boolean begins = used || ticksSinceRound >= pause;
+    boolean begins = needed || ticksSinceRound >= pause;
     if (begins) {
       sendRound(effects);
     }
     return begins;
+  }
+
+  /** True if a follower has caught up, and now has to show that it keeps up. */
+  private boolean isAnyComingBack(List<IsrMember> inSync) {
+    for (FollowerProgress follower : byNode.values()) {
+      if (follower.isJoined()
+          && follower.lagTicks() <= options.isrRejoinTicks()
+          && !inSync.contains(follower.process().member())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean isAtRest() {

@@ -28,6 +28,9 @@ final class InSyncReplicas {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
+  /** How long a follower may take for the first record of the epoch. */
+  private final int openingTicks;
+
   private ShardMetadata agreed;
   private List<IsrMember> maximal;
 
@@ -40,7 +43,13 @@ final class InSyncReplicas {
   private int patienceTicks;
 
   InSyncReplicas(
-      ReplicaContext context, Followers followers, ShardMetadata agreed, long epochStartOffset) {
+      ReplicaContext context,
+      Followers followers,
+      ShardMetadata agreed,
+      long epochStartOffset,
+      int patience) {
+    // The leader writes the record, and then the follower.
+    openingTicks = (2 * patience - 1) * context.options().replication().isrLagTicks();
     this.context = context;
     this.followers = followers;
     this.agreed = agreed;
@@ -140,8 +149,7 @@ final class InSyncReplicas {
     return wanted;
   }
 
-  private static boolean mayStay(
-      IsrMember member, FollowerProgress follower, ClusterMetadata metadata) {
+  private boolean mayStay(IsrMember member, FollowerProgress follower, ClusterMetadata metadata) {
     NodeMetadata node = metadata.nodes().get(member.nodeId());
     boolean isAlive = node != null && node.alive() && node.storeId().equals(member.storeId());
     boolean hasOtherDisk = follower.isJoined() && !follower.isOnDiskOf(member);
@@ -149,7 +157,15 @@ final class InSyncReplicas {
         && !hasOtherDisk
         && !follower.lacksCommitted()
         && !follower.isConnectionLost()
-        && !follower.lagsTooLong();
+        && (!follower.lagsTooLong() || mayStillOpen(follower));
+  }
+
+  /**
+   * The first record of an epoch needs a new file, and so may those of hundreds of other shards.
+   */
+  private boolean mayStillOpen(FollowerProgress follower) {
+    return context.status().role() == ReplicaStatus.Role.OPENING_EPOCH
+        && follower.lagTicks() <= openingTicks;
   }
 
   /** Names the process only if the leader has seen that it has all that is committed. */

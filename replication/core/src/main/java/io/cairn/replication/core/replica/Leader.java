@@ -53,7 +53,7 @@ final class Leader {
     log = context.log();
     epochStartOffset = status.logEndOffset();
     followers = new Followers(context);
-    isr = new InSyncReplicas(context, followers, agreed, epochStartOffset);
+    isr = new InSyncReplicas(context, followers, agreed, epochStartOffset, metadata.patience());
     waiting = new WaitingRequests(status);
     reads = new LeaderReads(context, isr, followers, waiting);
     MergedKeys mergedKeys = new MergedKeys(context, metadata, metadata.keysOf(agreed));
@@ -319,6 +319,9 @@ final class Leader {
     if (followers.onAck(from, ack, effects)) {
       reads.onAck();
       advance(effects);
+      if (reshaping.isPausing()) {
+        maybeReshape(false, effects); // writes wait, so this does not wait for a tick
+      }
     }
   }
 
@@ -373,10 +376,7 @@ final class Leader {
             status.epoch(), context.clock().atTick(), log.retryWindow.endOffset()));
     isr.onTick();
     boolean roundBegins =
-        followers.maybeBeginRound(
-            isr.maximal().size() != followers.all().size() + 1, // one is to come back in sync
-            metadata.readLease().nanos() > 0,
-            effects);
+        followers.maybeBeginRound(isr.maximal(), metadata.readLease().nanos() > 0, effects);
     reads.onTick(nowNanos, roundBegins);
     maybeConfirm(effects);
     PeerMessage.Offer own = context.cutOff().nextOfferOrNull(status.epoch());

@@ -92,7 +92,7 @@ final class Reshaping {
     return copy != null && copy.isComplete();
   }
 
-  /** Call it with each tick, and with new metadata. */
+  /** Call it with each tick, and whenever the metadata or the log may allow the next step. */
   void onTick(ShardMetadata agreed, boolean isTick, Consumer<Effect> effects) {
     if (copy != null && isTick) {
       copy.onTick(effects);

@@ -4,6 +4,7 @@ import static io.cairn.replication.core.metadata.MetadataFixture.SHARD;
 import static io.cairn.replication.core.metadata.MetadataFixture.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,28 @@ class FailureDetectorTest {
     assertThat(ticks(HINT_TICKS - 1)).isEmpty();
     heard(3);
     assertThat(ticks(HINT_TICKS)).isEmpty();
+  }
+
+  @Test
+  void otherMessagesStandInForHeartbeatsForAWhile() {
+    int ticks = 0;
+    do {
+      detector.onSignOfLife(new ProcessId(1, disk(1), 1));
+      ticks++;
+    } while (ticksWith(1, 2, 3).isEmpty() && ticks < 100 * TIMEOUT_TICKS);
+
+    assertThat(ticks).isBetween(5 * TIMEOUT_TICKS, 6 * TIMEOUT_TICKS);
+  }
+
+  @Test
+  void aNodeWithManyReplicasMayBeSilentForLonger() {
+    for (byte shard = 1; shard < 100; shard++) {
+      applyAll(
+          new ReplicaChange.CreateShard(shard, Key.of(new byte[] {shard}), List.of(1, 2, 3), 0));
+    }
+
+    assertThat(ticksWith(3 * TIMEOUT_TICKS - 1, 2, 3)).isEmpty();
+    assertThat(ticksWith(1, 2, 3)).containsExactly(failed(1));
   }
 
   @Test

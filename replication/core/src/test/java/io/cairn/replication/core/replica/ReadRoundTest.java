@@ -2,7 +2,11 @@ package io.cairn.replication.core.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,6 +97,37 @@ class ReadRoundTest {
   @Test
   void anIdleLeaderSendsARoundEveryFifthTick() {
     assertThat(roundsIn(50)).isBetween(10, 11);
+  }
+
+  /** Hundreds of shards may miss the same node, for hours. */
+  @Test
+  void aFollowerThatIsAwayCostsNoRounds() {
+    step(new Input.PeerDisconnected(THREE));
+    step(
+        new Input.MetadataChanged(
+            TestMetadata.of(2, 1, ONE.nodeId(), ALL, List.of(ONE, TWO)), 0, 0));
+
+    assertThat(roundsIn(50)).isBetween(10, 11);
+  }
+
+  /** Its node may have to begin a new file for each of them. */
+  @Test
+  void aFollowerHasLongerForANewEpochIfThereAreManyShards() {
+    ClusterMetadata many = TestMetadata.of(2, 2, ONE.nodeId(), ALL, ALL);
+    for (byte shard = 1; shard < 50; shard++) {
+      many =
+          ((ChangeResult.Applied)
+                  many.apply(
+                      new ReplicaChange.CreateShard(
+                          shard, Key.of(new byte[] {shard}), List.of(1, 2, 3), 0)))
+              .metadata();
+    }
+    step(new Input.MetadataChanged(many, 0, 0));
+    while (effects.stream().noneMatch(Effect.ProposeIsr.class::isInstance)) {
+      step(new Input.Tick(++tick * 50_000_000L));
+    }
+
+    assertThat(tick).isEqualTo(3L * ReplicaOptions.Replication.defaults().isrLagTicks() + 1);
   }
 
   @Test

@@ -50,7 +50,10 @@ final class Host {
   private ProcessId self;
   private boolean up;
   private int opened;
-  private boolean adopting;
+
+  /** The metadata for which shards are being opened or deleted; null if none are. */
+  private @Nullable ClusterMetadata adopting;
+
   private LogSpace space = LogSpace.AVAILABLE;
 
   /** The newest metadata that has arrived. */
@@ -58,6 +61,9 @@ final class Host {
 
   /** The metadata by which requests find their shards. */
   private ClusterMetadata table = ClusterMetadata.empty();
+
+  /** The newest metadata that all replicas have got. */
+  private ClusterMetadata told = ClusterMetadata.empty();
 
   Host(ElasticSimulation simulation, int id) {
     this.simulation = simulation;
@@ -128,9 +134,10 @@ final class Host {
       simulation.log(() -> "n" + id + " crashes");
       simulation.count(ElasticSimulation.Event.CRASH);
       up = false;
-      adopting = false;
+      adopting = null;
       heard = ClusterMetadata.empty();
       table = heard;
+      told = heard;
       replicas.clear();
       for (Folder folder : folders.values()) {
         folder.log.crash(simulation.chance);
@@ -185,7 +192,7 @@ final class Host {
           }
         });
     ProcessId from = self;
-    boolean ready = isRegistered() && !adopting;
+    boolean ready = isRegistered() && adopting == null;
     long version = heard.version();
     simulation.deliver(
         id,
@@ -212,9 +219,14 @@ final class Host {
   }
 
   private void maybeAdopt() {
-    if (!adopting) {
-      adopting = true;
+    ClusterMetadata adopted = adopting;
+    if (adopted == null) {
+      adopting = heard;
       adopt(heard);
+    } else {
+      replicas.values().stream()
+          .filter(replica -> heard.isUntouched(replica.shard, id, told, adopted))
+          .forEach(replica -> replica.onMetadata(heard));
     }
   }
 
@@ -243,7 +255,10 @@ final class Host {
 
   private void maybeOpen(ShardMetadata agreed) {
     ShardKeys.Origin origin = agreed.keys().origin();
-    HostedReplica parent = origin == null ? null : replicas.get(origin.shard());
+    HostedReplica parent =
+        origin == null || table.shards().containsKey(agreed.shard())
+            ? null
+            : replicas.get(origin.shard());
     if (origin == null || parent == null || !parent.endsAt(origin)) {
       Failure.require(
           origin == null || !agreed.isr().contains(self.member()),
@@ -280,7 +295,8 @@ final class Host {
         }
       }
     }
-    adopting = false;
+    adopting = null;
+    told = metadata;
     if (heard.version() > metadata.version()) {
       maybeAdopt();
     }
@@ -308,7 +324,7 @@ final class Host {
 
   /** A node does not reopen a shard while it opens others. */
   private void reopen(HostedReplica old, Folder folder) {
-    if (adopting) {
+    if (adopting != null) {
       schedule(ElasticSimulation.TICK_MICROS, () -> reopen(old, folder));
     } else {
       open(old.shard, folder).onMetadata(table);

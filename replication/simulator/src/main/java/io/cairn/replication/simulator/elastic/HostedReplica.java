@@ -2,6 +2,7 @@ package io.cairn.replication.simulator.elastic;
 
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
@@ -110,6 +111,9 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
   }
 
   void onMetadata(ClusterMetadata metadata) {
+    if (metadata.version() < told.version()) {
+      return;
+    }
     if (!metadata.isSameFor(shard, told)) {
       step(new Input.MetadataChanged(metadata, host.wallMillis(), host.nanos()));
     }
@@ -243,7 +247,7 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
 
   @Override
   public void onProposeIsr(Effect.ProposeIsr propose) {
-    host.propose(propose.change());
+    host.propose(new IsrBatch(List.of(propose.change()), List.of()));
   }
 
   @Override

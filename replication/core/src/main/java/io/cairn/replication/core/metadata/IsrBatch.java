@@ -1,0 +1,41 @@
+package io.cairn.replication.core.metadata;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Changes of several shards as one. When a node fails or comes back, each of its shards needs one.
+ * Each is accepted or refused by itself, and its proposer sees the result in the metadata. At most
+ * one counts for each shard.
+ */
+public record IsrBatch(List<IsrChange.AlterIsr> changes, List<IsrChange.Elect> elections)
+    implements MetadataChange {
+  public IsrBatch {
+    changes = List.copyOf(changes);
+    elections = List.copyOf(elections);
+  }
+
+  @Override
+  public <R> R accept(Visitor<R> visitor) {
+    return visitor.isrBatch(this);
+  }
+
+  @Override
+  public ChangeResult applyTo(ClusterMetadata before) {
+    Map<Integer, ShardMetadata> accepted = new TreeMap<>();
+    for (IsrChange.AlterIsr change : changes) {
+      if (change.refusalOrNull(before) == null) {
+        accepted.putIfAbsent(change.shard(), change.shardAfter(before));
+      }
+    }
+    for (IsrChange.Elect election : elections) {
+      ShardMetadata shard = before.shards().get(election.shard());
+      if (shard != null && election.isDue(shard)) {
+        accepted.putIfAbsent(shard.shard(), before.elect(shard, election.knownEnds()));
+      }
+    }
+    return new ChangeResult.Applied(
+        before.withEachShard(shard -> accepted.getOrDefault(shard.shard(), shard)));
+  }
+}
