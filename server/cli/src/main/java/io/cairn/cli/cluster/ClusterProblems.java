@@ -91,6 +91,14 @@ final class ClusterProblems {
                 shard.getAdding(),
                 shard.getRemoving() == 0 ? "" : ", to replace node " + shard.getRemoving()));
       }
+      if (shard.hasMergingInto()) {
+        advice.add(
+            String.format(
+                Locale.ROOT,
+                "Shard %d is small and not used, so it is being merged into shard %d.",
+                shard.getShard(),
+                shard.getMergingInto()));
+      }
       if (!shard.getSplitAt().isEmpty()) {
         advice.add(
             String.format(
