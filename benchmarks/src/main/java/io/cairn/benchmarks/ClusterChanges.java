@@ -35,9 +35,9 @@ import java.util.stream.IntStream;
  */
 final class ClusterChanges {
   private static final int VALUE_BYTES = 1_000;
-  private static final int CALLS_A_SECOND = 1_000;
+
   private static final Duration DEADLINE = Duration.ofSeconds(2);
-  private static final long REST_SECONDS = 30;
+  private static final long REST_SECONDS = 20;
 
   /** After so long without a move there will be none. */
   private static final long SETTLED_SECONDS = 15;
@@ -48,12 +48,14 @@ final class ClusterChanges {
   private static final int OTHER_SHARDS = 7;
 
   private final int keys;
+  private final int callsASecond;
   private final PrintStream out;
 
   /**
    * @param megabytes size of the shard that is divided; in all there is twice as much
    */
-  ClusterChanges(int megabytes, PrintStream out) {
+  ClusterChanges(int megabytes, int callsASecond, PrintStream out) {
+    this.callsASecond = callsASecond;
     keys = 2 * megabytes * (1_000_000 / VALUE_BYTES);
     this.out = out;
   }
@@ -76,7 +78,7 @@ final class ClusterChanges {
           Locale.ROOT,
           "%d calls a second, half of them puts, on %d MB in %d shards%n"
               + "%-32s %8s %8s %8s %8s %11s%n",
-          CALLS_A_SECOND,
+          callsASecond,
           keys / (1_000_000 / VALUE_BYTES),
           OTHER_SHARDS + 1,
           "",
@@ -86,6 +88,7 @@ final class ClusterChanges {
           "p99 ms",
           "longest ms");
       AsyncCairnClient async = client.async();
+      measure("the nodes warm up", async, () -> TimeUnit.SECONDS.sleep(REST_SECONDS));
       measure("nothing changes", async, () -> TimeUnit.SECONDS.sleep(REST_SECONDS));
       measure("the large shard is divided", async, () -> divide(cluster));
       measure("a fourth node joins", async, () -> join(cluster));
@@ -126,8 +129,8 @@ final class ClusterChanges {
   // The load
 
   /** The calls of a phase. */
-  private static final class Calls {
-    private final long[] nanos = new long[(int) PATIENCE_SECONDS * CALLS_A_SECOND];
+  private final class Calls {
+    private final long[] nanos = new long[(int) PATIENCE_SECONDS * callsASecond];
     private int count;
     private int failed;
 
@@ -171,7 +174,7 @@ final class ClusterChanges {
 
   /** A call that begins late because others are slow counts from when it was due. */
   private void load(AsyncCairnClient client, Calls calls, Semaphore stopped) {
-    long pause = TimeUnit.SECONDS.toNanos(1) / CALLS_A_SECOND;
+    long pause = TimeUnit.SECONDS.toNanos(1) / callsASecond;
     byte[] value = new byte[VALUE_BYTES];
     Semaphore answered = new Semaphore(0);
     int sent = 0;

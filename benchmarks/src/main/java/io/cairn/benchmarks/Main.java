@@ -26,8 +26,10 @@ public final class Main {
              java -jar benchmarks.jar jmh [OPTION...]  run JMH itself; -h lists its options
              java -jar benchmarks.jar shards [1|3 [N...]]
                                                        measure what N shards cost (1 and 200) on one node or on three
-             java -jar benchmarks.jar changes [MB]     measure what programs notice while a shard of so many MB (500) is
-                                                       divided, nodes join and leave, and all are restarted
+             java -jar benchmarks.jar changes [MB [CALLS]]
+                                                       measure what programs notice while a shard of so many MB (500) is
+                                                       divided, nodes join and leave, and all are restarted, under so
+                                                       many calls a second (1000)
              java -jar benchmarks.jar report BASE.json... -- HEAD.json...
                                                        compare what JMH wrote with -rf json of two builds, round by round
       """
@@ -84,11 +86,12 @@ public final class Main {
       }
     }
     if (command.equals("changes")
-        && rest.size() <= 1
+        && rest.size() <= 2
         && rest.stream().allMatch(each -> each.matches("[1-9]\\d{0,4}"))) {
       JvmFlags.setProperties();
       int megabytes = rest.isEmpty() ? 500 : Integer.parseInt(rest.get(0));
-      new ClusterChanges(megabytes, System.out).run();
+      int calls = rest.size() < 2 ? 1_000 : Integer.parseInt(rest.get(1));
+      new ClusterChanges(megabytes, calls, System.out).run();
       return 0;
     }
     int separator = rest.indexOf("--");

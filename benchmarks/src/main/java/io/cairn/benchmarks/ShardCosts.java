@@ -87,7 +87,9 @@ final class ShardCosts {
             status(cluster, "Threads"),
             status(cluster, "VmRSS") / 1024,
             megabytesOnDisk(cluster));
-        long inAll = putsPerSecond(async, () -> ThreadLocalRandom.current().nextInt(shards));
+        IntSupplier any = () -> ThreadLocalRandom.current().nextInt(shards);
+        putFor(async, any, nodes * WARM_UP_SECONDS); // the nodes compile on the same processors
+        long inAll = putsPerSecond(async, any);
         long inOne = putsPerSecond(async, () -> 0);
         out.printf(Locale.ROOT, " %14d %15d", inAll, inOne);
         if (nodes > 1) {
