@@ -393,7 +393,7 @@ final class Membership {
     if (heartbeats.tick()) {
       sendHeartbeat();
     }
-    for (ProcessId sender : senders) {
+    for (ProcessId sender : List.copyOf(senders)) {
       senders.remove(sender);
       controllerRole.onSignOfLife(sender);
     }

@@ -171,7 +171,7 @@ final class RunningReplica {
         byte[] operation =
             Operation.imported(
                 keys.key(), stored.value(), stored.version(), stored.modifiedMillis(), ttlMillis);
-        bytes += operation.length;
+        bytes += Operation.memoryBytes(operation); // the neighbour limits that
         if (bytes > read.maxBytes() && !operations.isEmpty()) {
           break;
         }
