@@ -36,7 +36,8 @@ class ClusterMetadataProperties {
     MetadataFixture cluster = MetadataFixture.ofNodesWithShard(5);
     cluster.apply(new ReplicaChange.CreateShard(1, Key.of(new byte[] {7}), List.of(2, 3), 4));
     List<MetadataChange> late = new ArrayList<>();
-    for (int i = 0; i < CHANGES; i++) {
+    // With few living nodes most changes are refused. Such a run continues for longer.
+    for (int i = 0; i < CHANGES || (applied <= CHANGES / 10 && i < 100 * CHANGES); i++) {
       MetadataChange change = RandomChanges.next(random, cluster.metadata);
       if (random.nextInt(4) == 0) {
         late.add(change);
