@@ -1,7 +1,8 @@
 /*
  * The core of the replication protocol (docs/cluster-protocol.md) for one shard on three nodes: epochs, the in-sync
- * replicas and their change, truncation by epoch history, fencing, crashes that lose what was not forced, and STRONG
- * reads. `replication/simulator/model/check` exhausts it.
+ * replicas and their change, truncation by epoch history, fencing, crashes that lose what was not forced, STRONG
+ * reads, and with DIVISIONS the division of the shard.
+ * `replication/simulator/model/check` exhausts it.
  *
  * One process takes one step after the other; which one is open each time, so that every order is tried. Who sends and
  * who receives take one step together where a later arrival could do no more harm than a later step: acknowledgements
@@ -66,6 +67,14 @@ byte alterCurrent = 0;           /* requests that are made on the present versio
 byte reader = NONE;
 byte readAcks, readMustSee;
 
+/* A division: the leaders that have sealed their logs, whether a Split of the present version is on its way, and its end. */
+byte sealed = 0;
+bool splitCurrent = false;
+byte splitEnd = 0;
+byte splitEpoch = 0;             /* the epoch in which there are two shards; 0: not divided */
+byte splitIsr = 0;
+bool readMustFail = false;
+
 /* What nobody in the protocol can see: the committed log. */
 byte committed[RECORDS];
 byte committedEnd = 0;
@@ -76,7 +85,11 @@ byte i, x, match, low;
 
 /* ---- the metadata ---- */
 
+#ifdef BUG_SPLIT_WITHOUT_VERSION
 inline newVersion() { current = 0; alterCurrent = 0 }
+#else
+inline newVersion() { current = 0; alterCurrent = 0; splitCurrent = false; splitEnd = 0 }
+#endif
 
 #ifdef BUG_LEADER_FROM_ANYWHERE
 #define ELECTABLE(n) true
@@ -102,10 +115,10 @@ inline newVersion() { current = 0; alterCurrent = 0 }
 /* ---- a node learns ---- */
 
 inline forgetLeadership(n) {
-  leads = leads & ~BIT(n); current = current & ~BIT(n);
+  leads = leads & ~BIT(n); current = current & ~BIT(n); sealed = sealed & ~BIT(n);
   isr[n] = 0; proposed[n] = 0; epochStart[n] = 0;
   ACKED(n, 0) = 0; ACKED(n, 1) = 0; ACKED(n, 2) = 0;
-  if :: reader == n -> reader = NONE; readAcks = 0; readMustSee = 0 :: else fi
+  if :: reader == n -> reader = NONE; readAcks = 0; readMustSee = 0; readMustFail = false :: else fi
 }
 
 /* It hears of an epoch, perhaps late: there may be a newer one already. A leader begins its epoch with a record. */
@@ -123,12 +136,19 @@ inline forgetLeadership(n) {
 
 #define LEARN_ISR(n) \
   :: d_step { IS(leads, n) && epoch[n] == metaEpoch && metaLeader == n && !IS(current, n) -> \
-       isr[n] = metaIsr; proposed[n] = 0; current = current | BIT(n) }
+       isr[n] = metaIsr; proposed[n] = 0; current = current | BIT(n); sealed = sealed & ~BIT(n) }
 
 /* ---- the log ---- */
 
+#ifdef BUG_WRITE_WHILE_SEALED
+#define OPEN(n) true
+#else
+#define OPEN(n) !IS(sealed, n)
+#endif
 #define WRITE(n) \
-  :: d_step { IS(leads, n) && end[n] < RECORDS -> AT(n, end[n]) = epoch[n]; end[n]++ }
+  :: d_step { IS(leads, n) && end[n] < RECORDS && OPEN(n) -> \
+       assert(epoch[n] + 1 != splitEpoch);                    /* the new shard would lack it */ \
+       AT(n, end[n]) = epoch[n]; end[n]++ }
 
 #define FORCE(n) \
   :: d_step { IS(up, n) && durable[n] < end[n] -> durable[n] = end[n] }
@@ -256,6 +276,32 @@ inline findMatch(n, m) {
 #define EXPAND(n, m) \
   :: d_step { MAY_PROPOSE(n) && n != m && !IS(isr[n], m) && CAUGHT_UP(n, m) -> PROPOSE(n, isr[n] | BIT(m)) }
 
+/* ---- division: every member of the ISR must have exactly the committed log, on disk ---- */
+
+#ifdef DIVISIONS
+#ifdef BUG_SPLIT_BEFORE_THE_REST
+#define AT_REST(n) true
+#else
+#define AT_REST(n) (watermark[n] == end[n])
+#endif
+#define SEAL(n) \
+  :: d_step { splitEpoch == 0 && IS(current, n) && !IS(sealed, n) && AT_REST(n) -> \
+       sealed = sealed | BIT(n); splitCurrent = true; splitEnd = end[n] }
+
+#define HAS_ALL(n) (!IS(metaIsr, n) || (end[n] == splitEnd && durable[n] == splitEnd))
+#define SPLIT \
+  :: d_step { splitCurrent && splitEpoch == 0 && metaLeader != NONE && metaEpoch < EPOCHS -> \
+       assert(committedEnd == splitEnd && HAS_ALL(0) && HAS_ALL(1) && HAS_ALL(2)); \
+       metaEpoch++; newVersion(); leaderOf[metaEpoch] = metaLeader; isrAt[metaEpoch] = metaIsr; \
+       splitEpoch = metaEpoch; splitIsr = metaIsr }
+#else
+#define SEAL(n)
+#define SPLIT
+#endif
+
+/* A member that has heard of the division may lead the new shard, and take writes there. */
+#define HEARD(m) (IS(splitIsr, m) && epoch[m] >= splitEpoch)
+
 /* ---- crash and restart ---- */
 
 inline forgetMemory(n) {
@@ -292,7 +338,8 @@ inline forgetMemory(n) {
 #ifdef READS
 #define READ(n) \
   :: d_step { reader == NONE && IS(leads, n) && watermark[n] > epochStart[n] -> \
-       reader = n; readAcks = BIT(n); readMustSee = committedEnd }
+       reader = n; readAcks = BIT(n); readMustSee = committedEnd; \
+       readMustFail = (epoch[n] < splitEpoch && (HEARD(0) || HEARD(1) || HEARD(2))) }
 
 #define READ_ACK(m) \
   :: d_step { reader != NONE && !IS(readAcks, m) && IS(up, m) && IS(joined, m) && !IS(leads, m) \
@@ -310,7 +357,7 @@ inline forgetMemory(n) {
 #endif
 #define READ_DONE(n) \
   :: d_step { reader == n && CONFIRMED(n) -> \
-       assert(watermark[n] >= readMustSee);                                      /* linearizable */ \
+       assert(watermark[n] >= readMustSee && !readMustFail);                     /* linearizable */ \
        reader = NONE; readAcks = 0; readMustSee = 0 }
 #else
 #define READ(n)
@@ -337,6 +384,7 @@ init {
   EACH(ELECT) EACH(ALTER) EACH(HEAR) EACH(LEARN_ISR)
   EACH(WRITE) EACH(FORCE) PAIRS(JOIN) PAIRS(SEND) PAIRS(ACK)
   EACH(COMMIT) PAIRS(SHRINK) PAIRS(EXPAND)
+  EACH(SEAL) SPLIT
   EACH(POWER_CUT) EACH(KILL) EACH(RESTART)
   EACH(READ) EACH(READ_ACK) EACH(READ_DONE)
   od
