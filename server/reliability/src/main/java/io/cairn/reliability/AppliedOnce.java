@@ -36,9 +36,10 @@ final class AppliedOnce implements LogInspector.Visitor {
     return complaints;
   }
 
-  /** False for a folder that is being deleted, because other nodes hold the shard. */
+  /** False for a folder that the node was deleting or still making when it was killed. */
   private static boolean isKept(Path shard) {
-    return !shard.toString().endsWith(".deleted");
+    return !shard.toString().endsWith(".deleted")
+        && Files.exists(shard.resolve("log").resolve("manifest"));
   }
 
   @Override
