@@ -46,6 +46,10 @@ final class Host {
   final ElasticSimulation simulation;
   final int id;
   private final Map<Integer, Folder> folders = new TreeMap<>();
+
+  /** By shard, the version of the metadata for which it was deleted. Only for a check. */
+  private final Map<Integer, Long> deletedAt = new TreeMap<>();
+
   private final Map<Integer, HostedReplica> replicas = new TreeMap<>();
   private ProcessId self;
   private boolean up;
@@ -242,7 +246,7 @@ final class Host {
         schedule(
             simulation.delayMicros(),
             () -> {
-              maybeOpen(agreed);
+              maybeOpen(agreed, metadata.version());
               adopt(metadata);
             });
         return;
@@ -253,15 +257,17 @@ final class Host {
     schedule(simulation.delayMicros(), () -> tell(metadata));
   }
 
-  private void maybeOpen(ShardMetadata agreed) {
+  private void maybeOpen(ShardMetadata agreed, long version) {
     ShardKeys.Origin origin = agreed.keys().origin();
     HostedReplica parent =
         origin == null || table.shards().containsKey(agreed.shard())
             ? null
             : replicas.get(origin.shard());
     if (origin == null || parent == null || !parent.endsAt(origin)) {
+      // After a restart the metadata may be older than the disk. The empty replica goes again.
+      boolean isOutdated = version < deletedAt.getOrDefault(agreed.shard(), 0L);
       Failure.require(
-          origin == null || !agreed.isr().contains(self.member()),
+          origin == null || isOutdated || !agreed.isr().contains(self.member()),
           "I13: node {} is in sync, but cannot make the new shard {}",
           id,
           agreed.shard());
@@ -290,6 +296,7 @@ final class Host {
         replica.step(new Input.Withdraw());
         replicas.remove(replica.shard);
         folders.remove(replica.shard);
+        deletedAt.put(replica.shard, metadata.version());
         if (agreed != null) {
           simulation.count(ElasticSimulation.Event.MOVE);
         }

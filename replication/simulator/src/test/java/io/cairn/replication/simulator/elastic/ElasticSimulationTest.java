@@ -35,6 +35,12 @@ class ElasticSimulationTest {
     }
   }
 
+  /** With these seeds a node deletes a shard, restarts, and hears of it in older metadata. */
+  @Test
+  void oldMetadataAboutADeletedShardDoesNoHarm() {
+    LongStream.of(42_529, 43_506, 47_820).forEach(seed -> run(seed, Transcript.none()));
+  }
+
   @Test
   void theSameSeedPrintsTheSameTranscript() {
     assertThat(transcript(1)).isEqualTo(transcript(1)).isNotEqualTo(transcript(2));
