@@ -9,12 +9,14 @@ import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoredRecord;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,7 @@ final class FailingEngines implements Engines {
   private final DiskEngines real;
   private volatile boolean forceFails;
   private volatile boolean logFailed;
+  private final AtomicLong appendsWithSpace = new AtomicLong(Long.MAX_VALUE);
   private volatile CountDownLatch forceWaits = new CountDownLatch(0);
   private volatile CountDownLatch readWaits = new CountDownLatch(0);
   private volatile StoreException.@Nullable Category applyFails;
@@ -95,6 +98,11 @@ final class FailingEngines implements Engines {
   /** Sets the disk space that the logs report; null reports the real one. */
   void plantSpace(@Nullable LogSpace planted) {
     space = planted;
+  }
+
+  /** Makes the logs find the disk full after this number of records, without warning. */
+  void leaveSpaceFor(long records) {
+    appendsWithSpace.set(records);
   }
 
   /** Makes the logs fail like one whose background thread met an error. */
@@ -171,6 +179,11 @@ final class FailingEngines implements Engines {
         forceWaits.await();
         if (forceFails) {
           throw new ReplicaLog.LogFailedException("planted: the disk refuses to sync");
+        }
+      }
+      case "append" -> {
+        if (appendsWithSpace.getAndDecrement() <= 0) {
+          throw new ReplicaLog.LogFullException("planted: the disk is full", new IOException());
         }
       }
       case "get", "multiGet" -> readWaits.await();

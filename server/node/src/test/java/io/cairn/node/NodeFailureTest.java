@@ -33,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,56 @@ class NodeFailureTest {
       await().until(() -> node.health() == NodeHealth.NODE_HEALTH_FAILED);
       assertThat(node.failureOrNull()).contains("cairn-log-0", "failed in the background");
     }
+  }
+
+  @Test
+  void acceptedWritesWaitForSpace() throws Exception {
+    try (CairnNode node = start(Map.of("log.slow-sync", "300ms", "split-keys", "1,2"))) {
+
+      ManagedChannel channel = TestNodes.channel(node);
+      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
+      engines().leaveSpaceFor(2);
+      List<ListenableFuture<PutResponse>> writes = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        writes.add(KvGrpc.newFutureStub(channel).put(put(i % 3 + "/" + i, "v")));
+      }
+      awaitStalledDisk(node);
+      assertThat(writes).anyMatch(write -> !write.isDone());
+
+      engines().leaveSpaceFor(Long.MAX_VALUE);
+
+      for (int i = 0; i < 30; i++) {
+        writes.get(i).get();
+        assertThat(TestNodes.get(kv, i % 3 + "/" + i)).isEqualTo("v");
+      }
+      await().until(() -> node.problems().isEmpty());
+      TestNodes.close(channel);
+    }
+  }
+
+  @Test
+  void aNodeThatWaitsForSpaceCanBeStopped() throws Exception {
+    CairnNode full = start(Map.of("log.slow-sync", "300ms", "drain-timeout", "10ms"));
+    ManagedChannel first = TestNodes.channel(full);
+    KvGrpc.newBlockingStub(first).put(put("k", "confirmed"));
+    engines().leaveSpaceFor(0);
+    ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(first).put(put("k", "waits"));
+    awaitStalledDisk(full);
+
+    full.close();
+
+    assertThat(full.failureOrNull()).isNull();
+    assertThatThrownBy(write::get).hasCauseInstanceOf(StatusRuntimeException.class);
+    TestNodes.close(first);
+    try (CairnNode node = TestNodes.start(directory)) {
+      ManagedChannel channel = TestNodes.channel(node);
+      assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "k")).isEqualTo("confirmed");
+      TestNodes.close(channel);
+    }
+  }
+
+  private static void awaitStalledDisk(CairnNode node) {
+    await().until(() -> node.problems().toString().contains("waiting for its disk"));
   }
 
   @Test

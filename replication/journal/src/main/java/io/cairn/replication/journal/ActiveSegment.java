@@ -174,12 +174,15 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Gives the segment to a log. Log thread; nothing is filled meanwhile. */
-  synchronized void activate(Path newDirectory, long newSalt, ChronicleSetup.Failable newOwner)
-      throws IOException {
+  /** Renames the directory. Log thread; nothing is filled meanwhile. */
+  synchronized void moveTo(Path newDirectory) throws IOException {
     Files.move(directory, newDirectory, StandardCopyOption.ATOMIC_MOVE);
     directory = newDirectory;
     file = Segment.cycleFile(newDirectory);
+  }
+
+  /** Gives the segment to a log, and makes its name durable. Log thread. */
+  synchronized void activate(long newSalt, ChronicleSetup.Failable newOwner) throws IOException {
     salt = newSalt;
     owner = newOwner;
     disk.forceDirectory(log);
@@ -224,6 +227,14 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
+  /** Makes sure that the next record has its space on the disk. Usually it has already. */
+  void reserve(int recordBytes) throws IOException {
+    long needed = needed(recordBytes);
+    if (needed > filledEnd) {
+      fillTo(needed);
+    }
+  }
+
   /** Forces what is filled to disk, so that the log thread need not do it. */
   synchronized void forceFilled() throws IOException {
     if (!closed) {
@@ -238,10 +249,7 @@ final class ActiveSegment implements AutoCloseable {
    */
   long append(LogRecord record, long durableEndOffset) throws IOException {
     byte[] bytes = record.bytes();
-    long needed = needed(bytes.length);
-    if (needed > filledEnd) {
-      fillTo(needed);
-    }
+    reserve(bytes.length);
     if (appending != Thread.currentThread()) {
       appending = Thread.currentThread();
       appender.singleThreadedCheckReset(); // the one before has finished

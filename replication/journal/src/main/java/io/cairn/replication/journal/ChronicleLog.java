@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.SegmentInfo.Seal;
 import java.io.IOException;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>For threads, see {@link ReplicaLog}. The log thread must never be interrupted, because an
  * interrupt closes the file that is being forced. Every failure is final: the log refuses all later
- * calls and never repeats a force.
+ * calls and never repeats a force. A full disk is no failure: each change first gets its space, and
+ * is refused if there is none.
  *
  * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
  * process that created it. See docs/log-format.md.
@@ -166,6 +168,8 @@ public final class ChronicleLog implements ReplicaLog {
     } catch (Invariant.Violation e) {
       failure.fail("append of " + record + ": " + e.getMessage(), e);
       throw e;
+    } catch (LogFullException e) {
+      throw e;
     } catch (Throwable e) {
       throw failure.become("append of " + record + " failed: " + e, e);
     } finally {
@@ -184,13 +188,22 @@ public final class ChronicleLog implements ReplicaLog {
     if (open != null
         && open.fits(record.lengthBytes())
         && contents.segments().last().info().epoch() == record.epoch()) {
+      try {
+        open.reserve(record.lengthBytes());
+      } catch (IOException e) {
+        housekeeper.throwIfFull(e);
+        throw e;
+      }
       return open;
     }
     sealActive();
     return startSegment(record);
   }
 
-  /** Forces and seals the active segment. The caller must then write the manifest. */
+  /**
+   * Forces and seals the active segment. Until the manifest is written, the next start takes it for
+   * open, and recovers it.
+   */
   private void sealActive() throws IOException {
     ActiveSegment segment = active;
     if (segment == null) {
@@ -214,9 +227,16 @@ public final class ChronicleLog implements ReplicaLog {
     SegmentInfo info =
         new SegmentInfo(
             segments.nextNumber(), first.epoch(), endOffset(), lastCrc, random.nextLong(), null);
-    ActiveSegment next = housekeeper.takeSegment(first.lengthBytes());
+    reserveManifest();
+    ActiveSegment next;
     try {
-      next.activate(Segment.directory(directory, info), info.salt(), failure);
+      next = housekeeper.takeSegment(first.lengthBytes(), Segment.directory(directory, info));
+    } catch (IOException e) {
+      housekeeper.throwIfFull(e);
+      throw e;
+    }
+    try {
+      next.activate(info.salt(), failure);
     } catch (Throwable e) {
       next.close();
       throw e;
@@ -227,6 +247,23 @@ public final class ChronicleLog implements ReplicaLog {
     housekeeper.active(next);
     writeManifest();
     return next;
+  }
+
+  private void reserveManifest() throws IOException {
+    try {
+      ManifestFile.reserve(directory, contents.segments().manifest(), disk);
+    } catch (IOException e) {
+      housekeeper.throwIfFull(e); // any other fault shows when the manifest is written
+    }
+  }
+
+  /** Runs work that the log can do without while its disk is full. */
+  private void unlessFull(LogFailure.Work work) {
+    try {
+      failure.guard(work);
+    } catch (LogFullException full) {
+      LOG.debug("the manifest stays as it is: {}", full.getMessage());
+    }
   }
 
   private void writeManifest() throws IOException {
@@ -288,6 +325,7 @@ public final class ChronicleLog implements ReplicaLog {
     failure.guard(
         () -> {
           sealActive();
+          reserveManifest();
           goOnWith(newEndOffset, contents.segments().cut(newEndOffset, cut));
         });
   }
@@ -341,12 +379,13 @@ public final class ChronicleLog implements ReplicaLog {
   @Override
   public void trim(long beforeOffset) {
     checkUsable();
-    failure.guard(
+    unlessFull(
         () -> {
           SegmentList before = contents.segments();
           long retention = housekeeper.isShortOfSpace() ? 0 : options.retentionBytes();
           SegmentList kept = before.trim(beforeOffset, retention);
           if (kept.segments().size() < before.segments().size()) {
+            reserveManifest();
             deleteOnceWritten(before.without(kept));
             contents.segments(kept);
             writeManifest();
@@ -358,8 +397,9 @@ public final class ChronicleLog implements ReplicaLog {
   public void rest() {
     checkUsable();
     if (active != null && segments().size() < MOST_SEGMENTS_AT_REST) {
-      failure.guard(
+      unlessFull(
           () -> {
+            reserveManifest();
             sealActive();
             writeManifest();
             housekeeper.rest();
@@ -414,10 +454,11 @@ public final class ChronicleLog implements ReplicaLog {
     }
     try {
       if (failure.isNone()) {
-        failure.guard(
+        unlessFull(
             () -> {
               if (active != null) {
                 sealActive();
+                reserveManifest();
                 writeManifest();
               }
             });

@@ -1,6 +1,8 @@
 package io.cairn.replication.journal;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Queue;
@@ -99,8 +101,9 @@ final class Housekeeper implements AutoCloseable {
    *
    * @param recordBytes length of its first record. If that is too large for the current segments,
    *     the next ones are made larger too, because similar records will follow.
+   * @param target the directory that the segment has afterwards
    */
-  ActiveSegment takeSegment(int recordBytes) throws IOException {
+  ActiveSegment takeSegment(int recordBytes, Path target) throws IOException {
     resting = false;
     synchronized (preparing) {
       if (!options.hold(recordBytes)) {
@@ -108,11 +111,10 @@ final class Housekeeper implements AutoCloseable {
         discardPrepared();
       }
       prepare();
-      ActiveSegment segment = prepared;
+      ActiveSegment segment = Invariant.checkPresent(prepared, "a segment is prepared");
+      segment.reserve(recordBytes);
+      segment.moveTo(target);
       prepared = null;
-      if (segment == null) {
-        throw new IllegalStateException("no segment was prepared");
-      }
       return segment;
     }
   }
@@ -174,6 +176,17 @@ final class Housekeeper implements AutoCloseable {
       return LogSpace.AVAILABLE;
     }
     return usable >= options.reserveBytes() / 4 ? LogSpace.DELETES_ONLY : LogSpace.EXHAUSTED;
+  }
+
+  /**
+   * Throws if an attempt to get space has failed because the disk is full. Both signs count: the
+   * error's text depends on the language, and space may have been freed since the error.
+   */
+  void throwIfFull(IOException failed) {
+    lookAtSpace();
+    if (usableBytes < LEAST_AHEAD_BYTES || failed.toString().contains("No space left on device")) {
+      throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
+    }
   }
 
   /** True long before puts are refused, so that the log gives back what nobody needs. */

@@ -2,6 +2,7 @@ package io.cairn.replication.journal;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
+import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,10 @@ final class LogFailure implements ChronicleSetup.Failable {
     void run() throws IOException;
   }
 
-  /** Runs the work once and records its failure. The thread must not be interrupted. */
+  /**
+   * Runs the work once and records its failure, unless that is a full disk. The thread must not be
+   * interrupted.
+   */
   void guard(Work work) {
     checkNone();
     ChronicleSetup.enter(this);
@@ -73,6 +77,8 @@ final class LogFailure implements ChronicleSetup.Failable {
       checkNone();
     } catch (Invariant.Violation e) {
       fail(String.valueOf(e.getMessage()), e);
+      throw e;
+    } catch (LogFullException e) {
       throw e;
     } catch (Throwable e) {
       throw become(String.valueOf(e.getMessage() == null ? e : e.getMessage()), e);

@@ -23,6 +23,9 @@ final class ManifestFile {
   static final String TEMPORARY = "manifest.tmp";
   private static final int SPARE_BYTES = 64 << 10;
 
+  /** More than a manifest grows by when one segment is sealed and another one is started. */
+  private static final int GROWTH_BYTES = 512;
+
   private ManifestFile() {}
 
   /** Returns null if there is none. */
@@ -38,6 +41,17 @@ final class ManifestFile {
       throw new LogCorruptedException(cannotBeUsed + e.getMessage(), e);
     } catch (Manifest.UnknownFormatException e) {
       throw new LogFailedException(cannotBeUsed + e.getMessage(), e);
+    }
+  }
+
+  /** Makes sure that the next {@link #write} has its space on the disk. Usually it has already. */
+  static void reserve(Path directory, Manifest current, Disk disk) throws IOException {
+    Path temporary = directory.resolve(TEMPORARY);
+    int bytes = current.encode().length() + GROWTH_BYTES;
+    try (FileChannel channel = open(temporary)) {
+      if (channel.size() < bytes) {
+        disk.write(channel, temporary, ByteBuffer.allocate(bytes), 0);
+      }
     }
   }
 

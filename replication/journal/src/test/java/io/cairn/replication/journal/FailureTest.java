@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
+import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,6 +52,38 @@ final class FailureTest {
     assertThat(log.space()).as("a failure is not a full disk").isEqualTo(LogSpace.AVAILABLE);
     log.close();
     assertThat(disk.forces).as("no force is tried again").isEmpty();
+  }
+
+  @Test
+  void aLogAtRestSurvivesAFullDisk() {
+    try (ChronicleLog log = openWithOneDurableRecord()) {
+      log.rest();
+      disk.noSpace(true);
+      assertThatThrownBy(() -> TestLogs.append(log, 100)).isInstanceOf(LogFullException.class);
+
+      disk.noSpace(false);
+      TestLogs.append(log, 100);
+      assertThat(TestLogs.read(log, 0)).hasSize(3);
+    }
+  }
+
+  @Test
+  void nothingChangesWithoutSpaceForTheManifest() throws IOException {
+    try (ChronicleLog log = openWithOneDurableRecord()) {
+      TestLogs.append(log, 2, 100);
+      disk.noSpace(true);
+      Files.delete(root.resolve("log").resolve(ManifestFile.TEMPORARY));
+
+      log.trim(2);
+      log.rest();
+      assertThatThrownBy(() -> log.truncate(1)).isInstanceOf(LogFullException.class);
+      assertThatThrownBy(() -> TestLogs.append(log, 3, 100)).isInstanceOf(LogFullException.class);
+      assertThat(TestLogs.read(log, 0)).hasSize(3);
+    }
+    disk.noSpace(false);
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+      assertThat(TestLogs.read(log, 0)).hasSize(3);
+    }
   }
 
   @Test

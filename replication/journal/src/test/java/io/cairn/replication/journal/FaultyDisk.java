@@ -34,6 +34,7 @@ final class FaultyDisk implements Disk {
   private volatile @Nullable String backgroundForceFailure;
   private volatile boolean once;
   private volatile boolean full;
+  private volatile boolean noSpace;
   private volatile boolean spaceUnknown;
   private volatile boolean spareFails;
   private final AtomicInteger spaceAsked = new AtomicInteger();
@@ -67,6 +68,11 @@ final class FaultyDisk implements Disk {
   /** Makes the disk report that it is full after a write in the background has failed. */
   void fullOnceFailed() {
     full = true;
+  }
+
+  /** Makes writes fail that need new space, or lets them succeed again. */
+  void noSpace(boolean none) {
+    noSpace = none;
   }
 
   /** Makes queries for the free space fail. */
@@ -128,6 +134,9 @@ final class FaultyDisk implements Disk {
   public void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
       throws IOException {
     maybeFail();
+    if (noSpace && position + bytes.remaining() > channel.size()) {
+      throw new IOException("No space left on device");
+    }
     if (spareFails && file.endsWith(ManifestFile.TEMPORARY) && bytes.get(0) == 0) {
       throw new IOException("Input/output error");
     }

@@ -1,11 +1,13 @@
 package io.cairn.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
+import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -16,6 +18,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A small file system that really fills up. Mounting it needs root. */
 final class FullDiskTest {
@@ -100,7 +104,7 @@ final class FullDiskTest {
         TestLogs.append(log, 100);
         assertThat(pages).as("too few for one").isGreaterThan(20);
         return;
-      } catch (LogFailedException e) {
+      } catch (LogFailedException | LogFullException e) {
         assertThat(e).hasMessageContaining("No space left");
       }
     }
@@ -128,6 +132,42 @@ final class FullDiskTest {
       }
       assertThat(TestLogs.read(log, 0)).hasSize(3);
     }
+  }
+
+  /** A new replica may have accepted the records of many epochs when its disk is filled. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRecordWithoutSpaceIsRefusedUntilThereIsSome(boolean newEpochs) throws Exception {
+    Path directory = disk.resolve("log");
+    long end;
+    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+      TestLogs.append(log, 100);
+      appendUntilRefused(log, newEpochs);
+      assertThat(log.space()).isEqualTo(LogSpace.EXHAUSTED);
+
+      Files.delete(disk.resolve("ballast"));
+      TestLogs.append(log, 50_000);
+      appendUntilRefused(log, newEpochs);
+      end = log.endOffset();
+    }
+    Files.delete(disk.resolve("ballast"));
+    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+      assertThat(TestLogs.read(log, 0)).hasSize((int) end);
+    }
+  }
+
+  private void appendUntilRefused(ChronicleLog log, boolean newEpochs) {
+    assertThatThrownBy(
+            () -> {
+              while (true) {
+                fillUntilFree(0);
+                TestLogs.append(log, log.lastEpoch() + (newEpochs ? 1 : 0), 50_000);
+              }
+            })
+        .isInstanceOf(LogFullException.class);
+    log.force();
+    assertThat(log.durableEndOffset()).isEqualTo(log.endOffset());
+    assertThat(TestLogs.read(log, 0)).hasSize((int) log.endOffset());
   }
 
   private static void appendInFlight(ChronicleLog log) {

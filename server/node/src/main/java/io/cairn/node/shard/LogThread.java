@@ -12,6 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * meanwhile form the next group.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
- * of the store. Any failure is final: it is not retried, and it stops the node.
+ * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is no
+ * failure: the thread waits for space, and the others see a disk that hangs.
  */
 final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler {
   private static final Logger LOG = LoggerFactory.getLogger(LogThread.class);
@@ -32,10 +34,13 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /** More bytes are left to the own thread, because others would wait for them. */
   private static final int MOST_TOGETHER_BYTES = 64 << 10;
 
+  private static final long SPACE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   private final int shard;
   private final ReplicaLog log;
   private final LogGroup others;
   private final Engines engines;
+  private final FailStop failStop;
   private final ShardMetrics metrics;
   private final Consumer<Input> reports;
   private volatile LogSpace reportedSpace = LogSpace.AVAILABLE;
@@ -49,6 +54,12 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   /** This replica no longer needs the log below. */
   private long neededOffset;
+
+  /** True if the first effect that waits has been tried before, and found the disk full. */
+  private boolean isRetry;
+
+  /** True if effects were dropped at a stop. No later one may be carried out. */
+  private boolean hasGivenUp;
 
   // The group that is being appended
   private int groupRecords;
@@ -80,6 +91,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     this.log = log;
     this.others = others;
     this.engines = engines;
+    this.failStop = failStop;
     reportedStartOffset = log.startOffset();
     this.metrics = metrics;
     this.reports = reports;
@@ -94,15 +106,44 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   @Override
   void work(List<Effect.ForLog> effects) {
+    if (hasGivenUp) {
+      return;
+    }
     others.onBegun();
     try {
       orAbandon(
           () -> {
             append(effects);
             force();
+            if (isRetry) {
+              awaitSpace(effects);
+            }
           });
     } finally {
       others.onDone();
+    }
+  }
+
+  /** Repeats the effects until the disk has had space for all, or the shard is closed. */
+  private void awaitSpace(List<Effect.ForLog> effects) {
+    LOG.warn("Shard {}: its disk is full. Writes that were accepted wait for free space.", shard);
+    long began = System.nanoTime() | 1;
+    while (isRetry && !isStopping() && !failStop.hasFailed()) {
+      syncBeganNanos = began;
+      LockSupport.parkNanos(this, SPACE_CHECK_NANOS);
+      maybeTrim();
+      append(effects);
+      force();
+    }
+    syncBeganNanos = 0;
+    hasGivenUp = isRetry;
+    if (hasGivenUp) {
+      LOG.warn(
+          "Shard {} is closed on a full disk. Its log lacks the writes from offset {} on.",
+          shard,
+          log.endOffset());
+    } else {
+      LOG.info("Shard {}: its log is written again", shard);
     }
   }
 
@@ -124,13 +165,18 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
       return false;
     }
     List<Effect.ForLog> effects = take();
-    if (!isQuick(effects)) {
+    if (isRetry || !isQuick(effects)) {
       handBack();
       return false;
     }
     try {
       orAbandon(() -> append(effects));
-      return true;
+      if (!isRetry) {
+        return true;
+      }
+      orAbandon(this::force);
+      handBack(); // the other logs must not wait for space with this one
+      return false;
     } catch (Throwable failure) {
       endTurn(failure);
       return false;
@@ -230,6 +276,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     }
   }
 
+  /** If the disk is full, it sets {@link #isRetry}, and the list keeps only what is undone. */
   private void append(List<Effect.ForLog> effects) {
     long began = System.nanoTime();
     cutsReported = cuts;
@@ -237,7 +284,14 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     groupOperations = 0;
     groupBytes = 0;
     for (int i = 0; i < effects.size(); i++) {
-      effects.get(i).handTo(this);
+      try {
+        effects.get(i).handTo(this);
+        isRetry = false;
+      } catch (ReplicaLog.LogFullException full) {
+        effects.subList(0, i).clear();
+        isRetry = true;
+        break;
+      }
     }
     if (groupRecords > 0) {
       appendedAtNanos = began;
@@ -318,14 +372,16 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   @Override
   public void onCutLog(Effect.CutLog cut) {
-    String where = keep(cut.lost());
-    LOG.warn(
-        "Shard {}: {} operations from offset {} on were never committed, and the leader lacks"
-            + " them. They are cut off and kept in {}. The EVENTUAL ones are offered to the leader.",
-        shard,
-        count(cut.lost()),
-        cut.endOffset(),
-        where);
+    if (!isRetry) {
+      String where = keep(cut.lost());
+      LOG.warn(
+          "Shard {}: {} operations from offset {} on were never committed, and the leader lacks"
+              + " them. They are cut off and kept in {}. The EVENTUAL ones are offered to the leader.",
+          shard,
+          count(cut.lost()),
+          cut.endOffset(),
+          where);
+    }
     log.truncate(cut.endOffset());
     cuts++;
   }

@@ -77,6 +77,7 @@ final class RunningReplica {
   private final Applier applier;
   private final HandOver handOver = new HandOver();
   private boolean started;
+  private boolean closed;
   private long reportedFlushedOffset;
   private long appendedBytesAtFlush;
   private long notedAtNanos = System.nanoTime();
@@ -313,6 +314,9 @@ final class RunningReplica {
    *     flushed, so it must not be much.
    */
   void maybeFlush(boolean soonDivided) {
+    if (closed) {
+      return;
+    }
     logThread.maybeWakeIdle();
     if (System.nanoTime() - notedAtNanos > NOTE_NANOS) {
       noteCommitted();
@@ -350,6 +354,10 @@ final class RunningReplica {
 
   /** Flushes and closes the store. Called after {@link #stop}. */
   void close() {
+    if (closed) {
+      return; // the folder may hold a snapshot by now, for which the note would be wrong
+    }
+    closed = true;
     FailStop.@Nullable Failure failure = around.failStop().failureOrNull();
     if (failure == null || failure.storeIsSound()) {
       store.close();

@@ -362,7 +362,7 @@ public final class Shards {
 
   /**
    * Reopens a shard that stopped because it had to be copied from another node. Until then, it
-   * refuses all requests.
+   * refuses all requests. If the disk is full, it throws, and may be called again.
    *
    * @param received true if a received snapshot replaces the shard's log and store
    */

@@ -50,10 +50,10 @@ public final class ReceivedSnapshot implements AutoCloseable {
   private @Nullable String openName;
   private @Nullable FileChannel open;
 
-  /** Deletes what an earlier copy left in the directory. */
+  /** Deletes what an earlier copy left in the directory. Needs no free space. */
   public ReceivedSnapshot(Path directory) throws IOException {
     this.directory = directory;
-    startOver();
+    delete(directory);
   }
 
   private void startOver() throws IOException {

@@ -1,5 +1,6 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.node.data.Advice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.FailStop;
 import io.cairn.peer.v1.FetchSnapshotRequest;
@@ -112,13 +113,13 @@ public final class SnapshotFetcher implements AutoCloseable {
       int attempt = 0;
       while (closed.getCount() > 0) {
         if (isInSync(shard)) { // only an operator can force this
-          reopener.reopen(shard, false);
           LOG.warn("Shard {} is no longer copied, because this node was forced to lead it", shard);
+          reopen(shard, false);
           return;
         }
         if (!isWanted(shard)) {
-          reopener.reopen(shard, false);
           LOG.info("Shard {} is no longer copied, because this node is not to hold it", shard);
+          reopen(shard, false);
           return;
         }
         List<Integer> sources = sources(shard);
@@ -126,7 +127,7 @@ public final class SnapshotFetcher implements AutoCloseable {
           int source = sources.get(attempt % sources.size());
           Outcome outcome = fetch(shard, source, snapshot);
           if (outcome == Outcome.WHOLE) {
-            reopener.reopen(shard, true);
+            reopen(shard, true);
             LOG.info("Shard {} was copied from node {}", shard, source);
             return;
           }
@@ -142,6 +143,26 @@ public final class SnapshotFetcher implements AutoCloseable {
     } catch (Throwable failed) {
       failStop.fail("Shard " + shard + " could not be copied from another node", failed);
     }
+  }
+
+  /** Tries again while the disk is full, until the node stops. */
+  private void reopen(int shard, boolean received) throws InterruptedException {
+    boolean hasWarned = false;
+    do {
+      try {
+        reopener.reopen(shard, received);
+        return;
+      } catch (RuntimeException failed) {
+        if (!Advice.isWantOfSpace(failed)) {
+          throw failed;
+        }
+        if (!hasWarned) {
+          LOG.warn(
+              "Shard {} is opened when its disk has free space: {}", shard, failed.getMessage());
+        }
+        hasWarned = true;
+      }
+    } while (!closed.await(AGAIN_MILLIS, TimeUnit.MILLISECONDS));
   }
 
   private boolean isInSync(int shard) {

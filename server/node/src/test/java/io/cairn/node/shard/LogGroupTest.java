@@ -15,11 +15,16 @@ import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.journal.SharedJournal;
 import io.cairn.storage.InMemoryStore;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +52,7 @@ class LogGroupTest {
     private long end;
     private int lastCrc;
 
-    Log(int number) {
+    Log(int number, UnaryOperator<ReplicaLog> faults) {
       log =
           ChronicleLog.open(
               directory.resolve("log-" + number),
@@ -56,7 +61,7 @@ class LogGroupTest {
       thread =
           new LogThread(
               number,
-              log,
+              faults.apply(log),
               group,
               new TestEngines(directory, new InMemoryStore()),
               failStop,
@@ -111,13 +116,13 @@ class LogGroupTest {
               @Override
               public void force(List<ReplicaLog> together) {
                 groups.add(together.size());
-                journal.write(together);
+                journal.write(together.stream().filter(ChronicleLog.class::isInstance).toList());
               }
             },
             failStop);
     group.open();
     for (int i = 0; i < LOGS; i++) {
-      logs.add(new Log(i));
+      logs.add(new Log(i, log -> log));
     }
   }
 
@@ -151,6 +156,51 @@ class LogGroupTest {
                 log.reporters.contains("cairn-logs")
                     || log.reporters.contains("cairn-log-reports"));
     assertThat(failStop.hasFailed()).isFalse();
+  }
+
+  @Test
+  void aLogWithoutSpaceLeavesTheGroupAndLosesNothing() {
+    AtomicBoolean wasFull = new AtomicBoolean();
+    AtomicBoolean isFreed = new AtomicBoolean();
+    Log full =
+        new Log(
+            LOGS,
+            log ->
+                refusing(
+                    log,
+                    () -> {
+                      boolean isInGroup = Thread.currentThread().getName().equals("cairn-logs");
+                      wasFull.compareAndSet(false, isInGroup && log.endOffset() % 10 == 5);
+                      return wasFull.get() && !isFreed.get();
+                    }));
+    while (!wasFull.get()) {
+      group.onBegun(); // counts as busy, however slow the disk is
+      group.onDone();
+      for (int i = 0; i < 10; i++) {
+        full.write(100);
+      }
+      await().pollInterval(Duration.ofMillis(1)).until(() -> wasFull.get() || full.isDurable());
+    }
+
+    writeAll(100);
+    assertThat(full.isDurable()).isFalse();
+
+    isFreed.set(true);
+    logs.add(full);
+    writeAll(100);
+  }
+
+  private static ReplicaLog refusing(ReplicaLog log, BooleanSupplier isFull) {
+    return (ReplicaLog)
+        Proxy.newProxyInstance(
+            ReplicaLog.class.getClassLoader(),
+            new Class<?>[] {ReplicaLog.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("append") && isFull.getAsBoolean()) {
+                throw new ReplicaLog.LogFullException("planted", new IOException());
+              }
+              return method.invoke(log, arguments);
+            });
   }
 
   /** Others would wait for it. */

@@ -31,6 +31,7 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,21 @@ class SnapshotFetcherTest {
   @TempDir Path temporary;
 
   private final List<String> reopened = new CopyOnWriteArrayList<>();
+
+  private final AtomicInteger opensOnAFullDisk = new AtomicInteger();
+
+  @Test
+  void aShardIsOpenedWhenItsDiskHasSpaceAgain() throws IOException {
+    try (SoleMetadata quorum = ledByTheOther();
+        DataDirectory directory = directory();
+        SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
+      opensOnAFullDisk.set(1);
+      fetcher.fetch(7); // the cluster does not have it, so nothing is copied
+
+      await().untilAsserted(() -> assertThat(reopened).containsExactly("7 false"));
+      assertThat(directory.snapshot(7)).as("a directory needs space, too").doesNotExist();
+    }
+  }
 
   /** Found by the simulator: the only replica in sync would have waited for itself. */
   @Test
@@ -128,7 +144,12 @@ class SnapshotFetcherTest {
         directory,
         channels,
         quorum,
-        (shard, received) -> reopened.add(shard + " " + received),
+        (shard, received) -> {
+          if (opensOnAFullDisk.getAndDecrement() > 0) {
+            throw new UncheckedIOException(new IOException("No space left on device"));
+          }
+          reopened.add(shard + " " + received);
+        },
         new FailStop(failure -> reopened.add(failure.reason())),
         Hello.newBuilder().setNodeId(1).build(),
         silenceMillis);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #reset}, {@link #abandon} and {@link #close}. Any thread may call the other methods.
  *
  * <p>A {@link LogFailedException} is final. After it the log must not be used, and only what was
- * forced before may be acknowledged.
+ * forced before may be acknowledged. A {@link LogFullException} is not final.
  */
 public interface ReplicaLog extends AutoCloseable {
 
@@ -61,6 +61,8 @@ public interface ReplicaLog extends AutoCloseable {
    * Appends a record. It must begin at {@link #endOffset}, have {@link #lastRecordCrc} as previous
    * CRC, and its epoch must be at least 1 and {@link #lastEpoch}. Readers see it at once. It is
    * durable after the next {@link #force}.
+   *
+   * @throws LogFullException if the disk has no space for it
    */
   void append(LogRecord record);
 
@@ -79,6 +81,8 @@ public interface ReplicaLog extends AutoCloseable {
    * Cuts off everything from this offset on, which must be the base offset of a record or the log
    * end. The cut is durable when the method returns. After a crash before that, the log is cut
    * there or not at all.
+   *
+   * @throws LogFullException if the disk has no space to note the cut
    */
   void truncate(long endOffset);
 
@@ -183,6 +187,15 @@ public interface ReplicaLog extends AutoCloseable {
     }
 
     public LogCorruptedException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  /** The disk is full. The log has the same records as before, and the call may be repeated. */
+  final class LogFullException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public LogFullException(String message, Throwable cause) {
       super(message, cause);
     }
   }

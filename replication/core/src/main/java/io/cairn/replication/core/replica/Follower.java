@@ -138,7 +138,7 @@ final class Follower {
     return log.unappliedBytes() > context.options().maxUnappliedBytes();
   }
 
-  /** Then it falls behind. A log that ran out of space would stop the node. */
+  /** Then it falls behind. The records would only wait in memory. */
   private boolean isDiskFull() {
     return log.space() == LogSpace.EXHAUSTED;
   }
