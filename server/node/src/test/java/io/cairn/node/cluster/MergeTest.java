@@ -21,9 +21,16 @@ import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.Operation.ByteSource;
+import io.cairn.replication.core.transaction.OpenTransactions;
+import io.cairn.replication.core.transaction.TransactionId;
+import io.cairn.replication.core.transaction.TransactionPart;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -270,6 +277,104 @@ class MergeTest {
         assertThatExceptionOfType(CairnException.class)
             .isThrownBy(() -> client.watch(WatchOptions.all().from(early), take))
             .matches(failed -> failed.reason() == Failure.FEED_TRIMMED);
+      }
+    }
+  }
+
+  /** The changes of the part are gone with its log. The feed must say so, and not skip them. */
+  @Test
+  void aFeedFromBeforeADivisionNoticesThatAPartIsGone() {
+    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
+      cluster.startAll();
+      cluster.awaitInSync(1);
+      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1))) {
+        client.put(bytes("z"), bytes("1"));
+        List<ChangeBatch> snapshot = snapshot(client, WatchOptions.all().snapshotFirst());
+        client.put(bytes("z"), bytes("2"));
+        divide(cluster, 0, "m");
+        client.put(bytes("z"), bytes("3"));
+        lengthenFirstLog(client);
+        mergeSoon(cluster);
+        awaitShards(cluster, 0);
+
+        WatchOptions from = WatchOptions.all().from(snapshot.get(snapshot.size() - 1).cursor());
+        try (Watch watch = client.watch(from, batch -> {})) {
+          assertThat(watch.ended())
+              .failsWithin(PATIENCE)
+              .withThrowableThat()
+              .havingCause()
+              .isInstanceOfSatisfying(
+                  CairnException.class,
+                  failed -> assertThat(failed.reason()).isEqualTo(Failure.FEED_TRIMMED));
+        }
+      }
+    }
+  }
+
+  /** Returns the batches up to the end of a snapshot. */
+  private static List<ChangeBatch> snapshot(CairnClient client, WatchOptions options) {
+    List<ChangeBatch> batches = new CopyOnWriteArrayList<>();
+    try (Watch watch = client.watch(options, batches::add)) {
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  watch.ended().isDone() || batches.stream().anyMatch(batch -> !batch.isCopying()));
+      assertThat(watch.ended()).isNotDone();
+    }
+    return batches;
+  }
+
+  @Test
+  void aSnapshotContinuesInTheNeighbour() {
+    try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
+      cluster.startAll();
+      cluster.awaitInSync(1);
+      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1))) {
+        List<String> keys = List.of("x1", "x2", "x3", "x4");
+        keys.forEach(key -> client.put(bytes(key), new byte[400_000]));
+        ChangeBatch first =
+            snapshot(client, WatchOptions.prefix("x").snapshotFirst()).stream()
+                .filter(batch -> !batch.changes().isEmpty())
+                .findFirst()
+                .orElseThrow();
+        assertThat(first.changes()).hasSizeLessThan(keys.size());
+        lengthenFirstLog(client);
+        mergeSoon(cluster);
+        awaitShards(cluster, 0);
+
+        List<Change> all = new ArrayList<>(first.changes());
+        snapshot(client, WatchOptions.prefix("x").from(first.cursor()))
+            .forEach(batch -> all.addAll(batch.changes()));
+
+        assertThat(all).extracting(change -> new String(change.key(), UTF_8)).isEqualTo(keys);
+      }
+    }
+  }
+
+  /** The request to prepare may come so late that the deciding shard is gone. */
+  @Test
+  void theLastShardEndsWhatAMergedOneHasLeftPrepared() {
+    try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
+      cluster.startAll();
+      cluster.awaitInSync(1);
+      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1))) {
+        lengthenFirstLog(client);
+        mergeSoon(cluster);
+        awaitShards(cluster, 0);
+        client.put(bytes("a"), bytes("kept"));
+      }
+      cluster.stop(1);
+      byte[] delete = Operation.delete(ByteSource.of(bytes("a")), Operation.NO_CLIENT, 0);
+      TransactionPart part =
+          new TransactionPart(List.of(), KeySelection.of(List.of()), List.of(delete));
+      cluster.appendToLog(1, OpenTransactions.prepare(new TransactionId(1, 1, 1), part));
+      cluster.start(1);
+      cluster.awaitInSync(1);
+
+      try (CairnClient client =
+          CairnClient.builder().endpoints(endpoints(cluster, 1)).deadline(PATIENCE).build()) {
+        assertThat(Objects.requireNonNull(client.get(bytes("a"))).value()).isEqualTo(bytes("kept"));
       }
     }
   }
