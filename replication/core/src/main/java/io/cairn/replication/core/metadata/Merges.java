@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,19 +38,38 @@ final class Merges {
     return changes;
   }
 
-  /** Returns the plan for the first unused shard that a neighbour can take, or null. */
-  @Nullable PlanMerge nextOrNull() {
+  /**
+   * Returns the plan for the first unused shard that a neighbour can take, or null.
+   *
+   * @param obstacles gets a sentence if merges wait only for replicas that are not in sync
+   */
+  @Nullable PlanMerge nextOrNull(List<String> obstacles) {
+    PlanMerge next = firstOrNull(Merges::isSettled);
+    PlanMerge waiting = next == null ? firstOrNull(Merges::hasItsPlace) : null;
+    if (waiting != null) {
+      obstacles.add(
+          "Shard "
+              + waiting.shard()
+              + " is small and unused. It is merged when all its replicas, and those of its"
+              + " neighbour, are in sync.");
+    }
+    return next;
+  }
+
+  private @Nullable PlanMerge firstOrNull(Predicate<ShardMetadata> isReady) {
     List<ShardMetadata> inOrder = metadata.shardsByKey();
     for (int i = 0; i < inOrder.size(); i++) {
       ShardMetadata shard = inOrder.get(i);
-      if (facts.unused().contains(shard.shard()) && isSettled(shard)) {
+      if (facts.unused().contains(shard.shard()) && isReady.test(shard)) {
         ShardMetadata heir =
             inOrder.subList(Math.max(0, i - 1), Math.min(inOrder.size(), i + 2)).stream()
-                .filter(other -> !other.equals(shard) && canTake(other, shard))
-                .min(Comparator.comparing(other -> usage(other).bytes()))
+                .filter(
+                    other -> !other.equals(shard) && isReady.test(other) && canTake(other, shard))
+                .min(Comparator.comparing(other -> facts.usage(other).bytes()))
                 .orElse(null);
         if (heir != null) {
-          return new PlanMerge(shard.shard(), MergePlan.of(shard, heir, usage(heir).committed()));
+          return new PlanMerge(
+              shard.shard(), MergePlan.of(shard, heir, facts.usage(heir).committed()));
         }
       }
     }
@@ -57,16 +77,17 @@ final class Merges {
   }
 
   private static boolean isSettled(ShardMetadata shard) {
-    return shard.hasLeader()
-        && shard.pending() == null
-        && shard.isr().size() == shard.replicas().size();
+    return hasItsPlace(shard) && shard.isr().size() == shard.replicas().size();
+  }
+
+  private static boolean hasItsPlace(ShardMetadata shard) {
+    return shard.hasLeader() && shard.pending() == null;
   }
 
   /** No version of a key may fall, and no key may have fewer copies than before. */
   private boolean canTake(ShardMetadata heir, ShardMetadata shard) {
-    long bytes = usage(shard).isEmpty() ? 0 : usage(shard).bytes();
-    return isSettled(heir)
-        && usage(heir).committed() >= usage(shard).committed()
+    long bytes = facts.usage(shard).isEmpty() ? 0 : facts.usage(shard).bytes();
+    return facts.usage(heir).committed() >= facts.usage(shard).committed()
         && heir.replicas().size() >= shard.replicas().size()
         && heir.replicas().stream().allMatch(nodeId -> fits(bytes, nodeId));
   }
@@ -82,9 +103,5 @@ final class Merges {
         && !facts.full().contains(nodeId)
         && bytes <= disk.splitBytes(setBytes) / SMALL
         && disk.freeBytes() - 2 * bytes >= (1 - FULL) * disk.totalBytes(); // in log and store
-  }
-
-  private Placement.ShardUsage usage(ShardMetadata shard) {
-    return facts.shards().getOrDefault(shard.shard(), Placement.ShardUsage.UNKNOWN);
   }
 }

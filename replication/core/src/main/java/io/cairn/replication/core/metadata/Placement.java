@@ -1,12 +1,10 @@
 package io.cairn.replication.core.metadata;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.metadata.IsrChange.Transfer;
 import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
 import io.cairn.replication.core.metadata.ReplicaChange.AddReplica;
 import io.cairn.replication.core.metadata.ReplicaChange.CancelAdd;
 import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
-import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,9 +32,6 @@ public final class Placement {
   /** Moves at a time in the whole cluster, beside those that replace or empty a node. */
   private static final int MAX_MOVES = 2;
 
-  /** Leaders that move at a time. Each move makes every replica begin a new file. */
-  private static final int MAX_TRANSFERS = 8;
-
   /** A node with a fuller disk gives replicas away. */
   private static final double FULL = 0.85;
 
@@ -49,11 +44,8 @@ public final class Placement {
   /** A smaller shard counts as this large, so that nodes get equally many small ones. */
   private static final long MIN_WEIGHT = 64L << 20;
 
-  /** A shard with fewer operations a second counts as this busy, for the same reason. */
-  private static final long MIN_LOAD = 1_000;
-
   /** A move must be worth more than half of what it moves. */
-  private static final double WORTH = 1.5;
+  static final double WORTH = 1.5;
 
   /**
    * The disk of a node.
@@ -119,7 +111,11 @@ public final class Placement {
       Set<Integer> lost,
       Set<Integer> repaired,
       Set<Integer> restless,
-      Set<Integer> unused) {}
+      Set<Integer> unused) {
+    ShardUsage usage(ShardMetadata shard) {
+      return shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
+    }
+  }
 
   /**
    * @param changes to propose now
@@ -129,6 +125,7 @@ public final class Placement {
 
   private final ClusterMetadata metadata;
   private final Facts facts;
+  private final LeaderPlacement leaders;
   private final List<MetadataChange> changes = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
 
@@ -144,6 +141,7 @@ public final class Placement {
   private Placement(ClusterMetadata metadata, Facts facts) {
     this.metadata = metadata;
     this.facts = facts;
+    leaders = new LeaderPlacement(metadata, facts, changes, obstacles);
     for (int nodeId : metadata.nodes().keySet()) {
       weights.put(nodeId, 0L);
     }
@@ -177,7 +175,7 @@ public final class Placement {
                 this::separate,
                 this::relieve,
                 this::spread,
-                this::lead,
+                leaders::spread,
                 this::divide,
                 this::merge);
     for (Runnable rule : rules) {
@@ -262,39 +260,12 @@ public final class Placement {
       }
       for (ShardMetadata shard : metadata.shards().values()) {
         if (shard.leader() == node.nodeId()) {
-          if (changes.size() < MAX_TRANSFERS) {
-            handOver(shard);
-          }
+          leaders.handOver(shard);
         } else if (shard.pending() == null && shard.replicas().contains(node.nodeId())) {
           replace(shard, node.nodeId(), REPAIR_FULL);
         }
       }
     }
-  }
-
-  /** Lets another replica lead, on the node that is least busy as a leader. */
-  private void handOver(ShardMetadata shard) {
-    Map<Integer, Long> led = ledLoad();
-    shard.isr().stream()
-        .filter(member -> mayLead(shard, member))
-        .map(IsrMember::nodeId)
-        .min(Comparator.comparing(nodeId -> led.getOrDefault(nodeId, 0L)))
-        .ifPresentOrElse(
-            target -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)),
-            () ->
-                obstacles.add(
-                    "Node "
-                        + shard.leader()
-                        + " leads shard "
-                        + shard.shard()
-                        + ", and no other replica that may lead is in sync."));
-  }
-
-  private boolean mayLead(ShardMetadata shard, IsrMember member) {
-    return member.nodeId() != shard.leader()
-        && metadata.isElectable(member)
-        && metadata.isChecked(shard, member)
-        && !node(member.nodeId()).place().leaving();
   }
 
   // Too many replicas, zones, full disks
@@ -414,77 +385,9 @@ public final class Placement {
     return 2 * (share(from) - share(to)) - WORTH * weight(shard) * (1 / fromSize + 1 / toSize);
   }
 
-  /**
-   * Lets nodes be about equally busy as leaders. Among quiet shards that means that they lead
-   * equally many. The busiest shards move first.
-   */
-  private void lead() {
-    Map<Integer, Long> led = ledLoad();
-    for (ShardMetadata shard : busiestFirst()) {
-      long load = load(shard);
-      Integer target = relieverOrNull(shard, load, led);
-      if (target != null && changes.size() < MAX_TRANSFERS) {
-        changes.add(new Transfer(shard.shard(), shard.epoch(), target));
-        led.merge(shard.leader(), -load, Long::sum);
-        led.merge(target, load, Long::sum);
-      }
-    }
-  }
-
-  private List<ShardMetadata> busiestFirst() {
-    List<ShardMetadata> busiestFirst = new ArrayList<>(metadata.shards().values());
-    busiestFirst.sort(Comparator.comparing(this::load).reversed());
-    return busiestFirst;
-  }
-
-  /**
-   * Returns the in-sync replica that is least busy as a leader, if it is worth while that it takes
-   * over so much of the leader's load.
-   */
-  private @Nullable Integer relieverOrNull(ShardMetadata shard, long load, Map<Integer, Long> led) {
-    Long own = led.get(shard.leader());
-    if (own == null || facts.restless.contains(shard.shard())) {
-      return null;
-    }
-    return shard.isr().stream()
-        .filter(member -> mayLead(shard, member))
-        .map(IsrMember::nodeId)
-        .filter(nodeId -> !facts.full.contains(nodeId))
-        .min(Comparator.comparing(nodeId -> led.getOrDefault(nodeId, 0L)))
-        .filter(target -> own - led.getOrDefault(target, 0L) > WORTH * load)
-        .orElse(null);
-  }
-
-  /**
-   * Has a shard divided that keeps its leader busy, if another node can then lead half of it. One
-   * at a time: the others may have nothing to gain once its parts have their places.
-   */
   private void divide() {
-    if (hasPlan() || metadata.shards().size() >= SplitChange.MAX_SHARDS) {
-      return;
-    }
-    Map<Integer, Long> led = ledLoad();
-    for (ShardMetadata shard : busiestFirst()) {
-      Key middle = usage(shard).middle;
-      Integer target =
-          middle == null || shard.pending() != null
-              ? null
-              : relieverOrNull(shard, load(shard) / 2, led);
-      if (middle == null || target == null || facts.busy.contains(target)) {
-        continue;
-      }
-      if (middle.length() == 0) {
-        obstacles.add(
-            "Node "
-                + shard.leader()
-                + " is busy with shard "
-                + shard.shard()
-                + ", which cannot be divided: most requests are for the same key, or each for a key"
-                + " behind the last one. Spread them over more keys.");
-      } else if (!middle.equals(shard.start()) && metadata.keysOf(shard).contains(middle)) {
-        changes.add(new PlanSplit(shard.shard(), middle));
-        return;
-      }
+    if (!hasPlan()) {
+      leaders.divide();
     }
   }
 
@@ -502,31 +405,12 @@ public final class Placement {
   /** Has a neighbour take over the keys of a shard that nobody uses. One at a time. */
   private void merge() {
     PlanMerge next =
-        facts.unused.isEmpty() || hasPlan() ? null : new Merges(metadata, facts).nextOrNull();
+        facts.unused.isEmpty() || hasPlan()
+            ? null
+            : new Merges(metadata, facts).nextOrNull(obstacles);
     if (next != null) {
       changes.add(next);
     }
-  }
-
-  private ShardUsage usage(ShardMetadata shard) {
-    return facts.shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
-  }
-
-  private long load(ShardMetadata shard) {
-    return Math.max(MIN_LOAD, usage(shard).load);
-  }
-
-  /** Returns the load of the shards that each living node leads. */
-  private Map<Integer, Long> ledLoad() {
-    Map<Integer, Long> led = new TreeMap<>();
-    metadata.nodes().values().stream()
-        .filter(NodeMetadata::alive)
-        .forEach(node -> led.put(node.nodeId(), 0L));
-    metadata
-        .shards()
-        .values()
-        .forEach(shard -> led.computeIfPresent(shard.leader(), (id, sum) -> sum + load(shard)));
-    return led;
   }
 
   // Targets
@@ -601,7 +485,7 @@ public final class Placement {
     if (disk == null || disk.totalBytes == 0) {
       return "has not told the size of its disk";
     }
-    return fill(node.nodeId()) + (double) usage(shard).bytes / disk.totalBytes > maxFill
+    return fill(node.nodeId()) + (double) facts.usage(shard).bytes / disk.totalBytes > maxFill
         ? "has too little free space"
         : null;
   }
@@ -666,7 +550,7 @@ public final class Placement {
   }
 
   private long weight(ShardMetadata shard) {
-    return Math.max(MIN_WEIGHT, usage(shard).bytes);
+    return Math.max(MIN_WEIGHT, facts.usage(shard).bytes);
   }
 
   private long weightOf(int nodeId) {

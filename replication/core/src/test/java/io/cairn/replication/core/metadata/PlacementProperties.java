@@ -336,6 +336,24 @@ class PlacementProperties {
         .containsExactly(new MergeChange.PlanMerge(1, null));
   }
 
+  @Test
+  void aMergeThatWaitsForAReplicaIsReported() {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    create(2, new Random(1), 3);
+    NodeMetadata third = Objects.requireNonNull(metadata.nodes().get(3));
+    apply(new NodeChange.Failed(3, third.storeId(), third.incarnation(), List.of()));
+    settle();
+    unused.add(1);
+
+    assertThat(plan().changes()).isEmpty();
+    assertThat(plan().obstacles())
+        .singleElement()
+        .asString()
+        .startsWith("Shard 1 is small and unused.");
+  }
+
   private ShardMetadata shard(int number) {
     return Objects.requireNonNull(metadata.shards().get(number));
   }

@@ -1,0 +1,161 @@
+package io.cairn.replication.core.metadata;
+
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.metadata.IsrChange.Transfer;
+import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
+import io.cairn.replication.core.record.Key;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link Placement} that moves leaders, and divides shards so that more nodes can lead.
+ */
+final class LeaderPlacement {
+  /** Leaders that move at a time. Each move makes every replica begin a new file. */
+  private static final int MAX_TRANSFERS = 8;
+
+  /** A shard with fewer operations a second counts as this busy, for the same reason. */
+  private static final long MIN_LOAD = 1_000;
+
+  private final ClusterMetadata metadata;
+  private final Placement.Facts facts;
+  private final List<MetadataChange> changes;
+  private final List<String> obstacles;
+
+  /** The rules add to the two lists. */
+  LeaderPlacement(
+      ClusterMetadata metadata,
+      Placement.Facts facts,
+      List<MetadataChange> changes,
+      List<String> obstacles) {
+    this.metadata = metadata;
+    this.facts = facts;
+    this.changes = changes;
+    this.obstacles = obstacles;
+  }
+
+  /** Lets another replica lead, on the node that is least busy as a leader. */
+  void handOver(ShardMetadata shard) {
+    if (changes.size() >= MAX_TRANSFERS) {
+      return;
+    }
+    Map<Integer, Long> led = ledLoad();
+    shard.isr().stream()
+        .filter(member -> mayLead(shard, member))
+        .map(IsrMember::nodeId)
+        .min(Comparator.comparing(nodeId -> led.getOrDefault(nodeId, 0L)))
+        .ifPresentOrElse(
+            target -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)),
+            () ->
+                obstacles.add(
+                    "Node "
+                        + shard.leader()
+                        + " leads shard "
+                        + shard.shard()
+                        + ", and no other replica that may lead is in sync."));
+  }
+
+  private boolean mayLead(ShardMetadata shard, IsrMember member) {
+    return member.nodeId() != shard.leader()
+        && metadata.isElectable(member)
+        && metadata.isChecked(shard, member)
+        && !Invariant.checkPresent(metadata.nodes().get(member.nodeId()), "a known node")
+            .place()
+            .leaving();
+  }
+
+  /**
+   * Lets nodes be about equally busy as leaders. Among quiet shards that means that they lead
+   * equally many. The busiest shards move first.
+   */
+  void spread() {
+    Map<Integer, Long> led = ledLoad();
+    for (ShardMetadata shard : busiestFirst()) {
+      long load = load(shard);
+      Integer target = relieverOrNull(shard, load, led);
+      if (target != null && changes.size() < MAX_TRANSFERS) {
+        changes.add(new Transfer(shard.shard(), shard.epoch(), target));
+        led.merge(shard.leader(), -load, Long::sum);
+        led.merge(target, load, Long::sum);
+      }
+    }
+  }
+
+  private List<ShardMetadata> busiestFirst() {
+    List<ShardMetadata> busiestFirst = new ArrayList<>(metadata.shards().values());
+    busiestFirst.sort(Comparator.comparing(this::load).reversed());
+    return busiestFirst;
+  }
+
+  /**
+   * Returns the in-sync replica that is least busy as a leader, if it is worth while that it takes
+   * over so much of the leader's load.
+   */
+  private @Nullable Integer relieverOrNull(ShardMetadata shard, long load, Map<Integer, Long> led) {
+    Long own = led.get(shard.leader());
+    if (own == null || facts.restless().contains(shard.shard())) {
+      return null;
+    }
+    return shard.isr().stream()
+        .filter(member -> mayLead(shard, member))
+        .map(IsrMember::nodeId)
+        .filter(nodeId -> !facts.full().contains(nodeId))
+        .min(Comparator.comparing(nodeId -> led.getOrDefault(nodeId, 0L)))
+        .filter(target -> own - led.getOrDefault(target, 0L) > Placement.WORTH * load)
+        .orElse(null);
+  }
+
+  /**
+   * Has a shard divided that keeps its leader busy, if another node can then lead half of it. One
+   * at a time: the others may have nothing to gain once its parts have their places.
+   */
+  void divide() {
+    if (metadata.shards().size() >= SplitChange.MAX_SHARDS) {
+      return;
+    }
+    Map<Integer, Long> led = ledLoad();
+    for (ShardMetadata shard : busiestFirst()) {
+      Key middle = facts.usage(shard).middle();
+      Integer target =
+          middle == null || shard.pending() != null
+              ? null
+              : relieverOrNull(shard, load(shard) / 2, led);
+      if (middle == null || target == null || facts.busy().contains(target)) {
+        continue;
+      }
+      if (middle.length() == 0) {
+        obstacles.add(
+            "Node "
+                + shard.leader()
+                + " is busy with shard "
+                + shard.shard()
+                + ", which cannot be divided: most requests are for the same key, or each for a key"
+                + " behind the last one. Spread them over more keys.");
+      } else if (!middle.equals(shard.start()) && metadata.keysOf(shard).contains(middle)) {
+        changes.add(new PlanSplit(shard.shard(), middle));
+        return;
+      }
+    }
+  }
+
+  private long load(ShardMetadata shard) {
+    return Math.max(MIN_LOAD, facts.usage(shard).load());
+  }
+
+  /** Returns the load of the shards that each living node leads. */
+  private Map<Integer, Long> ledLoad() {
+    Map<Integer, Long> led = new TreeMap<>();
+    metadata.nodes().values().stream()
+        .filter(NodeMetadata::alive)
+        .forEach(node -> led.put(node.nodeId(), 0L));
+    metadata
+        .shards()
+        .values()
+        .forEach(shard -> led.computeIfPresent(shard.leader(), (id, sum) -> sum + load(shard)));
+    return led;
+  }
+}
