@@ -3,6 +3,7 @@ package io.cairn.benchmarks;
 import com.google.protobuf.ByteString;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;
@@ -20,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +29,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures what programs notice while their cluster changes: while a shard is divided, a node
@@ -132,10 +135,15 @@ final class ClusterChanges {
   private final class Calls {
     private final long[] nanos = new long[(int) PATIENCE_SECONDS * callsASecond];
     private int count;
-    private int failed;
+    private final Map<String, Integer> failures = new TreeMap<>();
 
-    synchronized void add(long took, boolean isFailed) {
-      failed += isFailed ? 1 : 0;
+    synchronized void add(long took, @Nullable Throwable failure) {
+      if (failure != null) {
+        failures.merge(
+            failure instanceof CairnException known ? known.reason().name() : failure.toString(),
+            1,
+            Integer::sum);
+      }
       if (count < nanos.length) {
         nanos[count++] = took;
       }
@@ -146,13 +154,14 @@ final class ClusterChanges {
       Arrays.sort(sorted);
       return String.format(
           Locale.ROOT,
-          "%-32s %8.1f %8d %8.2f %8.2f %11.1f",
+          "%-32s %8.1f %8d %8.2f %8.2f %11.1f%s",
           name,
           seconds,
-          failed,
+          failures.values().stream().mapToInt(Integer::intValue).sum(),
           sorted[count / 2] / 1e6,
           sorted[(int) (count * 0.99)] / 1e6,
-          sorted[count - 1] / 1e6);
+          sorted[count - 1] / 1e6,
+          failures.isEmpty() ? "" : "  " + failures);
     }
   }
 
@@ -191,7 +200,7 @@ final class ClusterChanges {
           (sent++ % 2 == 0 ? client.put(key, value) : client.get(key))
               .whenComplete(
                   (answer, failure) -> {
-                    calls.add(System.nanoTime() - from, failure != null);
+                    calls.add(System.nanoTime() - from, failure);
                     answered.release();
                   });
     }

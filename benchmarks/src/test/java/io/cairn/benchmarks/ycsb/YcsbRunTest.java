@@ -21,6 +21,9 @@ import site.ycsb.DBException;
 /** Runs every workload for some hundred operations, as the command does. */
 @Tag("slow")
 class YcsbRunTest {
+  private static final List<String> QUICK_START =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+
   private static LocalCluster node;
 
   @TempDir Path directory;
@@ -47,7 +50,7 @@ class YcsbRunTest {
     properties.put("recordcount", "200");
     properties.put("operationcount", "300");
     properties.put("threadcount", "4");
-    YcsbRun run = new YcsbRun(directory, List.of(), properties);
+    YcsbRun run = new YcsbRun(directory, QUICK_START, properties);
 
     for (Phase phase : Phase.parse("all")) {
       PhaseResult result = run.run(phase);
@@ -80,7 +83,7 @@ class YcsbRunTest {
     properties.put("recordcount", "10");
     properties.put("operationcount", "20");
 
-    PhaseResult result = new YcsbRun(directory, List.of(), properties).run(Phase.C);
+    PhaseResult result = new YcsbRun(directory, QUICK_START, properties).run(Phase.C);
 
     assertThat(result.operations()).isEmpty();
     assertThat(result.failures()).containsEntry("read NOT_FOUND", 20L);
@@ -89,7 +92,7 @@ class YcsbRunTest {
   @Test
   void whatYcsbRefusesIsTold() throws Exception {
     properties.put("workload", "no.such.Workload");
-    YcsbRun run = new YcsbRun(directory, List.of(), properties);
+    YcsbRun run = new YcsbRun(directory, QUICK_START, properties);
 
     assertThatThrownBy(() -> run.run(Phase.A))
         .isInstanceOf(IOException.class)
@@ -101,7 +104,7 @@ class YcsbRunTest {
     properties.put(Settings.ENDPOINTS, "127.0.0.1:1");
     properties.put(Settings.DEADLINE, "300");
 
-    assertThatThrownBy(() -> new YcsbRun(directory, List.of(), properties))
+    assertThatThrownBy(() -> new YcsbRun(directory, QUICK_START, properties))
         .isInstanceOf(DBException.class)
         .hasMessageContaining("127.0.0.1:1");
   }
