@@ -11,6 +11,7 @@ import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.simulator.Chance;
+import io.cairn.replication.simulator.Failure;
 import io.cairn.replication.simulator.SimulatedStore.Versioned;
 import io.cairn.replication.simulator.history.Action;
 import io.cairn.replication.simulator.history.Answer;
@@ -44,6 +45,7 @@ final class Client {
   private ClusterMetadata map;
   private String letter;
   private long sequence;
+  private boolean onlyReads;
   private boolean done;
 
   private Client(ElasticSimulation simulation, long id) {
@@ -68,6 +70,13 @@ final class Client {
    */
   static Client wandering(ElasticSimulation simulation, int id) {
     return new Client(simulation, id);
+  }
+
+  /** Stays with a former leader for as long as that one answers reads. */
+  static Client reading(ElasticSimulation simulation) {
+    Client client = new Client(simulation, 102);
+    client.onlyReads = true;
+    return client;
   }
 
   /** Reads each register, so that a lost write makes the history impossible. */
@@ -103,6 +112,9 @@ final class Client {
   }
 
   private Invocation draw() {
+    if (onlyReads) {
+      return strong(chance.pick(LETTERS), Action.read());
+    }
     letter = chance.perMille(100) ? chance.pick(LETTERS) : letter;
     Action write = Action.write(id + "." + sequence);
     return switch (chance.between(1, 16)) {
@@ -144,14 +156,13 @@ final class Client {
       boolean toAny = !shard.hasLeader() || (isRead && invocation.level() == Consistency.EVENTUAL);
       Host host = simulation.host(toAny ? chance.pick(shard.replicas()) : shard.leader());
       boolean first = doubtful++ == 0;
-      seenOffset = first ? seen.getOrDefault(shard.shard(), 0L) : seenOffset;
+      // After a division, a client may take the offset of one part for that of the other.
+      int seenShard = chance.perMille(100) ? chance.pick(map.shardsByKey()).shard() : shard.shard();
+      seenOffset = first ? seen.getOrDefault(seenShard, 0L) : seenOffset;
       long offset = seenOffset;
       simulation.deliver(
           () -> {
-            HostedReplica replica =
-                host.table().shards().isEmpty()
-                    ? null
-                    : host.replicaOrNull(Controller.ownerOf(host.table(), key).shard());
+            HostedReplica replica = host.ownerOrNull(key);
             if (replica != null && isRead) {
               replica.read(
                   invocation.key(),
@@ -198,7 +209,11 @@ final class Client {
     }
 
     private void onResult(WriteResult result) {
-      if (result instanceof WriteResult.Confirmed) {
+      if (result instanceof WriteResult.Confirmed confirmed) {
+        Failure.require(
+            confirmed.offset() >= seenOffset,
+            "a write lies before its seen offset {}, where a retry may not find it",
+            seenOffset);
         simulation.count(ElasticSimulation.Event.WRITE);
         complete(Answer.done());
       } else if (result instanceof WriteResult.Refused refused) {

@@ -31,6 +31,7 @@ import java.util.TreeMap;
  */
 final class Controller {
   private static final int PLAN_TICKS = 4;
+  private static final int DRAINED_NODE = 1;
   private static final long LOST_MICROS = 2_000_000;
   private static final Placement.Disk DISK = new Placement.Disk(1L << 40, 1L << 39);
 
@@ -137,12 +138,27 @@ final class Controller {
   void operate() {
     Key key = Client.anyKey(chance);
     ShardMetadata shard = ownerOf(metadata, key);
+    if (chance.perMille(100)) {
+      removeAndAddAgain(shard);
+    }
     apply(
         switch (chance.between(1, 6)) {
           case 1 -> new Transfer(shard.shard(), shard.epoch(), chance.pick(shard.replicas()));
-          case 2 -> new NodeChange.Leave(1, chance.coin());
+          case 2 -> new NodeChange.Leave(DRAINED_NODE, chance.coin());
           default -> new SplitChange.PlanSplit(shard.shard(), key);
         });
+  }
+
+  /** The node may hear of its removal when the leader counts on it again. */
+  private void removeAndAddAgain(ShardMetadata shard) {
+    int nodeId = chance.pick(shard.replicas());
+    if (nodeId == DRAINED_NODE) {
+      return; // if adding fails, placement must be able to do it
+    }
+    apply(new ReplicaChange.RemoveReplica(shard.shard(), nodeId));
+    simulation.schedule(
+        chance.between(1, 500),
+        () -> apply(new ReplicaChange.AddReplica(shard.shard(), nodeId, NodeMetadata.NONE)));
   }
 
   static ShardMetadata ownerOf(ClusterMetadata known, Key key) {
@@ -164,8 +180,11 @@ final class Controller {
     int more = applied.metadata().shards().size() - metadata.shards().size();
     metadata = applied.metadata();
     simulation.log(() -> "agreed " + metadata.version() + ": " + change);
-    if (change instanceof SplitChange.Split) {
+    if (change instanceof SplitChange.Split split) {
       simulation.count(ElasticSimulation.Event.DIVISION);
+      if (chance.perMille(50)) {
+        simulation.isolate(split.leader(), chance.between(10_000, 3_000_000));
+      }
     } else if (more < 0) {
       simulation.count(ElasticSimulation.Event.MERGE);
     } else if (change instanceof MergeChange.PlanMerge plan && plan.plan() == null) {

@@ -6,6 +6,8 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Effect;
@@ -47,6 +49,21 @@ public class ElasticParts {
   /** Decides, after a read has looked, whether the key still belongs to the shard. */
   boolean stillHas(int shard, int owner) {
     return shard == owner;
+  }
+
+  /** Decides the same for the part of a scan. */
+  boolean stillHasAll(KeySelection shard, KeySelection part) {
+    return shard.containsAll(part);
+  }
+
+  /**
+   * Returns where a scan continues; empty at the end of all keys.
+   *
+   * @param lookedUntil how far the node has looked
+   * @param knownEnd where the shard ends by the client's map
+   */
+  Key continuation(Key lookedUntil, Key knownEnd) {
+    return lookedUntil;
   }
 
   /** Returns the operation that copies a key to the neighbour. */

@@ -28,6 +28,7 @@ public final class ElasticSimulation {
   public enum Event {
     WRITE,
     READ,
+    SCAN,
     CRASH,
     DIVISION,
     MOVE,
@@ -47,6 +48,7 @@ public final class ElasticSimulation {
 
   private final Timeline timeline = new Timeline();
   private final Transcript transcript;
+
   private final Map<Event, Integer> counts = new EnumMap<>(Event.class);
   private final long[][] blockedUntilMicros;
   private final int lostPerMille;
@@ -54,6 +56,7 @@ public final class ElasticSimulation {
   private boolean hasFaults;
 
   public ElasticSimulation(long seed, ElasticParts parts, Transcript transcript) {
+
     this.parts = parts;
     this.transcript = transcript;
     chance = new Chance(seed);
@@ -64,7 +67,7 @@ public final class ElasticSimulation {
             chance.between(1, 4),
             10,
             3,
-            chance.between(5, 200),
+            chance.between(5, chance.coin() ? 15 : 200),
             20_000,
             new ReplicaOptions.Replication(
                 chance.between(5, 20),
@@ -106,6 +109,8 @@ public final class ElasticSimulation {
     for (int id = chance.between(1, 4); id > 0; id--) {
       clients.add(Client.wandering(this, id));
     }
+    clients.add(Client.reading(this));
+    new Scanner(this).ask();
     runUntil(() -> nowMicros() >= end);
 
     hasFaults = false;
@@ -159,12 +164,14 @@ public final class ElasticSimulation {
       case 4 -> block(CONTROLLER, host.id, micros);
       case 5 -> block(host.id, chance.between(0, hosts.size()), micros);
       case 6 -> host.fillDisk(micros);
-      default -> {
-        for (int other = 0; other <= hosts.size(); other++) {
-          block(host.id, other, micros);
-          block(other, host.id, micros);
-        }
-      }
+      default -> isolate(host.id, micros);
+    }
+  }
+
+  void isolate(int nodeId, int micros) {
+    for (int other = 0; other <= hosts.size(); other++) {
+      block(nodeId, other, micros);
+      block(other, nodeId, micros);
     }
   }
 

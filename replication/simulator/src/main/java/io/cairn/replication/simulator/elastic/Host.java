@@ -11,6 +11,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
@@ -89,6 +90,11 @@ final class Host {
 
   @Nullable HostedReplica replicaOrNull(int shard) {
     return replicas.get(shard);
+  }
+
+  /** Returns the replica that a request for this key reaches. */
+  @Nullable HostedReplica ownerOrNull(Key key) {
+    return table.shards().isEmpty() ? null : replicas.get(Controller.ownerOf(table, key).shard());
   }
 
   /** Returns the node's monotonic clock, which begins anywhere. */
@@ -266,6 +272,9 @@ final class Host {
     if (origin == null || parent == null || !parent.endsAt(origin)) {
       // After a restart the metadata may be older than the disk. The empty replica goes again.
       boolean isOutdated = version < deletedAt.getOrDefault(agreed.shard(), 0L);
+      if (isOutdated && origin != null && agreed.isr().contains(self.member())) {
+        simulation.log(() -> "n" + id + " hears of a shard that it has deleted");
+      }
       Failure.require(
           origin == null || isOutdated || !agreed.isr().contains(self.member()),
           "I13: node {} is in sync, but cannot make the new shard {}",
@@ -293,6 +302,12 @@ final class Host {
       boolean isLeft = agreed == null ? metadata.isMerged(replica.shard) : !agreed.involves(id);
       if (isLeft && replica.status().role() == Role.FOLLOWER) {
         simulation.log(() -> "n" + id + " deletes shard " + replica.shard);
+        ShardMetadata newest = simulation.controller.metadata().shards().get(replica.shard);
+        Failure.require(
+            newest == null || !newest.isr().contains(self.member()),
+            "I4: node {} deletes shard {} while it is in sync",
+            id,
+            replica.shard);
         replica.step(new Input.Withdraw());
         replicas.remove(replica.shard);
         folders.remove(replica.shard);

@@ -290,6 +290,7 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
     long epoch = status().epoch();
     boolean ledAlone = status().leadsAlone();
     boolean wasMerged = simulation.controller.metadata().isMerged(shard);
+    boolean wasTakenOver = simulation.ledger.isTakenOver(key, shard);
     if (!simulation.parts.mayRead(status(), level)) {
       return;
     }
@@ -303,6 +304,9 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
                 Failure.require(
                     level == Consistency.EVENTUAL || !wasMerged,
                     "a shard has answered a read that began after it was merged");
+                Failure.require(
+                    level == Consistency.EVENTUAL || !wasTakenOver,
+                    "a divided shard has answered a read after the new one began to commit");
                 answer.accept(found);
               };
           if (!simulation.parts.stillHas(shard, Controller.ownerOf(host.table(), key).shard())) {
@@ -315,6 +319,12 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
             step(new Input.Read(List.of(ReadBarrier.committed(epoch, offset, respond))));
           }
         });
+  }
+
+  /** True if an EVENTUAL scan finds the key now. */
+  boolean has(String key) {
+    PendingTail.Entry pending = replica.pendingTail().newestOrNull(Client.key(key));
+    return (pending == null ? store.get(key) : Versioned.ofOrNull(pending)) != null;
   }
 
   /** The context of a proposal. */

@@ -3,7 +3,9 @@ package io.cairn.replication.simulator.elastic;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -118,6 +120,15 @@ final class Ledger {
     } else {
       values.remove(key);
     }
+  }
+
+  /** True if the key was divided from this shard, and its new shard has committed something. */
+  boolean isTakenOver(Key key, int shard) {
+    ShardMetadata owner = Controller.ownerOf(simulation.controller.metadata(), key);
+    ShardKeys.Origin origin = owner.keys().origin();
+    return origin != null
+        && origin.shard() == shard
+        && endOffsets.getOrDefault(owner.shard(), 0L) > origin.endOffset();
   }
 
   void onRead(Invocation read, @Nullable Versioned found) {

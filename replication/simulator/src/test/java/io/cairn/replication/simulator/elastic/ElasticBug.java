@@ -9,10 +9,16 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.PeerMessage;
+import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
@@ -24,6 +30,7 @@ import io.cairn.replication.simulator.Snapshot;
 import io.cairn.replication.simulator.Transcript;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -95,6 +102,108 @@ public enum ElasticBug implements PlantedBug {
             return first == null ? known : with(known, Map.of(0, first), known.former());
           })),
 
+  /** The old shard continues in its epoch. */
+  OLD_SHARD_KEEPS_ITS_EPOCH(
+      "I11: ",
+      new ElasticParts() {
+        @Override
+        ChangeResult apply(ClusterMetadata known, MetadataChange change) {
+          ChangeResult result = known.apply(change);
+          if (change instanceof SplitChange.Split split
+              && result instanceof ChangeResult.Applied applied) {
+            ShardMetadata old =
+                Objects.requireNonNull(applied.metadata().shards().get(split.shard()));
+            return new ChangeResult.Applied(
+                with(applied.metadata(), old, old.keys(), split.epoch()));
+          }
+          return result;
+        }
+      }),
+
+  /** The leader divides its shard while a write is on its way to the followers. */
+  DIVISION_WITH_A_WRITE_IN_FLIGHT("I13: ", dividing(Role.LEADER)),
+
+  /** The leader divides its shard before the followers have joined its epoch. */
+  DIVISION_BEFORE_THE_EPOCH_IS_OPEN("I13: ", dividing(Role.OPENING_EPOCH)),
+
+  /** The new shard does not wait for the read lease of the old one. */
+  LEASE_FORGOTTEN_IN_A_FORK(
+      "a divided shard has answered a read ",
+      new ElasticParts() {
+        @Override
+        void step(Replica replica, Input input, Consumer<Effect> effects) {
+          replica.step(input, effects);
+          if (input instanceof Input.EarlierWrites) {
+            replica.step(new Input.Tick(0), effects); // its promise counts from long ago
+          }
+        }
+      }),
+
+  /** A leader accepts a seen offset beyond its log. The client has it from the other part. */
+  OFFSET_OF_THE_OTHER_PART_ACCEPTED(
+      "a write lies before its seen offset ",
+      new ElasticParts() {
+        @Override
+        void step(Replica replica, Input input, Consumer<Effect> effects) {
+          replica.step(
+              input instanceof Input.Propose propose
+                  ? seenAtMost(replica.status().logEndOffset(), propose)
+                  : input,
+              effects);
+        }
+      }),
+
+  /** A follower offers writes that were cut off to the shard that no longer has their keys. */
+  CUT_OFF_WRITES_OFFERED_TO_THE_WRONG_PART(
+      "I11: ",
+      new ElasticParts() {
+        @Override
+        void step(Replica replica, Input input, Consumer<Effect> effects) {
+          replica.step(input, effects);
+          if (replica.status().role() == Role.FOLLOWER && input instanceof Input.MetadataChanged) {
+            LEADER_WITHOUT_A_RANGE.parts.step(replica, input, effects);
+          }
+        }
+      }),
+
+  /** A scan continues where the shard ends by the client's old map. */
+  SCAN_CONTINUES_AT_THE_OLD_END(
+      "a scan has missed or repeated ",
+      new ElasticParts() {
+        @Override
+        Key continuation(Key lookedUntil, Key knownEnd) {
+          return knownEnd;
+        }
+      }),
+
+  /** A node answers a scan also for keys that a division has dropped before it looked. */
+  SCAN_COVERS_MORE_THAN_IT_SAW(
+      "a scan has missed or repeated ",
+      new ElasticParts() {
+        @Override
+        boolean stillHasAll(KeySelection shard, KeySelection part) {
+          return true;
+        }
+      }),
+
+  /** A replica that was removed and added again counts with the data that it is about to delete. */
+  REMOVED_REPLICA_COUNTS_WITH_WHAT_IT_HAD(
+      "I4: node ",
+      inputs(
+          input ->
+              input instanceof Input.Received received
+                      && received.message() instanceof PeerMessage.Join join
+                  ? new Input.Received(
+                      received.from(),
+                      new PeerMessage.Join(
+                          join.epoch(),
+                          join.number(),
+                          join.history(),
+                          join.logEndOffset(),
+                          join.highWatermark(),
+                          Long.MAX_VALUE))
+                  : input)),
+
   /** The leader answers reads while its shard may be gone already. */
   READS_GO_ON_IN_A_MERGE(
       "a shard has answered a read ",
@@ -156,21 +265,7 @@ public enum ElasticBug implements PlantedBug {
                   MergePlan.of(shard, heir, plan.endOffset()),
                   shard.keys().origin(),
                   shard.keys().mergedEpoch());
-          Map<Integer, ShardMetadata> shards = new TreeMap<>(known.shards());
-          shards.put(
-              shard.shard(),
-              new ShardMetadata(
-                  shard.shard(),
-                  keys,
-                  shard.replicas(),
-                  shard.pending(),
-                  shard.leader(),
-                  shard.epoch(),
-                  shard.isr(),
-                  shard.forcedEpoch(),
-                  shard.checkedAtVersion(),
-                  shard.version()));
-          return with(known, shards, known.former()).apply(change);
+          return with(known, shard, keys, shard.epoch()).apply(change);
         }
       }),
 
@@ -259,6 +354,90 @@ public enum ElasticBug implements PlantedBug {
                 ? new Input.MetadataChanged(
                     bug.apply(changed.metadata()), changed.nowMillis(), changed.nowNanos())
                 : input);
+  }
+
+  /** A leader in this role proposes a planned division behind each record that it appends. */
+  private static ElasticParts dividing(Role role) {
+    return new ElasticParts() {
+      @Override
+      void step(Replica replica, Input input, Consumer<Effect> effects) {
+        replica.step(
+            input,
+            effect -> {
+              effects.accept(effect);
+              if (effect instanceof Effect.Append append && replica.status().role() == role) {
+                LogRecord last = append.record();
+                effects.accept(
+                    new Effect.ProposeKeys(
+                        new SplitChange.Split(
+                            0,
+                            replica.status().leader(),
+                            last.epoch(),
+                            0,
+                            last.epoch(),
+                            last.endOffset(),
+                            last.crc())));
+              }
+            });
+      }
+
+      /**
+       * Adds the version that the proposal lacks, while there is only one shard that it can mean.
+       */
+      @Override
+      ChangeResult apply(ClusterMetadata known, MetadataChange change) {
+        return known.apply(
+            change instanceof SplitChange.Split split
+                    && split.expectedVersion() == 0
+                    && known.nextNumber() == 1
+                ? new SplitChange.Split(
+                    0,
+                    split.leader(),
+                    split.epoch(),
+                    known.shardsByKey().get(0).version(),
+                    split.lastEpoch(),
+                    split.endOffset(),
+                    split.lastCrc())
+                : change);
+      }
+    };
+  }
+
+  private static Input seenAtMost(long offset, Input.Propose propose) {
+    Proposal one = propose.proposals().get(0);
+    return one.seenOffset() <= offset
+        ? propose
+        : new Input.Propose(
+            List.of(
+                new Proposal(
+                    one.operation(),
+                    one.consistency(),
+                    one.clientId(),
+                    one.sequence(),
+                    offset,
+                    one.firstAttempt(),
+                    one.context())),
+            propose.nowMillis(),
+            propose.nowNanos());
+  }
+
+  private static ClusterMetadata with(
+      ClusterMetadata known, ShardMetadata shard, ShardKeys keys, long epoch) {
+    Map<Integer, ShardMetadata> shards = new TreeMap<>(known.shards());
+    shards.put(
+        shard.shard(),
+        new ShardMetadata(
+            shard.shard(),
+            keys,
+            shard.replicas(),
+            shard.pending(),
+            shard.leader(),
+            epoch,
+            shard.isr(),
+            shard.forcedEpoch(),
+            shard.checkedAtVersion(),
+            shard.version()));
+    return with(known, shards, known.former());
   }
 
   private static ClusterMetadata with(
