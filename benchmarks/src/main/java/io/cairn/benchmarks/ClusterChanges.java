@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures what programs notice while their cluster changes: while a shard is divided, a node
- * joins, another one leaves, and all are restarted one after the other. The load is always the
- * same: so many calls a second, half of them puts. Each call has two seconds.
+ * joins, another one leaves, and all are restarted one after the other. The rate of calls is
+ * constant, and half of them are puts. Each call has two seconds.
  */
 final class ClusterChanges {
   private static final int VALUE_BYTES = 1_000;
@@ -42,7 +42,7 @@ final class ClusterChanges {
   private static final Duration DEADLINE = Duration.ofSeconds(2);
   private static final long REST_SECONDS = 20;
 
-  /** After so long without a move there will be none. */
+  /** Placement counts as finished after this time without a move. */
   private static final long SETTLED_SECONDS = 15;
 
   private static final long PATIENCE_SECONDS = 900;

@@ -54,7 +54,7 @@ public class JournalBenchmark {
   private static final JournalOptions OPTIONS =
       new JournalOptions(64 << 20, 32 << 20, 0, 256 << 20, 64 << 20, 0);
 
-  /** So large that the log fills enough ahead, like one that has been in use. */
+  /** A large first record, so that the log fills ahead like one that has been in use. */
   private static final LogRecord FIRST =
       LogRecord.of(
           LogRecord.Type.DATA,

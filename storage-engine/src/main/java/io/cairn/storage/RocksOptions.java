@@ -29,8 +29,9 @@ final class RocksOptions {
   private static final int MAX_RANGE_DELETES_IN_MEMORY = 100;
 
   /**
-   * Write buffers grow by so much. With RocksDB's own megabyte the buffers of some hundred stores
-   * use up all their memory while they are empty. Then each write is flushed to a file of its own.
+   * The step by which write buffers grow. With RocksDB's own megabyte the buffers of some hundred
+   * stores use up all their memory while they are empty. Then each write is flushed to a file of
+   * its own.
    */
   private static final int WRITE_BUFFER_STEP_BYTES = 64 << 10;
 

@@ -240,7 +240,7 @@ public final class CairnClient implements AutoCloseable {
   /**
    * Writes a key that is there as long as this program lives.
    *
-   * @param ttl the key expires so long after the program has died; from 1 s in practice
+   * @param ttl the time from the program's death until the key expires; at least 1 s in practice
    */
   public KeptKey keep(byte[] key, byte[] value, Duration ttl) {
     return KeptKey.put(client, this, key, value, ttl);
@@ -250,7 +250,7 @@ public final class CairnClient implements AutoCloseable {
    * Waits for a lock.
    *
    * @param key of the lock, which must have no other use
-   * @param ttl the lock is free so long after its holder has died; from 1 s in practice
+   * @param ttl the time from the holder's death until the lock is free; at least 1 s in practice
    */
   public Lock lock(byte[] key, Duration ttl) {
     return Objects.requireNonNull(Lock.acquireOrNull(client, this, key, holder(), ttl, null));
@@ -275,7 +275,7 @@ public final class CairnClient implements AutoCloseable {
    *
    * @param key of the lock that decides, which must have no other use
    * @param candidate the name that {@link Election#leaderOrNull} reports
-   * @param ttl a new leader is elected so long after the old one has died; from 1 s in practice
+   * @param ttl the time from the leader's death until the next election; at least 1 s in practice
    * @param leads called when this candidate is elected; it leads until this returns
    */
   public Election election(byte[] key, String candidate, Duration ttl, Consumer<Lock> leads) {

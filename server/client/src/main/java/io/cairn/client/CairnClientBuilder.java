@@ -79,12 +79,13 @@ public final class CairnClientBuilder {
   }
 
   /**
-   * How old the data of SESSION reads may be: they see everything that was committed so long ago.
-   * Default: zero, which stands for any age, as long as the client goes not back in time.
+   * Limits the age of the data of SESSION reads. They see all writes that were committed at least
+   * this long ago. Default: zero, which stands for any age, as long as the client goes not back in
+   * time.
    *
    * <p>Replicas learn about four times a second how new their data is, and under load more often.
-   * With less than a second here, most reads go on to the leader. So does the first read of data
-   * that nobody has used for some seconds.
+   * With less than a second here, most reads go to the leader. So does the first read of data that
+   * nobody has used for some seconds.
    *
    * @param age in whole milliseconds, at most a day
    */

@@ -32,7 +32,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private static final String BY_CALLER = "The caller cancelled the call.";
 
-  /** A call that waits for a leader makes its last attempt so long before its deadline. */
+  /** A call that waits for a leader makes its last attempt this long before its deadline. */
   private static final long LAST_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ClientState client;

@@ -3,8 +3,8 @@ package io.cairn.client;
 import com.google.protobuf.ByteString;
 
 /**
- * What must hold for a key when a write is applied. The leader of the key's shard decides, at the
- * write's place in the order of all writes.
+ * A condition that must hold for a key when a write is applied. The leader of the key's shard
+ * decides, at the write's place in the order of all writes.
  */
 public final class Condition {
 

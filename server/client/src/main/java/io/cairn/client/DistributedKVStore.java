@@ -270,7 +270,7 @@ public final class DistributedKVStore implements AutoCloseable {
   /**
    * Writes a key that is there as long as this program lives.
    *
-   * @param ttl the key expires so long after the program has died; from 1 s in practice
+   * @param ttl the time from the program's death until the key expires; at least 1 s in practice
    */
   public KeptKey keep(String key, String value, Duration ttl) {
     return client.keep(Text.encode("key", key), Text.encode("value", value), ttl);
@@ -280,7 +280,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * Waits for a lock, which one program at a time can hold.
    *
    * @param name a key that has no other use
-   * @param ttl the lock is free so long after its holder has died; from 1 s in practice
+   * @param ttl the time from the holder's death until the lock is free; at least 1 s in practice
    */
   public Lock lock(String name, Duration ttl) {
     return client.lock(Text.encode("name", name), ttl);
@@ -299,7 +299,7 @@ public final class DistributedKVStore implements AutoCloseable {
    *
    * @param name a key that has no other use
    * @param candidate the name that {@link Election#leaderOrNull} reports
-   * @param ttl a new leader is elected so long after the old one has died; from 1 s in practice
+   * @param ttl the time from the leader's death until the next election; at least 1 s in practice
    * @param leads called when this candidate is elected; it leads until this returns
    */
   public Election election(String name, String candidate, Duration ttl, Consumer<Lock> leads) {
@@ -314,7 +314,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * }</pre>
    *
    * <p>The listener gets one change after the other, on a thread of the store. Only committed
-   * changes are reported, each once. The {@link Watch} goes on until it or the store is closed, and
+   * changes are reported, each once. The {@link Watch} runs until it or the store is closed, and
    * continues by itself when a node fails.
    */
   public Watch watch(String prefix, Consumer<TextChange> listener) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  *
  * <p>The client writes it again every third of its time to live. If the program dies, or reaches no
- * node for so long, the key expires. A change by somebody else is overwritten. Thread-safe.
+ * node for that time, the key expires. A change by somebody else is overwritten. Thread-safe.
  */
 public final class KeptKey implements AutoCloseable {
   private final ClientState state;

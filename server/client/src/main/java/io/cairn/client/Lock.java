@@ -71,7 +71,7 @@ public final class Lock implements AutoCloseable {
    * Waits for the lock.
    *
    * @param holder shown to those who look at the key
-   * @return null if the time is over
+   * @return null after the timeout
    */
   static @Nullable Lock acquireOrNull(
       ClientState state,
@@ -123,7 +123,7 @@ public final class Lock implements AutoCloseable {
     return (holder + " " + HexFormat.of().formatHex(random)).getBytes(UTF_8);
   }
 
-  /** Returns when the lock may be free: it was released, or its time is over. */
+  /** Returns when the lock may be free: it was released, or has expired. */
   private static void awaitRelease(
       Changes releases, @Nullable VersionedValue holder, long leftNanos) {
     if (holder != null && holder.ttlMillis() == 0) {
@@ -226,7 +226,7 @@ public final class Lock implements AutoCloseable {
 
   /**
    * Releases the lock, also if the thread is interrupted. If no node can be reached, the lock is
-   * free when its time to live is over. Closing twice is allowed.
+   * free when it expires. Closing twice is allowed.
    */
   @Override
   public void close() {

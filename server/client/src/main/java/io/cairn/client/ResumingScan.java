@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A scan that the caller reads item by item. It has one stream at a time, from the node that has
- * the next keys. When that node has no more of the range, it says what is left, and the scan goes
- * on at another node. At most two chunks wait here unread. The node sends the next one when the
- * caller has read one.
+ * the next keys. When that node has no more of the range, it reports the rest, and the scan
+ * continues at another node. At most two chunks wait here unread. The node sends the next one when
+ * the caller has read one.
  *
  * <p>If the stream breaks, another one is opened behind the last item that the caller got, from the
  * node that answers for the next keys by then.
@@ -111,7 +111,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     private List<T> items = List.of();
     private int taken;
 
-    /** What another node has to be asked for; null for nothing. */
+    /** The range to request from another node; null for none. */
     private @Nullable KeyRange rest;
 
     Stream(Node node, ScanRpc<Q, A, T> rpc) {

@@ -39,7 +39,7 @@ record ScanRpc<Q, A, T>(
     Function<T, byte[]> key) {
 
   /**
-   * What is left of a scan.
+   * The remaining part of a scan.
    *
    * @param after the last key that was read; empty at the start
    * @param limit 0 for all

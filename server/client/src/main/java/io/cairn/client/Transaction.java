@@ -31,7 +31,7 @@ public final class Transaction {
 
   private final CairnClient client;
 
-  /** What an earlier run has left: the values that its reads had in the end. */
+  /** The values that the reads of the previous run had in the end. */
   private final NavigableMap<byte[], Found> known;
 
   private final NavigableMap<byte[], Found> read = new TreeMap<>(Arrays::compareUnsigned);

@@ -197,7 +197,7 @@ public final class CairnMember implements EmbeddedNode {
     return node.ports().client();
   }
 
-  /** What is wrong with this member and its place in the cluster, one sentence each. */
+  /** Returns the problems of this member and of its place in the cluster, one sentence each. */
   public List<String> problems() {
     return node.problems();
   }

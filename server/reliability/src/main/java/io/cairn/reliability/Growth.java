@@ -14,7 +14,10 @@ final class Growth {
   private static final String DISK_SIZE = "2G";
   private static final int VALUE_BYTES = 8_000;
 
-  /** After so long without a confirmed write, the cluster is full. Moving replicas takes time. */
+  /**
+   * The cluster counts as full after this time without a confirmed write. Moving replicas takes
+   * time.
+   */
   private static final long FULL_AFTER_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final Experiment experiment;
@@ -63,7 +66,7 @@ final class Growth {
         .printf(Locale.ROOT, "%s: %d MiB written; %s%n", what, megabytes, machines.disks());
   }
 
-  /** Writes new keys until so many are confirmed, or the cluster takes no more. */
+  /** Writes new keys until the wanted number is confirmed, or the cluster is full. */
   private int write(CairnClient client, int wanted) throws InterruptedException {
     int before = keys.confirmed();
     long begunNanos = System.nanoTime();

@@ -99,7 +99,7 @@ final class NewKeys {
     return String.format(Locale.ROOT, "%08x", number);
   }
 
-  /** Returns the keys that divide all others into so many parts of the same size. */
+  /** Returns the keys that divide all others into parts of the same size. */
   static String splitKeys(int parts) {
     StringBuilder keys = new StringBuilder();
     for (int part = 1; part < parts; part++) {

@@ -50,7 +50,7 @@ final class Scaling {
     return keys.failed() == 0;
   }
 
-  /** Returns the puts a second of so many machines. */
+  /** Returns the puts a second with this number of machines. */
   private long measure(int nodes) throws IOException, InterruptedException {
     for (Machines.Machine machine : machines.all()) {
       machine.limitProcessor(100);

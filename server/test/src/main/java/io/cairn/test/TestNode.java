@@ -224,7 +224,7 @@ public final class TestNode {
     }
   }
 
-  /** What the node has logged, in all of its processes. */
+  /** Returns the log output of all processes of this node. */
   public String log() {
     try {
       return Files.exists(log) ? Files.readString(log) : "";

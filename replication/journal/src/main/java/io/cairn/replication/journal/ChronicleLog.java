@@ -29,7 +29,9 @@ import org.slf4j.LoggerFactory;
 public final class ChronicleLog implements ReplicaLog {
   static final String PREPARED_PREFIX = "next-";
 
-  /** A log that is written to every few minutes would else make a segment for each record. */
+  /**
+   * Without this limit, a log that gets a record every few minutes would make a segment for each.
+   */
   static final int MOST_SEGMENTS_AT_REST = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(ChronicleLog.class);

@@ -35,8 +35,9 @@ final class Housekeeper implements AutoCloseable {
   private static final long REST_NANOS = 1_000_000_000;
 
   /**
-   * Only so many quiet logs of a process work ahead at a time; the others try again in their next
-   * turn. After a failover hundreds want to, and would take the processors from the heartbeats.
+   * Limits the quiet logs of a process that work ahead at the same time. The others try again in
+   * their next turn. After a failover hundreds want to, and would take the processors from the
+   * heartbeats.
    */
   private static final Semaphore QUIET_AT_WORK = new Semaphore(2);
 

@@ -22,8 +22,9 @@ final class SegmentCursor {
   private static final int RECORD_LENGTH_POSITION = 4;
 
   /**
-   * Behind so many zeros nothing is searched: they are not the value of a damaged record, because
-   * none is so long. They are the hole at the end of the file, which takes as long to read as data.
+   * The search ends after this number of zeros. No record is that long, so they cannot be the value
+   * of a damaged one. They are the hole at the end of the file, which takes as long to read as
+   * data.
    */
   private static final int MOST_ZEROS = LogRecord.MAX_BYTES + Entry.OVERHEAD_BYTES;
 

@@ -65,7 +65,7 @@ final class DiskTruth {
     this.cluster = cluster;
   }
 
-  /** Returns the truth of a copy that is made now and put back later. */
+  /** Returns the expected state of a disk that is copied now and restored later. */
   DiskTruth oldCopy() {
     DiskTruth copy = new DiskTruth(cluster);
     copy.told.setTo(told);

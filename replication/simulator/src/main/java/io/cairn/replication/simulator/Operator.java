@@ -80,7 +80,7 @@ final class Operator {
 
   /**
    * Has the shard divided, at a key behind all that clients write. So this one keeps its keys, and
-   * the run can go on with it.
+   * the run can continue with it.
    */
   private void divide(int times) {
     Key at = Key.of(new byte[] {(byte) ('m' + times)});

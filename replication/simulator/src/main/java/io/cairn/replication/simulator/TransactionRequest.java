@@ -26,7 +26,7 @@ record TransactionRequest(
     return parts.values().stream().anyMatch(part -> !part.operations().isEmpty());
   }
 
-  /** What became of it. */
+  /** The outcome of the transaction. */
   enum Kind {
     DONE,
     NOT_MET,

@@ -38,7 +38,7 @@ record World(
     Faults faults,
     ReplicaOptions options) {
 
-  /** The largest limits of a run are so many times the smallest. */
+  /** The ratio of the largest limits of a run to the smallest. */
   private static final int MOST_TIMES_LARGER = 3;
 
   static World draw(Chance chance) {

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Waits until a node that stops is not needed any longer. Its replicas go on meanwhile: as long as
- * one of them counts as in sync, no write of its shard is committed without it.
+ * Waits until a node that stops is not needed any longer. Its replicas keep working meanwhile,
+ * because no write is committed without a replica that still counts as in sync.
  */
 final class HandOver {
   private static final long CHECK_MILLIS = 10;

@@ -18,7 +18,7 @@ import java.util.Set;
 final class FeedMessage implements ShardFeed.Sink {
 
   /**
-   * What a subscription wants to know of its keys.
+   * The changes that a subscription asks for.
    *
    * @param types the types of changes to send; empty for all
    * @param keysOnly true to send no values

@@ -61,7 +61,7 @@ final class Subscription {
   /** The number of messages after which another feed gets the thread. */
   private static final int MESSAGES_PER_TURN = 16;
 
-  /** A client that has taken nothing for so long may lose its place if others need its memory. */
+  /** A client that reads nothing for this time may lose its place if others need its memory. */
   static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final List<Part> parts;

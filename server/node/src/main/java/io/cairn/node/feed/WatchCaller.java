@@ -27,7 +27,7 @@ final class WatchCaller implements Refusable {
     return observer;
   }
 
-  /** The first message leaves. */
+  /** Called when the first message is sent. */
   void onAccepted() {
     timer.record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);
   }

@@ -55,7 +55,7 @@ final class CommitCalls {
   /**
    * Sends a request. Only on the thread, as are the answers.
    *
-   * @param unanswered runs instead of the answer when none can be expected any more
+   * @param unanswered runs if an answer can no longer be expected
    */
   void ask(
       int nodeId,

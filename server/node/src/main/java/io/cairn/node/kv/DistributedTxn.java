@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DistributedTxn implements Coordinator.Transaction {
 
-  /** What concerns one shard, with the places of its checks, gets and writes in the whole. */
+  /** One shard's part, with the positions of its checks, gets and writes in the whole request. */
   private static final class Part {
     final TxnRequest.Builder request = TxnRequest.newBuilder();
     final List<Integer> checks = new ArrayList<>();

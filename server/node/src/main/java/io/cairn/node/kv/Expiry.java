@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread that deletes keys whose time is over, on the shards that this node leads. */
+/** The thread that deletes expired keys on the shards that this node leads. */
 public final class Expiry implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);

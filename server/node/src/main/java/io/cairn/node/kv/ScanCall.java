@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScanCall {
 
-  /** What a scan sees of a shard. */
+  /** The data of a shard that a scan sees. */
   enum View {
     /** All that was in the leader's log when the scan came to the shard. */
     NEWEST,
-    /** What the store has, and what is not there yet and may not be committed. */
+    /** The store and the pending tail, which may not be committed. */
     PENDING_TOO,
-    /** What the store has. */
+    /** Only the store. */
     STORED
   }
 

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * its checks, gets and increments, in this order.
  */
 final class TxnCall extends GuardedCall<TxnResponse> {
-  /** The event loop looks for so many keys itself. */
+  /** The event loop looks up at most this number of keys itself. */
   private static final int FEW_KEYS = 16;
 
   private final TxnRequest request;

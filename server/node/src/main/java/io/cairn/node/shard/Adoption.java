@@ -93,7 +93,7 @@ final class Adoption {
     }
   }
 
-  /** Requests for the keys of a merged shard come already, so the one that has them begins now. */
+  /** Tells the neighbour of a merged shard first, because it already gets requests for the keys. */
   private void tellHeir(ClusterMetadata metadata, int number) {
     MergedShard merged = metadata.former().mergedOrNull(number);
     Shard heir = merged == null ? null : shards.openOrNull(merged.into());

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class LogGroup extends Worker<LogThread> {
 
-  /** So long after many logs were busy, all of them are written together. */
+  /** Logs are written together for this time after many of them were busy. */
   private static final long BUSY_NANOS = 20_000_000;
 
   /** For fewer logs it is not worth waking another thread. */

@@ -76,9 +76,9 @@ final class RequestedKeys {
   }
 
   /**
-   * Continues to look. Call it once a second.
+   * Continues the search for the middle key. Call it once a second.
    *
-   * @param newEpoch of the shard. Its keys may be others in another one.
+   * @param newEpoch the shard's epoch. In a new epoch the shard may have other keys.
    * @return the middle, {@link Key#EMPTY} if there is none, or null if that is not known yet
    */
   synchronized @Nullable Key look(long newEpoch) {

@@ -143,7 +143,7 @@ public final class Shard {
     return replica.clock();
   }
 
-  /** What the log knows of transactions over several shards. */
+  /** The open transactions over several shards in this shard's log. */
   public OpenTransactions transactions() {
     return replica.transactions();
   }

@@ -56,7 +56,7 @@ abstract class Worker<T> {
   }
 
   /**
-   * @param patienceNanos a thread ends after so long with nothing to do
+   * @param patienceNanos the idle time after which the thread ends
    */
   Worker(String name, FailStop failStop, long patienceNanos) {
     this.name = name;
@@ -274,7 +274,7 @@ abstract class Worker<T> {
     }
   }
 
-  /** Returns false if the thread is to end, because it has had nothing to do for so long. */
+  /** Returns false if the thread is to end, because it has been idle for too long. */
   private boolean sleep() {
     long since = System.nanoTime();
     sleeping = true;

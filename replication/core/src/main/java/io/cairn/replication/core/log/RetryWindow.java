@@ -21,7 +21,9 @@ import java.util.Arrays;
 public final class RetryWindow {
   private static final long FREE = -1;
 
-  /** So many bits of the sequence count the writes that share a cache line of the table. */
+  /**
+   * The low bits of a sequence. Writes that differ only in them share a cache line of the table.
+   */
   private static final int STRETCH_BITS = 3;
 
   /** The ring begins with this size, so that a shard with few writes takes little memory. */

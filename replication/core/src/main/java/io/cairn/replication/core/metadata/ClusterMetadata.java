@@ -264,7 +264,7 @@ public record ClusterMetadata(
     return settings.readLease();
   }
 
-  /** Returns how many in-sync replicas a STRONG write needs on a shard with so many replicas. */
+  /** Returns how many of these replicas must be in sync for a STRONG write. */
   public int minInsyncReplicas(int replicas) {
     int configured = settings.get(ClusterSetting.MIN_INSYNC_REPLICAS);
     return configured == 0 ? ShardMetadata.majority(replicas) : Math.min(configured, replicas);
@@ -480,8 +480,8 @@ public record ClusterMetadata(
 
   /**
    * Elects the running in-sync replica with the longest known log, or the first of them if several
-   * are equal. One that has restarted since a leader saw its log is elected only if there is no
-   * other. Without any, the shard stays without a leader.
+   * are equal. A replica that has restarted since a leader saw its log is elected only if there is
+   * no other. Without any, the shard stays without a leader.
    */
   ShardMetadata elect(ShardMetadata shard, List<LogEnd> known) {
     IsrMember best = null;

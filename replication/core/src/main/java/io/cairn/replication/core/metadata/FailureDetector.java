@@ -26,7 +26,7 @@ public final class FailureDetector {
   /** How long to wait for in-sync replicas that do not run, in timeouts. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
-  /** Other messages stand in for heartbeats during so many failure timeouts. */
+  /** The number of failure timeouts for which other messages may replace heartbeats. */
   private static final int SIGN_TIMEOUTS = 5;
 
   private final int timeoutTicks;

@@ -20,7 +20,7 @@ public record ReadLease(int millis, int longestMillis) {
   /** No lease is longer. */
   public static final int MAX_MILLIS = 10_000;
 
-  /** The speeds of two clocks may differ by one part in so many. */
+  /** The speeds of two clocks may differ by at most 1 divided by this number. */
   private static final int CLOCK_PARTS = 8;
 
   private static final long NANOS_PER_MILLI = 1_000_000;

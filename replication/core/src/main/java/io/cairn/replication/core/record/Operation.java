@@ -147,7 +147,7 @@ public final class Operation {
     return encode(Kind.DELETE, key, EMPTY, 0, clientId, sequence);
   }
 
-  /** Deletes a key because its time is over. */
+  /** Deletes a key because it has expired. */
   public static byte[] expire(Key key) {
     byte[] operation = delete(ByteSource.of(key.toByteArray()), NO_CLIENT, 0);
     operation[1] |= FLAG_EXPIRED;

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys of a shard whose time is over, while this node leads it. The store lists them in
- * the order of their deadlines. For each one the replica judges a write that writes nothing, and
- * before that it deletes a key whose time is over ({@link Guard}).
+ * Deletes the expired keys of a shard, while this node leads it. The store lists them in the order
+ * of their deadlines. It proposes an empty write for each key. The replica deletes an expired key
+ * before it judges that write ({@link Guard}).
  *
  * <p>When all that was due is deleted, a mark in the log says so ({@link Operation.Kind#CLOCK}).
  * Then the stores forget the deadlines up to there, also those of keys that were written again. The
@@ -49,7 +49,7 @@ public final class ExpirySweep {
     void onBatch(int expired, long lateMillis);
   }
 
-  /** Deadlines that are done take room in the stores, so there is a mark after so many of them. */
+  /** The number of handled deadlines after which a mark lets the stores delete them. */
   private static final int MARK_DEADLINES = 100_000;
 
   private final Node node;

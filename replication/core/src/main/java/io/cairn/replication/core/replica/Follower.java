@@ -35,7 +35,7 @@ final class Follower {
   private long leaderHighWatermark;
   private int silentTicks;
 
-  /** So much longer than usual the leader may be silent, because the shard is at rest. */
+  /** The additional time for which the leader may be silent, because the shard is at rest. */
   private int restTicks;
 
   /** The time of the last tick; 0 before the first. */

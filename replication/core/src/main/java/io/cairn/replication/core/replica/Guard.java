@@ -42,7 +42,7 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
     return !largest.isEmpty();
   }
 
-  /** Each key may be deleted first because its time is over. */
+  /** Each key may be deleted first because it has expired. */
   long memoryBytes() {
     long bytes = 0;
     for (byte[] operation : largest) {

@@ -41,7 +41,8 @@ final class IncomingCopy {
   }
 
   /**
-   * Writes with a tick, because the time is known then, from which the keys' times to live count.
+   * Writes the received keys. It waits for a tick, because their times to live need the current
+   * time.
    */
   void onTick(Consumer<Effect> effects) {
     if (arrival != null && open == null) {

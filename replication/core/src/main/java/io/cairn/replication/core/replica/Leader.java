@@ -210,7 +210,7 @@ final class Leader {
     maybeRelease(effects);
   }
 
-  /** Lets requests go on whose keys were locked by a transaction. */
+  /** Resumes the requests whose keys were locked by a transaction. */
   private void maybeRelease(Consumer<Effect> effects) {
     if (log.transactions.takeReleased()) {
       writes.onReleased(effects);

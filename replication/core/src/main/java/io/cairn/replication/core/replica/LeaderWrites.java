@@ -182,14 +182,14 @@ final class LeaderWrites {
 
   /**
    * True if the write has to wait, because the shard is about to give keys away. The end of a
-   * prepared transaction goes on: that waits for it.
+   * prepared transaction does not pause, because the division or merge waits for it.
    */
   private boolean mustPause(Proposal proposal) {
     return sealed || (paused && !Operation.isSystemDelete(proposal.operation()));
   }
 
   /**
-   * Lets new writes wait, or those that have waited go on.
+   * Pauses new writes, or resumes the paused ones.
    *
    * @param seal true if nothing may be accepted, not even the end of a transaction
    */
@@ -275,7 +275,7 @@ final class LeaderWrites {
 
   /**
    * Gives the look the newest state of each key: of the gathered operations, else of the pending
-   * tail, else as it was found. A key whose time is over is deleted first.
+   * tail, else as it was found. An expired key is deleted first.
    *
    * @return the offset of the newest operation that the state rests on
    */
@@ -408,9 +408,9 @@ final class LeaderWrites {
 
   /**
    * Turns a time to live into the time at which the key expires. Rounds up, so that the key never
-   * lives too short. An increment comes with the time of the value before. If that is over, the key
-   * expires soon, but not at once: what was to expire by the last tick is no longer looked for
-   * ({@link ReplicaStatus.Due}).
+   * lives too short. An increment comes with the time of the value before. If that time has passed,
+   * the key expires soon, but not at once. The sweep no longer looks for deadlines before the last
+   * tick ({@link ReplicaStatus.Due}).
    */
   private void setExpiry(byte[] operation) {
     long expiry = Operation.expiry(operation);

@@ -154,7 +154,7 @@ public sealed interface PeerMessage {
    *     leader runs an older version, which does not tell
    * @param freshNanos the {@link Ack#tickNanos} of an answer of this follower: what was committed
    *     until then is below the high watermark. 0 if the leader does not know.
-   * @param restTicks the shard is at rest: the leader may be silent for so long
+   * @param restTicks how long the leader may be silent because the shard is at rest
    */
   record Append(
       long epoch,

@@ -14,8 +14,7 @@ import io.cairn.replication.core.record.Operation;
  * @param maxWaitingReads reads that wait at the same time; beyond it reads are refused
  * @param maxPendingRanges range deletes that are accepted and not yet applied, without those that a
  *     newer one covers; beyond it range deletes are refused, because each read checks all of them
- * @param retryWindowOperations a retry is recognised if the first attempt is among so many last
- *     operations of the log
+ * @param retryWindowOperations the number of newest operations whose retries are recognised
  * @param retryWindowBytes size of the records that the log keeps only to recognise retries after a
  *     restart
  * @param replication limits between replicas
@@ -57,7 +56,7 @@ public record ReplicaOptions(
    *     the leader sends no more
    * @param readBytes size of one read from the log for a follower that is behind
    * @param restTicks a shard is at rest if nobody has needed its followers for this time. Then the
-   *     leader lets so much time pass between its messages.
+   *     leader waits this long between its messages.
    */
   public record Replication(
       int isrLagTicks,

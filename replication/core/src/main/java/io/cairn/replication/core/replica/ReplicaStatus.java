@@ -305,7 +305,7 @@ public final class ReplicaStatus {
     leaseEndNanos = NO_LEASE;
   }
 
-  /** What was committed until this moment is below the high watermark. */
+  /** Notes that all writes committed before this moment are below the high watermark. */
   void freshSince(long nanos) {
     if (freshSinceNanos == NEVER_FRESH || nanos - freshSinceNanos > 0) {
       freshSinceNanos = nanos;

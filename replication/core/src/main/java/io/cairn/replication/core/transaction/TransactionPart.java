@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a transaction over several shards does in one of them. From the moment at which it is
- * prepared until it has ended, nobody else changes the keys on which it rests, or touches those
- * that it writes.
+ * One shard's part of a transaction over several shards. From the moment at which it is prepared
+ * until it has ended, nobody else changes the keys on which it rests, or touches those that it
+ * writes.
  *
  * <p>In the log it is three lists, of keys, ranges and operations. Each begins with its length
  * (i32), and so does each item; a range is two keys. All numbers are big-endian.

@@ -1,4 +1,4 @@
-/** What the log of a shard knows about transactions over several shards. */
+/** The state of transactions over several shards, as the log of one shard records it. */
 @NullMarked
 package io.cairn.replication.core.transaction;
 
