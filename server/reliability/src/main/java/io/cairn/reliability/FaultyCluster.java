@@ -44,6 +44,7 @@ final class FaultyCluster implements AutoCloseable {
   private final Path directory;
   private final int nodes;
   private final List<ClusterMember> members = new ArrayList<>();
+  private volatile long awaitedSinceNanos;
   private final ClusterMember spare;
   private final Set<String> starts = new ConcurrentSkipListSet<>(FIRST_STARTS);
   private Wires wires;
@@ -255,7 +256,20 @@ final class FaultyCluster implements AutoCloseable {
    * sync.
    */
   void awaitInSync(int limitSeconds) {
-    await("all nodes in sync", limitSeconds, this::isInSync);
+    awaitedSinceNanos = System.nanoTime() | 1;
+    try {
+      await("all nodes in sync", limitSeconds, this::isInSync);
+    } finally {
+      awaitedSinceNanos = 0;
+    }
+  }
+
+  /**
+   * The time that the running {@link #awaitInSync} has taken so far; 0 if none runs. Any thread.
+   */
+  long awaitedSeconds() {
+    long since = awaitedSinceNanos;
+    return since == 0 ? 0 : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since);
   }
 
   private boolean isInSync() {

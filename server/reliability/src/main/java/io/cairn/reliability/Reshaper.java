@@ -26,6 +26,12 @@ final class Reshaper {
   private static final int DIVISION_SECONDS = 10;
   private static final int MOVE_SECONDS = 60;
 
+  /**
+   * A nemesis may wait until no replica moves, and each division leads to further moves. So nothing
+   * new begins when it has waited this long.
+   */
+  private static final int YIELD_SECONDS = 20;
+
   /** One in so many divisions is among the keys that are in use. */
   private static final int BUSY_ONE_IN = 8;
 
@@ -55,6 +61,9 @@ final class Reshaper {
   }
 
   private void turn() {
+    if (cluster.awaitedSeconds() >= YIELD_SECONDS) {
+      return;
+    }
     long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos);
     try {
       DescribeResponse view = cluster.view();
