@@ -149,12 +149,17 @@ final class Controller {
         });
   }
 
+  /** Takes back a drain that leaves too few nodes to replace a removed replica. */
+  void endFaults() {
+    if (simulation.hosts.size() == Placement.DEFAULT_FACTOR) {
+      apply(new NodeChange.Leave(DRAINED_NODE, false));
+    }
+  }
+
   /** The node may hear of its removal when the leader counts on it again. */
   private void removeAndAddAgain(ShardMetadata shard) {
     int nodeId = chance.pick(shard.replicas());
-    if (nodeId == DRAINED_NODE) {
-      return; // if adding fails, placement must be able to do it
-    }
+
     apply(new ReplicaChange.RemoveReplica(shard.shard(), nodeId));
     simulation.schedule(
         chance.between(1, 500),

@@ -115,6 +115,7 @@ public final class ElasticSimulation {
 
     hasFaults = false;
     log(() -> "faults end");
+    controller.endFaults();
     hosts.forEach(Host::start);
     runToRest(clients);
     runToRest(List.of(Client.readingAll(this)));
