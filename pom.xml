@@ -302,6 +302,14 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       </properties>
     </profile>
     <profile>
+      <!-- A build that only makes the program, as the README's first command does, needs no Error Prone either. -->
+      <id>program-only</id>
+      <activation><property><name>skipTests</name><value>true</value></property></activation>
+      <properties>
+        <compiler.checks>-g</compiler.checks>
+      </properties>
+    </profile>
+    <profile>
       <!-- `./mvnw verify -Pcoverage` writes target/site/jacoco in each module. It slows the tests, so it is not the rule. -->
       <id>coverage</id>
       <build>
