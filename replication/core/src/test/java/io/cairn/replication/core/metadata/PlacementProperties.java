@@ -342,9 +342,12 @@ class PlacementProperties {
       start(nodeId, "");
     }
     create(2, new Random(1), 3);
-    NodeMetadata third = Objects.requireNonNull(metadata.nodes().get(3));
-    apply(new NodeChange.Failed(3, third.storeId(), third.incarnation(), List.of()));
     settle();
+    ShardMetadata small = shard(1);
+    NodeMetadata leader = Objects.requireNonNull(metadata.nodes().get(small.leader()));
+    apply(
+        new IsrChange.AlterIsr(
+            1, small.leader(), small.epoch(), small.version(), List.of(leader.process())));
     unused.add(1);
 
     assertThat(plan().changes()).isEmpty();

@@ -38,7 +38,9 @@ class ElasticSimulationTest {
   /** With these seeds a node deletes a shard, restarts, and hears of it in older metadata. */
   @Test
   void oldMetadataAboutADeletedShardDoesNoHarm() {
-    LongStream.of(42_529, 43_506, 47_820).forEach(seed -> run(seed, Transcript.none()));
+    for (long seed : new long[] {419, 1_657, 3_416}) {
+      assertThat(transcript(seed)).contains("hears of a shard that it has deleted");
+    }
   }
 
   @Test
