@@ -213,7 +213,7 @@ public final class Shard {
   }
 
   /**
-   * Ends the replica, because other nodes hold the shard. Keeps what is not known to be committed.
+   * Ends the replica, because other nodes hold the shard. Keeps records that the others may lack.
    *
    * @param then runs when that is done. It must not wait.
    */

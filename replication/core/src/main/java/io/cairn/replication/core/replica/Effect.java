@@ -222,7 +222,7 @@ public sealed interface Effect {
   /**
    * The answer to {@link Input.Withdraw}. The node may delete log and store.
    *
-   * @param lost as in {@link Rebuild}
+   * @param lost records that are not known to be committed, and that perhaps no other replica has
    */
   record Withdrawn(List<LogRecord> lost) implements Effect {
     @Override

@@ -387,10 +387,19 @@ public final class Replica {
 
   // The end
 
+  /**
+   * Under load a follower always has records that it does not know to be committed. They are not
+   * lost if its leader wrote them: the leader has forced those that it confirmed.
+   */
   private void withdraw(Consumer<Effect> effects) {
+    boolean isFollowing = follower != null && follower.isJoined();
+    List<LogRecord> lost =
+        log.uncommitted().stream()
+            .filter(record -> !isFollowing || record.epoch() < status.epoch())
+            .toList();
     follower = null;
     status.role(Role.WITHDRAWN);
-    effects.accept(new Effect.Withdrawn(log.uncommitted()));
+    effects.accept(new Effect.Withdrawn(lost));
   }
 
   private void onDiskFailed(String reason, Consumer<Effect> effects) {

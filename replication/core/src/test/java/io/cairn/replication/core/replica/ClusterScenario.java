@@ -36,6 +36,7 @@ import java.util.stream.Stream;
  *   fail NODE                      the controller takes the node to have failed
  *   split KEY                      an operator wants the shard to be divided at the key
  *   return NODE                    the node is reachable again, and the controller notices
+ *   withdraw NODE                  the node ends its replica, because others hold the shard
  *   ticks N                        time passes
  * </pre>
  */
@@ -67,6 +68,7 @@ final class ClusterScenario {
       case "fail" -> fail(node(words));
       case "return" -> comeBack(node(words));
       case "split" -> agree(new SplitChange.PlanSplit(0, Key.of(words[1].getBytes(UTF_8))));
+      case "withdraw" -> node(words).hear(new Input.Withdraw());
       case "ticks" -> tick(Integer.parseInt(words[1]));
       default -> throw new IllegalArgumentException("unknown line: " + line);
     }
@@ -342,7 +344,7 @@ final class ClusterScenario {
 
     @Override
     public void onWithdrawn(Effect.Withdrawn withdrawn) {
-      tell("no longer holds the shard");
+      tell("no longer holds the shard, and keeps " + withdrawn.lost().size() + " records");
     }
 
     @Override
