@@ -34,12 +34,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Measures what programs notice while their cluster changes: while a shard is divided, a node
  * joins, another one leaves, and all are restarted one after the other. The rate of calls is
- * constant, and half of them are puts. Each call has two seconds.
+ * constant, and half of them are puts. The client has its default settings.
  */
 final class ClusterChanges {
   private static final int VALUE_BYTES = 1_000;
 
-  private static final Duration DEADLINE = Duration.ofSeconds(2);
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long REST_SECONDS = 20;
 
   /** Placement counts as finished after this time without a move. */
@@ -74,19 +74,19 @@ final class ClusterChanges {
             .mapToObj(i -> key(keys / 2 + i * (keys / 2 / OTHER_SHARDS)))
             .collect(Collectors.joining(","));
     try (LocalCluster cluster = LocalCluster.start(3, true, Map.of("split-keys", splitKeys));
-        CairnClient client =
-            CairnClient.builder().endpoints(cluster.endpoints()).deadline(DEADLINE).build()) {
+        CairnClient client = CairnClient.builder().endpoints(cluster.endpoints()).build()) {
       fill(cluster);
       out.printf(
           Locale.ROOT,
           "%d calls a second, half of them puts, on %d MB in %d shards%n"
-              + "%-32s %8s %8s %8s %8s %11s%n",
+              + "%-32s %8s %8s %8s %8s %8s %11s%n",
           callsASecond,
           keys / (1_000_000 / VALUE_BYTES),
           OTHER_SHARDS + 1,
           "",
           "seconds",
           "failed",
+          "over 2 s",
           "p50 ms",
           "p99 ms",
           "longest ms");
@@ -154,10 +154,11 @@ final class ClusterChanges {
       Arrays.sort(sorted);
       return String.format(
           Locale.ROOT,
-          "%-32s %8.1f %8d %8.2f %8.2f %11.1f%s",
+          "%-32s %8.1f %8d %8d %8.2f %8.2f %11.1f%s",
           name,
           seconds,
           failures.values().stream().mapToInt(Integer::intValue).sum(),
+          Arrays.stream(sorted).filter(took -> took > SLOW_NANOS).count(),
           sorted[count / 2] / 1e6,
           sorted[(int) (count * 0.99)] / 1e6,
           sorted[count - 1] / 1e6,
