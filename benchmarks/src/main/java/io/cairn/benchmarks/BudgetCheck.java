@@ -82,6 +82,12 @@ final class BudgetCheck {
             budget.baseline() == null ? null : measureOnce(budget.baseline(), known, measurer);
         Measurement subject = measureOnce(budget.subject(), known, measurer);
         Budget.Verdict verdict = budget.judge(subject, baseline);
+        if (verdict.implausible() && measurer == brief && budget.baseline() != null) {
+          // The baseline ran first, while the JVM was still compiling the code that both share.
+          known.remove(budget.baseline());
+          baseline = measureOnce(budget.baseline(), known, measurer);
+          verdict = budget.judge(subject, baseline);
+        }
         print(budget, subject, baseline, verdict);
         broken += verdict.kept() ? 0 : 1;
         if (!verdict.kept() || verdict.implausible()) {

@@ -26,8 +26,8 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
   private static final Pattern NAME =
       Pattern.compile("(?<method>(?<class>\\w+)\\.\\w+)(\\((?<parameters>\\w+=[^()]+)\\))?");
 
-  /** Only whole nodes warm up for longer. In a warm JVM they need not. */
-  private static final long LONG_WARMUP_MILLIS = 3_000;
+  /** A brief look cuts longer warm-ups down to a second. Its JVM is warm already. */
+  private static final long LONG_WARMUP_MILLIS = 1_000;
 
   private static final TimeValue BRIEF_ITERATION = TimeValue.milliseconds(150);
 

@@ -100,7 +100,12 @@ class BudgetCheckTest {
   @Test
   void whatIsTooGoodToBeTrueIsMeasuredAgain() throws Exception {
     Measurement ours = new Measurement(160, 0);
-    answer("Raw.put", new Measurement(450, 0), new Measurement(100, 0), new Measurement(100, 0));
+    answer(
+        "Raw.put",
+        new Measurement(450, 0),
+        new Measurement(450, 0),
+        new Measurement(100, 0),
+        new Measurement(100, 0));
     answer("Ours.put", ours, ours, ours);
 
     assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isFalse();
@@ -108,14 +113,24 @@ class BudgetCheckTest {
   }
 
   @Test
+  void aBaselineThatWasStillColdNeedsNoLongLook() throws Exception {
+    answer("Raw.put", new Measurement(450, 0), new Measurement(100, 0));
+    answer("Ours.put", new Measurement(140, 0));
+
+    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
+    assertThat(measured).containsExactly("Raw.put", "Ours.put", "Raw.put");
+    assertThat(output()).contains("1.40 x");
+  }
+
+  @Test
   void whatIsThatGoodEachTimeIsKept() throws Exception {
     Measurement raw = new Measurement(100, 0);
     Measurement ours = new Measurement(20, 0);
-    answer("Raw.put", raw, raw, raw);
+    answer("Raw.put", raw, raw, raw, raw);
     answer("Ours.put", ours, ours, ours);
 
     assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
-    assertThat(measured).hasSize(6);
+    assertThat(measured).hasSize(7);
   }
 
   @Test
