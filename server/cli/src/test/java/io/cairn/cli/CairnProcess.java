@@ -98,7 +98,7 @@ final class CairnProcess implements AutoCloseable {
         dataDirectory,
         List.of(
             "env",
-            "CAIRN_JAVA_OPTS=-Xlog:class+load:file=" + classes + ":none",
+            "CAIRN_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xlog:class+load:file=" + classes + ":none",
             LAUNCHER.toString()));
   }
 

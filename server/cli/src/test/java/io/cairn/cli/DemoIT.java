@@ -27,26 +27,7 @@ class DemoIT {
   @TempDir Path folder;
 
   @Test
-  void nothingIsLostWhenTheLeaderIsKilled() throws Exception {
-    Process demo = demo("--duration", "3s");
-
-    assertThat(demo.waitFor(200, TimeUnit.SECONDS)).isTrue();
-
-    assertThat(out())
-        .contains("Starting three nodes")
-        .containsPattern("kill -9 of node \\d, the leader")
-        .containsPattern("Node \\d leads, [0-9.]+ s after the kill")
-        .containsPattern("Node \\d is in sync again")
-        .containsPattern("STRONG writes were confirmed: every one is on every node\\.")
-        .contains("The three nodes hold the same.")
-        .containsPattern("Writes stalled for [0-9.]+ s")
-        .doesNotContain("failed");
-    assertThat(demo.exitValue()).isZero();
-    assertNothingIsLeft();
-  }
-
-  @Test
-  void aClusterGrowsByItself() throws Exception {
+  void aClusterGrowsByItselfAndNothingIsLeft() throws Exception {
     Process demo = demo("--grow", "--duration", "15s");
 
     assertThat(demo.waitFor(200, TimeUnit.SECONDS)).isTrue();
@@ -81,12 +62,21 @@ class DemoIT {
   }
 
   @Test
-  void nodesThatAreKeptCanBeUsed() throws Exception {
+  void nothingIsLostWhenTheLeaderIsKilledAndKeptNodesCanBeUsed() throws Exception {
     Path data = folder.resolve("data");
     Process demo = demo("--duration", "3s", "--keep", "--data-dir", data.toString());
     try {
       assertThat(demo.waitFor(200, TimeUnit.SECONDS)).isTrue();
       String out = out();
+      assertThat(out)
+          .contains("Starting three nodes")
+          .containsPattern("kill -9 of node \\d, the leader")
+          .containsPattern("Node \\d leads, [0-9.]+ s after the kill")
+          .containsPattern("Node \\d is in sync again")
+          .containsPattern("STRONG writes were confirmed: every one is on every node\\.")
+          .contains("The three nodes hold the same.")
+          .containsPattern("Writes stalled for [0-9.]+ s")
+          .doesNotContain("failed");
       assertThat(demo.exitValue()).as(out).isZero();
       Matcher endpoints = Pattern.compile("export CAIRN_ENDPOINTS=(\\S+)").matcher(out);
       assertThat(endpoints.find()).as(out).isTrue();

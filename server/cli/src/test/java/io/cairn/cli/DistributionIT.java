@@ -36,17 +36,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the application folder as a user has it: processes, signals, exit codes. */
 class DistributionIT {
 
   private static final byte[] NOTHING = new byte[0];
 
+  /** For the tests that need any node, and leave it running. */
+  private static CairnProcess shared;
+
   @TempDir Path folder;
+
+  @BeforeAll
+  static void startSharedNode(@TempDir Path home) throws IOException {
+    shared = CairnProcess.startNode(home, home.resolve("data"));
+  }
+
+  @AfterAll
+  static void stopSharedNode() throws IOException {
+    shared.close();
+  }
 
   @Test
   void aNodeFromItsStartToSigtermAndBack() throws Exception {
@@ -142,11 +155,11 @@ class DistributionIT {
   }
 
   /** These signals are sent when logs are rotated or a terminal closes. */
-  @ParameterizedTest
-  @ValueSource(strings = {"HUP", "USR1"})
-  void aServiceStaysWhenLogsAreRotated(String signal) throws Exception {
+  @Test
+  void aServiceStaysWhenLogsAreRotated() throws Exception {
     try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
-      node.signal(signal);
+      node.signal("HUP");
+      node.signal("USR1");
       succeeds(run(node, "put", "greeting", "hello"));
       assertThat(node.isAlive()).isTrue();
       assertThat(node.terminate()).isZero();
@@ -222,24 +235,20 @@ class DistributionIT {
             .mapToObj(i -> "key" + i + "\t" + i)
             .collect(Collectors.joining("\n"))
             .getBytes(StandardCharsets.UTF_8);
-    try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
-      succeeds(run(node, rows, "import", "--format", "tsv", "-"));
-      Path err = folder.resolve("pipe.err");
-      String out = pipeline(err, "\"$0\" scan --endpoints \"$1\" | head -n 1", node);
-      assertThat(out).isEqualTo("key0\t0\n");
-      assertThat(err).isEmptyFile();
-    }
+    succeeds(run(shared, rows, "import", "--format", "tsv", "-"));
+    Path err = folder.resolve("pipe.err");
+    String out = pipeline(err, "\"$0\" scan --prefix key --endpoints \"$1\" | head -n 1", shared);
+    assertThat(out).isEqualTo("key0\t0\n");
+    assertThat(err).isEmptyFile();
   }
 
   @Test
   void aValueComesThroughAPipe() throws Exception {
-    try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
-      Path err = folder.resolve("pipe.err");
-      String out = pipeline(err, "echo hello | \"$0\" put greeting - --endpoints \"$1\"", node);
-      assertThat(err).isEmptyFile();
-      assertThat(out).startsWith("ok, version ");
-      assertThat(run(node, "get", "--raw", "greeting").out()).isEqualTo("hello\n");
-    }
+    Path err = folder.resolve("pipe.err");
+    String out = pipeline(err, "echo hello | \"$0\" put piped - --endpoints \"$1\"", shared);
+    assertThat(err).isEmptyFile();
+    assertThat(out).startsWith("ok, version ");
+    assertThat(run(shared, "get", "--raw", "piped").out()).isEqualTo("hello\n");
   }
 
   /**
@@ -339,11 +348,9 @@ class DistributionIT {
     Path protos = Path.of("target", "cairn", "proto").toAbsolutePath();
     Files.deleteIfExists(client.resolve("proto"));
     Files.createSymbolicLink(client.resolve("proto"), protos);
-    try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
-      runNodeJs(client, "client.js", node.address(), protos.toString());
-      assertThat(run(node, "get", "from-node").out()).isEqualTo("grüße\n");
-      assertThat(runNodeJs(client, "example.js", node.address())).isEqualTo("hello\n");
-    }
+    runNodeJs(client, "client.js", shared.address(), protos.toString());
+    assertThat(run(shared, "get", "from-node").out()).isEqualTo("grüße\n");
+    assertThat(runNodeJs(client, "example.js", shared.address())).isEqualTo("hello\n");
   }
 
   /** Returns the first code block in a language. */
