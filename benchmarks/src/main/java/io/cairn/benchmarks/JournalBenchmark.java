@@ -45,7 +45,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class JournalBenchmark {
   private static final int RECORDS = 20_000;
 
-  /** A log fills as much ahead as it has records, up to a limit. All records fit into this. */
+  /** Space for all records of an iteration. A log fills ahead by its own size, up to a limit. */
   private static final int FILLED_BYTES = 7 << 20;
 
   /** Ends the wait on a full disk, where the log is never filled ahead. */

@@ -28,8 +28,8 @@ public interface KeyValueStore extends AutoCloseable {
   /**
    * Like {@link #get}, but never waits for the disk.
    *
-   * @return {@link StoredRecord#notCached()} if the answer is not in memory, and now and then
-   *     without a look if many answers before were not
+   * @return {@link StoredRecord#notCached()} if the answer is not in memory, and sometimes without
+   *     checking, after many misses in a row
    */
   @Nullable StoredRecord getCached(byte[] key);
 

@@ -115,7 +115,7 @@ final class RangeSize {
   }
 
   /**
-   * Returns the place in the middle between two others, as if the bytes behind what they share were
+   * Returns the place in the middle between two others, as if the bytes after what they share were
    * a number; null if there is none.
    */
   static byte @Nullable [] betweenOrNull(byte[] low, byte[] high) {

@@ -39,8 +39,8 @@ public final class RocksDbStore implements KeyValueStore {
   private static final int CAREFUL_READS = 8;
 
   /**
-   * Misses in a row after which one read is taken for a miss without a check; twice as many give
-   * two. The check costs a fifth of a read from the system's file cache.
+   * After this number of misses in a row, one read counts as a miss without a check; after twice as
+   * many, two. The check costs a fifth of a read from the system's file cache.
    */
   private static final int MISSES_PER_ASSUMED = 4;
 

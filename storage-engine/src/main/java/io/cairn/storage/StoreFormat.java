@@ -60,7 +60,7 @@ final class StoreFormat {
   }
 
   /**
-   * @param extra bytes behind the key, which are 0
+   * @param extra bytes after the key, which are 0
    */
   static byte[] deadline(long millis, byte[] key, int extra) {
     return ByteBuffer.allocate(DEADLINE_HEADER_BYTES + key.length + extra)

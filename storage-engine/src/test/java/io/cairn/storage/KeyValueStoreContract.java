@@ -139,7 +139,7 @@ abstract class KeyValueStoreContract {
         .containsExactly("a=3", "b=2", "late=1", "later after all=6", "never=4");
   }
 
-  /** What the replica notes is none of the keys of clients. */
+  /** System entries are separate from the keys of clients. */
   @Test
   void systemEntriesAreBesideTheKeys() {
     assertThat(store.systemEntries()).isEmpty();

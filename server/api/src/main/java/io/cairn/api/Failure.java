@@ -62,13 +62,13 @@ public enum Failure {
   CHANGE_REFUSED(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** An operation of a pipelined stream without a request that the node knows. */
   INVALID_OPERATION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
-  /** An increment of something else than a whole number, or beyond 64 bits. */
+  /** An increment of something other than a whole number, or beyond 64 bits. */
   NOT_A_NUMBER(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** A condition of a kind that the node does not know. */
   INVALID_CONDITION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** A time to live beyond 10 years. */
   INVALID_TTL(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
-  /** The node no longer has the changes behind a cursor. Another one may still have them. */
+  /** The node no longer has the changes after a cursor. Another one may still have them. */
   FEED_TRIMMED(Status.Code.OUT_OF_RANGE, WRITE_OUTCOME_NOT_APPLIED),
   /** A change feed has changes that the cluster has given up. */
   FEED_DIVERGED(Status.Code.OUT_OF_RANGE, WRITE_OUTCOME_NOT_APPLIED),

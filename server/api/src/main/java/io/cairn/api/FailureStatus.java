@@ -42,8 +42,8 @@ public record FailureStatus(
   }
 
   /**
-   * Loads what it takes to send and read a failure. That costs a tenth of a second of processor
-   * time. Without this the first failure would pay for it, which often is the first of a failover.
+   * Loads the classes that send and read a failure, which costs 0.1 s of processor time. Otherwise
+   * the first failure would pay for it, often during a failover.
    */
   public static void load() {
     read(ofWrite(Failure.NOT_LEADER, "").withMetadata(Map.of(DOMAIN, "")).toAnswer());

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Divides all keys into ranges, one behind the other. Each shard has a range. Immutable.
+ * Divides all keys into ranges, one after the other. Each shard has a range. Immutable.
  *
  * <p>Keys compare as unsigned bytes. A range has its start and not its end, which is the start of
  * the next. An empty end is that of the last range, which has no upper bound.

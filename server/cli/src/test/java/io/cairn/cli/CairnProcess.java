@@ -117,8 +117,8 @@ final class CairnProcess implements AutoCloseable {
                     "127.0.0.1:0"))
             .directory(folder.toFile())
             .redirectError(folder.resolve("node.err").toFile());
-    // These nodes end before the better compiler pays off. Nodes that get other options, and those
-    // without the launcher, use both compilers, as a user's do.
+    // These nodes end before the optimizing compiler pays off. Nodes that start without the
+    // launcher use both compilers, as a user's do.
     builder.environment().put("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     Process process = builder.start();
     BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);

@@ -119,7 +119,7 @@ class DistributionIT {
         .doesNotContain("org.apache.ratis");
   }
 
-  /** More of them than the metrics server has threads: they block it, but not for ever. */
+  /** More unfinished requests than the metrics server has threads block it, but not for ever. */
   @Test
   void requestsThatNeverEndDoNotKeepTheOthersFromTheirAnswers() throws Exception {
     List<Socket> halves = new ArrayList<>();

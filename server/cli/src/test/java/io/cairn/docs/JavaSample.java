@@ -23,7 +23,7 @@ final class JavaSample {
    * Compiles a block; a warning fails the test.
    *
    * @param method head of the method whose body is the block
-   * @param end statements behind the block
+   * @param end statements after the block
    * @param directory for the source and the classes
    */
   static void compile(String block, String method, String end, String classPath, Path directory)

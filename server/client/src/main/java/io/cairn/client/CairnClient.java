@@ -211,7 +211,7 @@ public final class CairnClient implements AutoCloseable {
    * Returns entries in key order, which are fetched while they are read. Close the scan unless you
    * read it to its end.
    *
-   * <p>A scan sees each shard at one point in time. If the connection breaks, it continues behind
+   * <p>A scan sees each shard at one point in time. If the connection breaks, it continues after
    * the last entry by itself, and sees the shards as they are then.
    */
   public CloseableIterator<KeyValue> scan(ScanOptions options) {

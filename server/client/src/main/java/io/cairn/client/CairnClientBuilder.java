@@ -80,8 +80,8 @@ public final class CairnClientBuilder {
 
   /**
    * Limits the age of the data of SESSION reads. They see all writes that were committed at least
-   * this long ago. Default: zero, which stands for any age, as long as the client goes not back in
-   * time.
+   * this long ago. Default: zero, which stands for any age, as long as the client's reads do not go
+   * back in time.
    *
    * <p>Replicas learn about four times a second how new their data is, and under load more often.
    * With less than a second here, most reads go to the leader. So does the first read of data that
@@ -211,7 +211,7 @@ public final class CairnClientBuilder {
    */
   public CairnClient build() {
     Timer timer = new SystemTimer();
-    // Later, because a program that makes a single call will not need it.
+    // Delayed, because a program that makes a single call does not need it.
     CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(FailureStatus::load);
     return new CairnClient(
         new ClientState(

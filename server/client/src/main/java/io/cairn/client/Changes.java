@@ -45,7 +45,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     streams = new WatchStreams(client, options, news::release);
   }
 
-  /** Opens a watch. Returns when it can miss nothing any longer. */
+  /** Opens a watch. Returns when it has begun, so that no later change is missed. */
   static Changes open(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {
     Changes changes = new Changes(client, options, kept);
     boolean begun = false;
@@ -79,7 +79,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     return batch;
   }
 
-  /** Waits for the next changes, but not for longer. Returns null if there were none. */
+  /** Waits for the next changes, at most for this time. Returns null if there were none. */
   public @Nullable ChangeBatch next(Duration timeout) {
     return nextOrNull(timeout.toNanos());
   }

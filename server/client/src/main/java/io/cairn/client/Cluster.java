@@ -176,7 +176,7 @@ final class Cluster implements AutoCloseable {
     return adopted;
   }
 
-  /** Learns what an answer has seen of further shards. */
+  /** Notes the offsets of further shards that an answer reports. */
   void saw(List<Seen> further) {
     ShardMap known = map;
     if (known != null) {

@@ -15,7 +15,7 @@ public enum ConsistencyLevel implements WriteOption {
    */
   EVENTUAL,
   /**
-   * Only for reads. Any replica answers that has what this client has seen before: the values that
+   * Only for reads. Any replica may answer if it has all that this client has seen: the values that
    * it has read, and its own STRONG writes. Only committed data is returned. So a program reads
    * what it wrote, and never goes back in time, while its reads are spread over all replicas. If a
    * replica lacks something, the leader answers instead.

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Election election = store.election("jobs/leader", "worker-3", ofSeconds(10), lock -> lead(lock));
  * }</pre>
  *
- * <p>Each candidate waits for the same {@link Lock} on a thread of its own. Who gets it is elected,
- * and its function is called on that thread. It leads until the function returns or throws; then
- * another candidate is elected, and this one stands again. If the lock is lost meanwhile, the
- * thread is interrupted: stop then, because somebody else may lead already.
+ * <p>Each candidate waits for the same {@link Lock} on a thread of its own. The one that gets it is
+ * elected, and its function is called on that thread. It leads until the function returns or
+ * throws; then another candidate is elected, and this one stands again. If the lock is lost
+ * meanwhile, the thread is interrupted: stop then, because somebody else may lead already.
  */
 public final class Election implements AutoCloseable {
   private static final Duration REST = Duration.ofMillis(100);
@@ -107,8 +107,8 @@ public final class Election implements AutoCloseable {
   }
 
   /**
-   * Stands no longer. If this candidate leads, its thread is interrupted, and this waits until the
-   * function has ended.
+   * Withdraws this candidate. If this candidate leads, its thread is interrupted, and this waits
+   * until the function has ended.
    */
   @Override
   public void close() {

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class KeptCursor {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A cursor of keys that do not change must be younger than the log, too. */
+  /**
+   * The pause between puts while no key changes. The cursor must still move on before the log is
+   * trimmed.
+   */
   private static final long QUIET_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final ClientState state;
@@ -71,7 +74,7 @@ final class KeptCursor {
     return put();
   }
 
-  /** The program has done what it does with these changes. */
+  /** Notes that the program has processed these changes. */
   synchronized void onHandled(ChangeBatch batch) {
     cursor = batch.cursor();
     // In a watch of all keys, the key of the cursor is a change, too.

@@ -63,7 +63,7 @@ public final class KeyRange {
     return (range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix()).toByteArray();
   }
 
-  /** Returns the first key behind the range; empty if there is none. */
+  /** Returns the first key after the range; empty if there is none. */
   byte[] end() {
     return range.getPrefix().isEmpty()
         ? range.getEnd().toByteArray()

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>It is a key that expires after the lock's time to live. The client renews it every third of
- * that time, until the lock is closed. If the program dies, the next one gets the lock when the
- * time is over.
+ * that time, until the lock is closed. If the program dies, the next one gets the lock when the key
+ * has expired.
  *
  * <p><b>A lock can be lost</b>: if the program is paused, or reaches no node, for nearly as long as
  * the time to live. {@link #isHeld} tells, and {@link #whenLost} reports it. But a program that is
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Lock implements AutoCloseable {
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Those who wait for the same lock do not all ask at once when it is free. */
+  /** The longest random delay of a waiter, so that not all ask at once when the lock is free. */
   private static final int JITTER_MILLIS = 50;
 
   private final ClientState state;

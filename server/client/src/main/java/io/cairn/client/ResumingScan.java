@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * continues at another node. At most two chunks wait here unread. The node sends the next one when
  * the caller has read one.
  *
- * <p>If the stream breaks, another one is opened behind the last item that the caller got, from the
+ * <p>If the stream breaks, another one is opened after the last item that the caller got, from the
  * node that answers for the next keys by then.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
@@ -58,7 +58,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private final Current<Q, A, T> current = new Current<>();
   private final Cleaner.Cleanable ending;
 
-  /** The range without what other nodes have answered for. */
+  /** The part of the range that earlier nodes have not covered. */
   private KeyRange range;
 
   private @Nullable T next;

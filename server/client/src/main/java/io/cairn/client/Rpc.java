@@ -161,7 +161,7 @@ record Rpc<Q, A, R extends @Nullable Object>(
           Rpc::fromWire,
           TXN.pipedOrNull());
 
-  /** The result is what another node has to clear; null for nothing. */
+  /** The result is the range that another node has to clear; null for none. */
   static final Rpc<ClearRequest, ClearResponse, @Nullable KeyRange> CLEAR =
       new Rpc<>(
           KvGrpc.getClearMethod(),

@@ -31,7 +31,7 @@ final class ShardMap {
    */
   private record Leader(@Nullable Node node, long epoch) {}
 
-  /** How new the answers of a shard were that this client has had. */
+  /** The newest offset and epoch that this client has seen in the answers of a shard. */
   private static final class Progress {
 
     /** The largest high watermark. One that is too small does no harm. */
@@ -177,7 +177,10 @@ final class ShardMap {
     return keyChanges;
   }
 
-  /** Returns the shard that has the keys of another one, which may be gone; or that one. */
+  /**
+   * Returns the shard that has taken over the keys of a merged one. Returns any other shard as it
+   * is.
+   */
   int heirOf(int shard) {
     int heir = shard;
     while (!has(heir) && merged.containsKey(heir)) {
@@ -274,8 +277,8 @@ final class ShardMap {
   }
 
   /**
-   * Returns what the client has seen, for a session read of keys of these shards. The keys may
-   * belong to newer shards by now, so what the client has seen of those belongs to it.
+   * Returns the offsets that a session read of these shards must see. Includes those of newer
+   * shards, which may have the keys by now.
    */
   List<Seen> seen(Collection<Integer> shards) {
     if (progress.size() == byKey.size()) {

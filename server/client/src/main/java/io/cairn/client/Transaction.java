@@ -31,7 +31,7 @@ public final class Transaction {
 
   private final CairnClient client;
 
-  /** The values that the reads of the previous run had in the end. */
+  /** The current values of the keys that the previous run has read. */
   private final NavigableMap<byte[], Found> known;
 
   private final NavigableMap<byte[], Found> read = new TreeMap<>(Arrays::compareUnsigned);
@@ -237,7 +237,7 @@ public final class Transaction {
     return txn;
   }
 
-  /** Returns what the next run need not read, because the answer says what the keys have. */
+  /** Returns the values that the answer reports, so that the next run need not read them. */
   NavigableMap<byte[], Found> learned(TxnResult result) {
     NavigableMap<byte[], Found> newest = new TreeMap<>(Arrays::compareUnsigned);
     int index = locks.size();

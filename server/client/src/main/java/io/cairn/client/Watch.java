@@ -43,7 +43,7 @@ public final class Watch implements AutoCloseable {
     streams = new WatchStreams(client, options, this::onNews);
   }
 
-  /** Begins a watch. The future completes when it can miss nothing any longer. */
+  /** Begins a watch. The future completes when no later change can be missed. */
   static CompletableFuture<Watch> begin(
       ClientState client, WatchOptions options, Consumer<ChangeBatch> listener) {
     KeptCursor kept = KeptCursor.ofOrNull(client, options);

@@ -68,21 +68,21 @@ final class WatchStreams implements AutoCloseable {
   private final Deque<Message> early = new ArrayDeque<>();
 
   /**
-   * The place in each shard behind what the reader has taken. Only the nodes know which keys a
-   * shard had there. When it was divided, they name the places in both parts. A shard that was
-   * merged keeps its place until the watch has come to the merge in the other one.
+   * The place in each shard after what the reader has taken. Only the nodes know which keys a shard
+   * had there. When it was divided, they name the places in both parts. A shard that was merged
+   * keeps its place until the watch has come to the merge in the other one.
    */
   private final TreeMap<Integer, FeedPlace> places = new TreeMap<>();
 
   private ByteString clusterId = ByteString.EMPTY;
 
-  /** Those of the cluster when it named the places, see {@link ShardMap#keyChanges}. */
+  /** The cluster's {@link ShardMap#keyChanges} when it named the places. */
   private int keyChanges;
 
   /** The shards in which the watch has a place, but no stream. */
   private final TreeSet<Integer> missing = new TreeSet<>();
 
-  /** The keys of which no stream has begun yet, and none is under way. */
+  /** The keys for which no stream has begun or is being opened. */
   private final List<KeyRange> fresh = new ArrayList<>();
 
   /** The nodes that have failed since a stream has begun. */
@@ -117,7 +117,7 @@ final class WatchStreams implements AutoCloseable {
     /** The keys with which it begins; empty if the watch had a place in its shards. */
     private final List<KeyRange> ranges;
 
-    /** As its newest message names them. */
+    /** The shards that the stream's newest message names. */
     private Set<Integer> shards;
 
     private final ClientCall<WatchRequest, WatchResponse> call;
@@ -158,7 +158,7 @@ final class WatchStreams implements AutoCloseable {
       onNews.run();
     }
 
-    /** True if one shard has the keys of this one and of one of the stream's now. */
+    /** True if this shard and one of the stream's shards have been merged into the same shard. */
     boolean sharesKeys(ShardMap map, int shard) {
       int heir = map.heirOf(shard);
       return shards.stream().anyMatch(each -> map.heirOf(each) == heir);
@@ -180,7 +180,7 @@ final class WatchStreams implements AutoCloseable {
   /**
    * Begins to look for nodes.
    *
-   * @throws CairnException if the cursor of the options is none
+   * @throws CairnException if the cursor of the options is invalid
    */
   void start() {
     byte[] cursor = options.cursorOrNull();
@@ -239,7 +239,7 @@ final class WatchStreams implements AutoCloseable {
     return null;
   }
 
-  /** Returns the place behind all that was polled. */
+  /** Returns the place after all that was polled. */
   synchronized byte[] cursor() {
     return cursor(places.values()).toByteArray();
   }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A lock whose time to live is over before its holder hears that he has it. */
+/** Tests a lock that expires before its holder gets the answer. */
 class LateLockTest {
   private static final Duration TTL = Duration.ofSeconds(2);
 

@@ -206,8 +206,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   /**
-   * Refuses a call and describes the cluster, to nobody. The first time takes a tenth of a second
-   * of processor time, and otherwise that would be when clients look for another leader.
+   * Runs the code that refuses a call and describes the cluster, and drops the results. Its first
+   * run costs 0.1 s of processor time, which would otherwise delay a failover.
    */
   private static void prepareForFailover(ClusterService service) {
     Thread thread =

@@ -51,7 +51,7 @@ class ChangeFeedTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Returns the next so many changes as text. */
+  /** Returns the next changes as text. */
   private static List<String> read(Changes changes, int count) {
     List<String> read = new ArrayList<>();
     while (read.size() < count) {
@@ -206,7 +206,7 @@ class ChangeFeedTest {
     }
   }
 
-  /** Those who do not read cost one message each, and lose their place only if others need it. */
+  /** A client that does not read costs one message, and loses its place only if others need it. */
   @Test
   void aClientThatDoesNotReadHoldsUpNobody() throws Exception {
     try (CairnNode node = TestNodes.start(directory, Map.of("feed.max-unsent", "1MiB"));

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Keys that are written once, behind all others. A shard with only these is merged, and they must
+ * Keys that are written once, after all others. A shard with only these is merged, and they must
  * stay as they are.
  */
 final class ColdKeys {

@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Has a shard divided every 10 seconds and a replica moved every minute, whatever faults there are
- * meanwhile. What the cluster could not do in time is made up for. Most divisions are among the
- * {@link ColdKeys}, which the cluster merges again, so that the shards do not become too many for
- * one machine.
+ * meanwhile. Changes that a fault has delayed are made later. Most divisions are among the {@link
+ * ColdKeys}, which the cluster merges again, so that the shards do not become too many for one
+ * machine.
  */
 final class Reshaper {
-  /** Stands for it in a list of nemeses. */
+  /** Its name in a list of nemeses. */
   static final String NAME = "reshape";
 
   private static final int DIVISION_SECONDS = 10;
@@ -32,7 +32,7 @@ final class Reshaper {
    */
   private static final int YIELD_SECONDS = 20;
 
-  /** One in so many divisions is among the keys that are in use. */
+  /** One division in this number is among the keys that are in use. */
   private static final int BUSY_ONE_IN = 8;
 
   private final FaultyCluster cluster;

@@ -136,7 +136,7 @@ final class SixMachines {
         && shard.getInSyncReplicasCount() == REPLICAS;
   }
 
-  /** Waits for something, and then tells it. */
+  /** Waits for a condition, and then prints it. */
   private void await(CairnClient client, String what, Predicate<DescribeResponse> reached)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * this process runs, not even while the server is stopped.
  */
 public final class TestPorts {
-  /** Linux lets a server listen where a socket is bound that does not listen itself. */
+  /** On Linux a server can listen on a port that a bound, non-listening socket reserves. */
   private static final boolean MAY_HOLD = System.getProperty("os.name").equals("Linux");
 
   private static final Queue<Socket> HELD = new ConcurrentLinkedQueue<>();

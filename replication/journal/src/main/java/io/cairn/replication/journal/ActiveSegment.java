@@ -320,9 +320,7 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /**
-   * Forces all records to disk. All that is needed to find them is there since {@link #activate}.
-   */
+  /** Forces all records to disk. {@link #activate} has already made the segment's name durable. */
   void force() throws IOException {
     long end = position;
     disk.force(channel, file, false);

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>For threads, see {@link ReplicaLog}. The log thread must never be interrupted, because an
  * interrupt closes the file that is being forced. Every failure is final: the log refuses all later
- * calls and never repeats a force. A full disk is no failure: each change first gets its space, and
- * is refused if there is none.
+ * calls and never repeats a force. A full disk is no failure: an append, a cut or a trim first gets
+ * its space, and is refused if there is none.
  *
  * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
  * process that created it. See docs/log-format.md.
@@ -203,7 +203,7 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   /**
-   * Forces and seals the active segment. Until the manifest is written, the next start takes it for
+   * Forces and seals the active segment. Until the manifest is written, the next start treats it as
    * open, and recovers it.
    */
   private void sealActive() throws IOException {

@@ -22,10 +22,10 @@ final class FileWindow implements AutoCloseable {
   private long start;
   private int filled;
 
-  /** Nothing behind it is read, because it may still change. */
+  /** The end of what is read. Later bytes may still change. */
   private long limit = Long.MAX_VALUE;
 
-  /** Bytes that count instead of the file's. */
+  /** Bytes that replace those of the file at a position. */
   record Patch(long position, byte[] bytes) {}
 
   private final List<Patch> patches;
@@ -51,7 +51,7 @@ final class FileWindow implements AutoCloseable {
     filled = 0;
   }
 
-  /** Sets the end of what is read. Positions behind it read as zeros, until there is another. */
+  /** Sets the end of what is read. Later positions read as zeros until the limit is raised. */
   void limit(long newLimit) {
     limit = newLimit;
   }

@@ -22,10 +22,12 @@ final class Housekeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
   private static final long TURN_NANOS = 200_000_000;
 
-  /** The same while nothing is written. */
+  /** The time between two turns while nothing is written. */
   private static final long QUIET_TURN_NANOS = 1_000_000_000;
 
-  /** At rest the free space is looked at by those who ask, if it is older than this. */
+  /**
+   * At rest, a caller measures the free space itself if the last measurement is older than this.
+   */
   private static final long SPACE_NANOS = 1_000_000_000;
 
   private static final long LEAST_AHEAD_BYTES = 1 << 20;
@@ -190,7 +192,10 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** True long before puts are refused, so that the log gives back what nobody needs. */
+  /**
+   * True if free space is getting low. The log then gives up its retention, long before puts are
+   * refused.
+   */
   boolean isShortOfSpace() {
     return usableBytes() / 2 < options.reserveBytes();
   }

@@ -16,7 +16,7 @@ public final class OnDemandThread {
   private final Object lock = new Object();
   private volatile boolean started;
 
-  /** Null before the start and during a rest. At the end it is the last one. */
+  /** Null before the start and during a rest. After the end it is the last thread that ran. */
   private volatile @Nullable Thread thread; // written under lock
 
   /**
@@ -46,7 +46,7 @@ public final class OnDemandThread {
     }
   }
 
-  /** Lets the thread look around, whether it is parked or away. Does nothing before the start. */
+  /** Unparks the thread, or starts it again after a rest. Does nothing before the start. */
   public void wake() {
     Thread own = thread;
     if (own != null) {
@@ -64,8 +64,8 @@ public final class OnDemandThread {
   /**
    * Begins a rest. Only the thread itself calls this, and its task returns afterwards.
    *
-   * @param isNeeded true if there is something to do after all. Who brought it has seen this thread
-   *     and only woken it.
+   * @param isNeeded true if there is something to do after all. Work that arrived just before the
+   *     rest has started no new thread.
    */
   public void rest(BooleanSupplier isNeeded) {
     synchronized (lock) {

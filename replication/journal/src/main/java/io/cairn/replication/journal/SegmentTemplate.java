@@ -26,7 +26,7 @@ final class SegmentTemplate {
 
   private static final long MAGIC = 0x474553_4E52494143L; // "CAIRNSEG"
 
-  /** The logs of a node usually have the same options. */
+  /** The template that was made last. The logs of a node usually have the same options. */
   private static volatile @Nullable SegmentTemplate last;
 
   private final long segmentBytes;

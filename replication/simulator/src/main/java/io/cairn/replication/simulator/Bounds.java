@@ -79,9 +79,7 @@ final class Bounds {
     return record.memoryBytes() - granted;
   }
 
-  /**
-   * Counts writes: a transaction is one, and the expiry of a key, which may come with one, none.
-   */
+  /** Counts writes. A transaction counts as one, and the expiry of a key does not count. */
   private static int writes(LogRecord record) {
     int writes = 0;
     boolean end = false;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the change feeds of one replica, as a node does. Feeds only read, and have their own
- * chance. So a run is the same with and without them.
+ * random numbers. So a run is the same with and without them.
  */
 final class FeedHost {
   private static final int TICK_MICROS = 50_000;
@@ -25,7 +25,7 @@ final class FeedHost {
    * A message of a feed to its subscriber.
    *
    * @param changes each changes the subscriber's copy
-   * @param place the position behind the changes
+   * @param place the position after the changes
    * @param version of the metadata that the node knows
    * @param obstacle why the feed has ended; null if it has not
    */

@@ -79,7 +79,7 @@ final class Operator {
   }
 
   /**
-   * Has the shard divided, at a key behind all that clients write. So this one keeps its keys, and
+   * Has the shard divided, at a key after all that clients write. So this one keeps its keys, and
    * the run can continue with it.
    */
   private void divide(int times) {

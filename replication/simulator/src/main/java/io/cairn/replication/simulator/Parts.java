@@ -69,7 +69,7 @@ public class Parts {
     return saved;
   }
 
-  /** Returns the place that a node sends with a message behind which the feed is here. */
+  /** Returns the position that a node sends with a message that ends at this one. */
   FeedPosition feedPlace(FeedPosition position, FeedSource source) {
     return position;
   }

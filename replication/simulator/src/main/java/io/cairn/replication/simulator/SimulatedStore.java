@@ -52,9 +52,7 @@ public class SimulatedStore {
       Comparator.comparingLong(ExpirySweep.Deadline::millis)
           .thenComparing(ExpirySweep.Deadline::key);
 
-  /**
-   * Before each entry of the shard's own space, which is among the others here. Behind all keys.
-   */
+  /** The prefix of the entries of the shard's own space. They sort after all keys. */
   private static final String SYSTEM = "\uffff";
 
   private final NavigableMap<String, Versioned> entries = new TreeMap<>();

@@ -25,7 +25,7 @@ public final class Simulation {
   private final OldCopies oldCopies;
   final Chance chance;
 
-  /** Apart from the other, so that a run is the same however often feeds draw. */
+  /** Separate random numbers for feeds, so that feeds do not change the rest of a run. */
   final Chance feedChance;
 
   final World world;

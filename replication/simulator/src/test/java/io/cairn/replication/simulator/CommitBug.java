@@ -55,7 +55,7 @@ enum CommitBug implements PlantedBug {
           };
         }
       }),
-  /** A shard takes it for an abort that nobody knows the decision. */
+  /** A shard aborts its part when the decision is not known yet. */
   UNDECIDED_COUNTS_AS_ABORTED(
       "a transaction is not whole",
       new Parts() {

@@ -199,7 +199,8 @@ enum ReadBug implements PlantedBug {
             }
           }),
   /**
-   * A replica takes its data for as new as the last message of its leader, which may be deposed.
+   * A replica trusts the last message of its leader for the age of its data, although the leader
+   * may be deposed.
    */
   FRESH_WITHOUT_A_ROUND(
       500,

@@ -8,9 +8,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Puts a row again that is applied, but that fewer replicas have than its level asks for: for a
- * moment, a busy replica is not in sync. What another client writes in between is overwritten, as
- * by any row of an import.
+ * Repeats the put of a row that was applied on fewer replicas than its level asks for. That happens
+ * when a busy replica is out of sync for a moment. Like any row of an import, it overwrites what
+ * other clients wrote.
  */
 final class PutAgain {
   private static final long PAUSE_MILLIS = 500;

@@ -17,7 +17,7 @@ final class TtlOption {
       description = "The key expires after this time, such as 500ms, 30s, 5m, 12h or 7d.")
   @Nullable Duration ttl;
 
-  /** Returns the option with those that the command has besides. */
+  /** Returns the command's other options together with this one. */
   WriteOption[] with(WriteOption... others) {
     if (ttl == null) {
       return others;

@@ -153,7 +153,7 @@ final class DemoGrowth {
     toldNanos = System.nanoTime();
   }
 
-  /** Returns how many replicas each node has that has any. */
+  /** Returns the number of replicas by node, without the nodes that have none. */
   private static Map<Integer, Integer> held(DescribeResponse cluster) {
     Map<Integer, Integer> held = new TreeMap<>();
     cluster

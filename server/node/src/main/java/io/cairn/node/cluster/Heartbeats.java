@@ -128,8 +128,8 @@ final class Heartbeats {
   }
 
   /**
-   * A full disk stays one until it has twice the reserve free. Otherwise leaders would move to and
-   * fro between nodes that are about equally full, and each move needs space on all of them.
+   * A full disk counts as full until it has twice the reserve free. Otherwise leaders would move to
+   * and fro between nodes that are about equally full, and each move needs space on all of them.
    */
   private static boolean isDiskFull(List<Shard> held, boolean wasFull) {
     return held.stream()

@@ -47,7 +47,7 @@ final class PlacementRole {
   private final Map<Integer, Long> awaySince = new HashMap<>();
   private final Map<Integer, Led> leaders = new HashMap<>();
 
-  /** Since when each shard was hardly read, and its log has not grown. */
+  /** By shard, the time since which it was hardly read and not written. */
   private final Map<Integer, Long> unusedSince = new HashMap<>();
 
   /** Shards in which a lost node is being replaced. */
@@ -173,7 +173,7 @@ final class PlacementRole {
   }
 
   /**
-   * Returns the nodes or shards for which something has been so for as long as the setting says.
+   * Returns the nodes or shards whose state has lasted as long as the setting says.
    *
    * @param defaultMillis for a setting of 0
    */

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has shards divided that this node leads and that have grown too large, one at a time. Used by the
- * thread that measures them.
+ * Proposes the division of shards that this node leads and that have grown too large, one at a
+ * time. Used by the thread that measures them.
  */
 final class SizeWatch {
   private static final Logger LOG = LoggerFactory.getLogger(SizeWatch.class);

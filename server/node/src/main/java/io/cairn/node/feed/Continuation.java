@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds where a feed continues from a cursor. Shards may have been divided since, or merged.
  *
- * <p>If a shard was divided at its place there, or behind it, the feed first gets what comes before
+ * <p>If a shard was divided at its place there, or after it, the feed first gets what comes before
  * the division, with the keys of both parts.
  *
  * <p>A merge changes no key. If the feed has everything of the log of a shard that was merged, it
@@ -175,7 +175,7 @@ final class Continuation {
         .orElse(null);
   }
 
-  /** Returns the place behind the first record of an epoch, which changes no key. */
+  /** Returns the place after the first record of an epoch, which changes no key. */
   private static @Nullable FeedPosition behindOrNull(
       FeedSource source, EpochStart begin, @Nullable Key copyFrom) {
     try (ReplicaLog.Reader reader = source.read(begin.startOffset())) {

@@ -296,7 +296,7 @@ final class Feeds implements AutoCloseable {
   }
 
   /**
-   * True if another message may be sent. If clients have left too many, the one that has read
+   * True if another message may be sent. If too many messages are unread, the one that has read
    * nothing for the longest time loses its subscription.
    */
   boolean hasRoom() {

@@ -76,7 +76,7 @@ final class Subscription {
   /** Counts the requests for a turn since the last one began; see {@link #askForTurn}. */
   private final AtomicInteger asked = new AtomicInteger();
 
-  /** True if there may be something to do that nobody reports. */
+  /** True if the next tick must run a turn, because no other event will. */
   private volatile boolean wantsTick;
 
   private volatile boolean stalled;
@@ -378,7 +378,7 @@ final class Subscription {
     send(noChanges(), null);
   }
 
-  /** The cursor of a feed whose keys do not change moves on, too, and so does not grow old. */
+  /** Sends the cursor now and then even if no key changes, so that it stays within the log. */
   private void maybeShowLife() {
     if (System.nanoTime() - lastSentNanos >= heartbeatNanos) {
       send(noChanges(), null);

@@ -38,8 +38,8 @@ final class WatchCaller implements Refusable {
   }
 
   /**
-   * Ends a stream that the client does not read, and frees what waits for it. A status would wait
-   * behind that. gRPC resets a stream whose context has timed out.
+   * Resets a stream that the client does not read, and frees its queued messages. A status would
+   * wait in the same queue. gRPC resets a stream whose context has timed out.
    */
   void reset(FailureStatus status) {
     if (context instanceof Context.CancellableContext cancellable) {

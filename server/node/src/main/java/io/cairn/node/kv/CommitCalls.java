@@ -39,7 +39,10 @@ final class CommitCalls {
   /** By their numbers. Only on the thread. */
   private final Map<Long, Open> open = new HashMap<>();
 
-  /** Begins anywhere, so that an answer to an earlier process of this node fits no request. */
+  /**
+   * The number of the last request. It begins at random, so that an answer to an earlier process
+   * fits no request.
+   */
   private long number = ThreadLocalRandom.current().nextLong();
 
   private final Map<Integer, Outgoing> gathered = new HashMap<>(); // guarded by this

@@ -54,7 +54,7 @@ final class DistributedTxn implements Coordinator.Transaction {
   /** The number of the check of another shard that does not hold; 0 for none. */
   private int failedCheck;
 
-  /** Why another shard has refused; null if that may pass. */
+  /** Why another shard has refused; null if the refusal is temporary. */
   private @Nullable FailureStatus refusal;
 
   DistributedTxn(Commits commits, TxnRequest whole, long bytes, Caller<TxnResponse> caller) {

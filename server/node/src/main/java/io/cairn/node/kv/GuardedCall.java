@@ -39,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  * committed and it is certain that no other node led.
  */
 abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead {
-  /** Looks after which the node counts as overloaded. The second one is rare. */
+  /**
+   * The most looks for one write, after which the node counts as overloaded. Even a second look is
+   * rare.
+   */
   private static final int MAX_LOOKS = 10;
 
   private final Surroundings around;

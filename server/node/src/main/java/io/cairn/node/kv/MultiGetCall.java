@@ -46,7 +46,7 @@ final class MultiGetCall {
   private static final class Part {
     final Shard shard;
 
-    /** Their places in the request. */
+    /** The positions of the keys in the request. */
     final List<Integer> places = new ArrayList<>();
 
     /** The newest offset that the call saw in the pending tail. */
@@ -77,7 +77,8 @@ final class MultiGetCall {
   private final AtomicInteger waitingShards = new AtomicInteger(1);
 
   /**
-   * The shards whose transactions must end before the keys are read, and one until all are known.
+   * The number of shards whose transactions must end before the keys are read, plus one while they
+   * are being counted.
    */
   private final AtomicInteger locked = new AtomicInteger(1);
 

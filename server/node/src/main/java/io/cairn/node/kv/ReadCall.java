@@ -203,8 +203,8 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   }
 
   /**
-   * True if a transaction over several shards is prepared that may write the key. It may be decided
-   * already, and somebody may know. Later ones on the key do not matter.
+   * True if a transaction over several shards is prepared that may write the key. A client may
+   * already have heard that it committed. Later transactions on the key do not matter.
    */
   private boolean mustWait() {
     return !shard.transactions().lockNothing()

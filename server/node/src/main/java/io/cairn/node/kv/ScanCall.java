@@ -58,7 +58,7 @@ final class ScanCall {
   private final Share share;
   private final OpenScans.Place place;
 
-  /** Why the scan must end before its time. */
+  /** Why the scan must end early. */
   private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
 
   /**
@@ -325,7 +325,7 @@ final class ScanCall {
     return true;
   }
 
-  /** Goes on to the next shard, if there is one. Returns true if it can be read at once. */
+  /** Continues with the next shard, if there is one. Returns true if it can be read at once. */
   private boolean leaveShard() {
     closeCursor();
     ScanRange whole = rest;

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class Checks {
   private static final long MAX_TTL_MILLIS = TimeUnit.DAYS.toMillis(3_653);
 
-  /** The most ranges that a transaction may rest on. */
+  /** The most ranges that a transaction may have read. */
   private static final int MAX_UNCHANGED = 16;
 
   private final NodeConfig.Limits limits;

@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * The request of a scan, with or without values.
  *
- * @param after the scan continues behind this key; empty to begin
+ * @param after the scan continues after this key; empty to begin
  * @param limit unsigned; 0 for none
  * @param seen what the client has seen, for a session read
  * @param maxStalenessMillis how old the data of a session read may be; 0 for any age

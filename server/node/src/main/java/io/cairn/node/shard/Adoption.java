@@ -58,8 +58,8 @@ final class Adoption {
 
   /**
    * True if the cluster no longer counts on the replica: other nodes hold the shard, or it was
-   * merged into another one. Not before this node has registered: then the cluster has found that
-   * the data is its own. A replica that is being copied must first end that.
+   * merged into another one. Always false until this node has registered, which proves that the
+   * data belongs to the cluster, and while the replica is being copied.
    */
   private boolean isLeft(ClusterMetadata metadata, Shard shard) {
     ShardMetadata agreed = metadata.shards().get(shard.number());

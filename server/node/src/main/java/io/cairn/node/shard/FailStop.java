@@ -54,7 +54,7 @@ public final class FailStop {
     wakeUps.add(wakeUp);
   }
 
-  /** Lets go of a callback whose thread has ended, and so of all that the thread had. */
+  /** Removes the callback of a thread that has ended, so that its memory can be freed. */
   void forget(Runnable wakeUp) {
     wakeUps.remove(wakeUp);
   }

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * makes all of that durable with one force. Otherwise each write would wake a thread of its own
  * shard, which takes longer than the rest of its work.
  *
- * <p>While only few logs are busy, their own threads force them side by side. So do they with what
+ * <p>While only few logs are busy, their own threads force them side by side. They also do all that
  * takes long: large records, new files and cuts.
  */
 final class LogGroup extends Worker<LogThread> {
@@ -75,7 +75,7 @@ final class LogGroup extends Worker<LogThread> {
     reports.join();
   }
 
-  /** Has the work of a log done, by its own thread or together with others. */
+  /** Schedules the work of a log, on its own thread or together with others. */
   void begin(LogThread log) {
     if (System.nanoTime() - busyUntilNanos >= 0) {
       log.wake();

@@ -31,7 +31,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /** A log rests after this time without a record. */
   private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** More bytes are left to the own thread, because others would wait for them. */
+  /** A larger group is left to this log's own thread, because other logs would wait for it. */
   private static final int MOST_TOGETHER_BYTES = 64 << 10;
 
   private static final long SPACE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -52,7 +52,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /** {@link #cuts} before the group that is being appended. */
   private int cutsReported;
 
-  /** This replica no longer needs the log below. */
+  /** This replica no longer needs the records below this offset. */
   private long neededOffset;
 
   /** True if the first effect that waits has been tried before, and found the disk full. */
@@ -97,7 +97,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     this.reports = reports;
   }
 
-  /** Has the records written that were put into the queue. */
+  /** Schedules the writing of the queued records. */
   void begin() {
     if (hasWork()) {
       others.begin(this);

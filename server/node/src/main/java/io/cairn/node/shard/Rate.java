@@ -1,8 +1,7 @@
 package io.cairn.node.shard;
 
 /**
- * How fast a counter grows: a mean over about {@value #SECONDS} seconds, so that nobody follows
- * every wave.
+ * How fast a counter grows: a mean over about {@value #SECONDS} seconds, which smooths short peaks.
  *
  * @param count what was counted until the last measurement
  * @param nanos when that was, by {@link System#nanoTime}

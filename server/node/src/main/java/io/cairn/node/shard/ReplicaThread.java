@@ -131,7 +131,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     workedNanos = worked;
   }
 
-  /** Returns how long all turns have taken. A replica that always works can do no more. */
+  /** Returns how long all turns have taken. A replica that works all the time is at its limit. */
   long workedNanos() {
     return workedNanos;
   }

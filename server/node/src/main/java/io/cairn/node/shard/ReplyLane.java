@@ -63,7 +63,7 @@ public final class ReplyLane {
     }
   }
 
-  /** Other nodes hold the shard. */
+  /** Refuses the request because other nodes hold the shard. */
   private void refuse(Object item) {
     PendingCall call;
     if (item instanceof Proposal proposal) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * picked at random, and only while it is asked to. Any thread may add a key.
  *
  * <p>It compares two periods. The first one shows where the middle was, the second one if it still
- * is there. If each key that is written lies behind the last one, no place divides what comes next.
+ * is there. If each key that is written lies after the last one, no place divides what comes next.
  */
 final class RequestedKeys {
   private static final int ONE_IN = 32;

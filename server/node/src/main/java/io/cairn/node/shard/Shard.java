@@ -45,11 +45,11 @@ public final class Shard {
   private volatile @Nullable RunningReplica running;
 
   /**
-   * That of the running replica, or of the last one. Null if this node has never held the shard.
+   * The log of the running replica, or of the last one. Null if this node has never held the shard.
    */
   private volatile @Nullable ReplicaLog log;
 
-  /** That of the running replica, or one without log and store. */
+  /** The running replica's state machine, or one without log and store. */
   private volatile Replica replica;
 
   private volatile ClusterMetadata metadata = ClusterMetadata.empty();
@@ -174,7 +174,7 @@ public final class Shard {
     return held().feedSource;
   }
 
-  /** The same; null if this node does not hold the shard. */
+  /** Like {@link #feedSource}, but null if this node does not hold the shard. */
   public @Nullable FeedSource feedSourceOrNull() {
     RunningReplica own = running;
     return own == null ? null : own.feedSource;

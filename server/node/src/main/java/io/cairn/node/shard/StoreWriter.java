@@ -25,7 +25,7 @@ final class StoreWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreWriter.class);
   private static final long RETRY_NANOS = 20_000_000L;
 
-  /** A store that is busy for less is only doing its work. */
+  /** A store counts as a problem when it has been busy for this time. */
   private static final long PROBLEM_NANOS = 1_000_000_000L;
 
   private final int shard;
@@ -101,7 +101,7 @@ final class StoreWriter implements AutoCloseable {
         cursor.expiryMillis());
   }
 
-  /** Deletes what lies before and behind the range. */
+  /** Deletes what lies before and after the range. */
   private void keepRange(byte[] array) {
     if (cursor.keyLength() > 0) {
       batch.deleteRange(array, 0, 0, cursor.keyPosition(), cursor.keyLength());

@@ -5,7 +5,7 @@ import io.cairn.replication.core.metadata.Placement.ShardUsage;
 import java.util.Map;
 
 /**
- * How much room there is on the node, and what its shards need.
+ * The free space of the node, and the size and load of its shards.
  *
  * @param busy true if the node uses most of its processors' time
  * @param shards by their numbers, as far as they were measured

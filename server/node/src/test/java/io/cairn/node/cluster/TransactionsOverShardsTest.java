@@ -123,7 +123,7 @@ class TransactionsOverShardsTest {
         assertThat(store.get(account(1))).isEqualTo("105");
         assertThat(store.exists(account(2))).isFalse();
 
-        // What a part finds impossible leaves nothing behind.
+        // A transaction that one shard refuses leaves no lock and no write.
         assertThatThrownBy(
                 () -> store.txn(new Txn().increment("new", 1).put(account(3), "1").put("y", "1")))
             .hasMessageContaining("number");

@@ -203,7 +203,7 @@ class LogGroupTest {
             });
   }
 
-  /** Others would wait for it. */
+  /** Other logs would have to wait for it. */
   @Test
   void aLargeRecordIsLeftToTheLogsOwnThread() {
     writeAll(100); // each begins a file

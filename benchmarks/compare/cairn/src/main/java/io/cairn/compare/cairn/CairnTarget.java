@@ -84,7 +84,7 @@ public final class CairnTarget implements Target {
         answer.from(async.put(key, value, level), version -> version != null);
   }
 
-  /** As {@link CairnClient#transact} does, without a thread that waits. */
+  /** Does the same as {@link CairnClient#transact}, but blocks no thread. */
   private static CompletableFuture<TxnResult> transact(
       AsyncCairnClient async, List<byte[]> keys, byte[] value) {
     List<CompletableFuture<@Nullable VersionedValue>> reads =

@@ -118,7 +118,7 @@ public final class EtcdTarget implements Target {
         answer.from(kv.put(ByteSequence.from(key), ByteSequence.from(value)), put -> put != null);
   }
 
-  /** As the STM of etcd's Go client does; jetcd has none. */
+  /** Works like the STM of etcd's Go client. jetcd has no STM. */
   private static CompletableFuture<TxnResponse> transact(
       KV kv, List<ByteSequence> keys, ByteSequence value) {
     List<CompletableFuture<GetResponse>> reads = keys.stream().map(kv::get).toList();

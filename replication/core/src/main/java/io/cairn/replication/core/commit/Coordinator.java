@@ -128,8 +128,8 @@ public final class Coordinator {
 
   /**
    * Returns the epoch that this node leads. Another thread changes the status: first the epoch,
-   * then the role. The log of a leader has a record of its own epoch, and that of an old one has
-   * not.
+   * then the role. So this also checks that the log has a record of that epoch, which a former
+   * leader lacks.
    */
   private long ledEpochOrNone() {
     ReplicaStatus status = node.status();
@@ -172,7 +172,9 @@ public final class Coordinator {
     run.transaction.onGivenUp();
   }
 
-  /** Those that prepare later are told when their votes come, or ask. */
+  /**
+   * Aborts the parts that are prepared. Parts that prepare later are aborted when they vote or ask.
+   */
   private void abortPrepared(Run run) {
     for (int other : run.transaction.others().keySet()) {
       if (!run.unprepared.contains(other)) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param copyFrom null if the feed has all of its keys. Otherwise it still copies the store, and
  *     has its keys below this one.
  * @param isBehindDivision true if the shard was divided at the offset, and the feed has another
- *     place for the keys that left it there. False if nobody has looked yet.
+ *     place for the keys that left it there. False if that was not checked yet.
  */
 public record FeedPosition(
     long epoch, long offset, @Nullable Key copyFrom, boolean isBehindDivision) {
@@ -24,7 +24,7 @@ public record FeedPosition(
     this(epoch, offset, copyFrom, false);
   }
 
-  /** Returns the same place behind the division of the shard there. */
+  /** Returns this position, but after the division that happened at its offset. */
   public FeedPosition behindDivision() {
     return new FeedPosition(epoch, offset, copyFrom, true);
   }
@@ -40,8 +40,8 @@ public record FeedPosition(
       return Obstacle.TRIMMED;
     }
     if (offset > highWatermark) {
-      // Epochs never fall along the log. So if a newer one is committed below, the feed's last
-      // change is no longer in the log. What is not committed says nothing.
+      // Epochs never fall along the log. If a newer epoch is committed below the offset, the feed's
+      // last change was replaced. Uncommitted records prove nothing.
       boolean replaced = EpochHistory.epochBefore(history, highWatermark) > epoch;
       return replaced ? Obstacle.DIVERGED : Obstacle.AHEAD;
     }
@@ -50,7 +50,7 @@ public record FeedPosition(
 
   /** Why a replica cannot continue a feed. */
   public enum Obstacle {
-    /** The replica does not know yet that what the feed has is committed. */
+    /** The replica does not know yet that the feed's last change is committed. */
     AHEAD,
     /** The log no longer has the next change. */
     TRIMMED,
@@ -62,8 +62,8 @@ public record FeedPosition(
      */
     DIVIDED,
     /**
-     * Another shard was merged into this one at this position, and had keys of the feed. So the
-     * feed has another place for them, and continues here when it has everything there.
+     * A shard with keys of the feed was merged into this one at this position. The feed must first
+     * finish the log of that shard, and then continues here.
      */
     MERGED
   }

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public interface FeedSource {
 
-  /** Everything below is committed, and in the log. */
+  /** Returns the end offset of the committed records in the log. */
   long highWatermark();
 
   /** See {@link ReplicaLog#epochHistory}. */
@@ -26,7 +26,7 @@ public interface FeedSource {
   /** Entries of a snapshot of the store, in key order. For one thread. */
   interface Copy extends AutoCloseable {
 
-    /** Everything below is in the snapshot, and nothing else. */
+    /** Returns the end offset of the operations that the snapshot contains. */
     long appliedOffset();
 
     /** Steps to the next entry; false at the end. */

@@ -140,7 +140,7 @@ public final class ParkedFeeds {
     return true;
   }
 
-  /** Returns the position behind everything that a feed has or need not have. */
+  /** Returns the position after all changes that the feed has got or skipped. */
   public FeedPosition position(ShardFeed feed) {
     if (feed.parked) {
       feed.skipTo(epoch, offset);
@@ -253,7 +253,7 @@ public final class ParkedFeeds {
     release();
   }
 
-  /** Lets go of the log's file. */
+  /** Closes the log's file. */
   public void release() {
     ReplicaLog.Reader open = reader;
     reader = null;

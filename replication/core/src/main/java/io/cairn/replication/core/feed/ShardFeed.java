@@ -27,7 +27,7 @@ public final class ShardFeed {
   /** Takes what a feed sends. */
   public interface Sink {
 
-    /** True if what comes next has to wait. */
+    /** True if the sink cannot take more now. */
     boolean isFull();
 
     /**
@@ -46,7 +46,7 @@ public final class ShardFeed {
     void entry(FeedSource.Copy copy);
   }
 
-  /** How a feed stands after a call of {@link #advance}. */
+  /** The state of a feed after a call of {@link #advance}. */
   public enum Progress {
     /** There is more to send at once. */
     MORE,
@@ -115,7 +115,7 @@ public final class ShardFeed {
     return keys;
   }
 
-  /** Returns the position behind everything that was sent. */
+  /** Returns the position after everything that was sent. */
   public FeedPosition position() {
     return new FeedPosition(epoch, offset, copyFrom, isBehindDivision);
   }
@@ -171,7 +171,7 @@ public final class ShardFeed {
     }
   }
 
-  /** Lets go of the log's file and record. The next call opens them again. */
+  /** Releases the log's file and record. The next call opens them again. */
   public void release() {
     record = null;
     isAtOperation = false;
@@ -220,7 +220,7 @@ public final class ShardFeed {
     return Progress.CAUGHT_UP;
   }
 
-  /** True if the feed still has all that it wants of the keys that its shard has from now on. */
+  /** True if the shard's new range neither adds nor removes keys of this feed. */
   boolean fits(KeySelection kept) {
     return kept.and(wanted).isSameAs(keys);
   }

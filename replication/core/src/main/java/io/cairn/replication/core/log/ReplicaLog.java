@@ -114,7 +114,7 @@ public interface ReplicaLog extends AutoCloseable {
   /** Returns the free space. A failed log may still return any value. */
   LogSpace space();
 
-  /** True long before puts are refused. */
+  /** True if free space is getting low. Puts are refused only much later. */
   default boolean isShortOfSpace() {
     return space() != LogSpace.AVAILABLE;
   }

@@ -115,7 +115,8 @@ public final class RetryWindow {
 
   /**
    * Adds a write that never happens, because its condition was not met. {@link #find} does not
-   * return it: the entry has the complement of the client id. Ids are random, so that is nobody's.
+   * return it: the entry has the complement of the client id. Ids are random, so no client has that
+   * id.
    */
   public void addNotMet(long clientId, long sequence) {
     add(~clientId, sequence);
@@ -156,7 +157,7 @@ public final class RetryWindow {
     return -1;
   }
 
-  /** Only before the ring has turned for the first time, so its first entry is in front. */
+  /** Enlarges the ring. It must not have wrapped yet, so that its first entry is at index 0. */
   private void grow() {
     int count = size;
     size = Math.min(capacity, size * GROWTH);

@@ -110,7 +110,7 @@ public record ClusterMetadata(
     return shards.values().stream().sorted(Comparator.comparing(ShardMetadata::start)).toList();
   }
 
-  /** Returns the first key behind those of a shard; empty if it has the last ones. */
+  /** Returns the first key after those of a shard; empty if it has the last ones. */
   public Key endOf(ShardMetadata shard) {
     return shards.values().stream()
         .map(ShardMetadata::start)
@@ -228,7 +228,10 @@ public record ClusterMetadata(
     return keys;
   }
 
-  /** The first record of an epoch tells of a merge, and a division comes behind the last one. */
+  /**
+   * Adds a division. It comes after the last record of its epoch, while a merge comes with the
+   * first.
+   */
   private void addDivision(
       int part, ShardKeys.@Nullable Origin origin, int from, long offset, List<KeyChange> since) {
     if (origin != null && origin.shard() == from && origin.endOffset() >= offset) {
@@ -251,7 +254,7 @@ public record ClusterMetadata(
 
   /**
    * Returns the factor for the timeouts of a failover: 1, and 1 more for each 50 replicas on a
-   * node, up to 8. To move hundreds of leaders keeps all nodes so busy that one wrong guess would
+   * node, up to 8. Moving hundreds of leaders keeps all nodes so busy that one wrong guess would
    * lead to the next.
    */
   public int patience() {
@@ -303,7 +306,7 @@ public record ClusterMetadata(
         && former.equals(other.former);
   }
 
-  /** True if a replica of the shard finds nothing new in this version after the other one. */
+  /** True if this version and the other one are the same for a replica of the shard. */
   public boolean isSameFor(int shard, ClusterMetadata other) {
     return level == other.level
         && settings.equals(other.settings)

@@ -80,7 +80,7 @@ public enum ClusterSetting {
     }
   },
 
-  /** How long a small shard is kept that nobody uses; 0 for an hour. */
+  /** How long a small, unused shard is kept before it is merged; 0 for an hour. */
   MERGE_AFTER(8, "merge-after", Unit.MILLIS, 7 * 24 * 3_600_000) {
     @Override
     public String sentence(int value) {

@@ -104,8 +104,8 @@ public final class FailureDetector {
   }
 
   /**
-   * A process has sent something else than a heartbeat, perhaps so much that its heartbeats do not
-   * come through. That counts for a while. A process that sends none for longer hangs in part.
+   * Notes a message other than a heartbeat. Heavy traffic can delay heartbeats, so such messages
+   * replace them for a while. After that, the process counts as hanging.
    *
    * <p>Call it at most once a tick for each process.
    *

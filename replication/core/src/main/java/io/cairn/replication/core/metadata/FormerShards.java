@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record FormerShards(int numbers, List<MergedShard> merged) {
   public static final FormerShards NONE = new FormerShards(0, List.of());
 
-  /** How many are remembered. The metadata must not grow for ever. */
+  /** The number of merged shards that are remembered. The metadata must not grow for ever. */
   private static final int REMEMBERED = 256;
 
   public FormerShards {
@@ -27,7 +27,7 @@ public record FormerShards(int numbers, List<MergedShard> merged) {
     return merged.stream().filter(each -> each.shard() == shard).findFirst().orElse(null);
   }
 
-  /** True if another shard was merged into this one in an epoch behind the given one. */
+  /** True if another shard was merged into this one in an epoch after the given one. */
   public boolean hasMergedInto(int shard, long sinceEpoch) {
     return merged.stream().anyMatch(each -> each.into() == shard && each.sinceEpoch() > sinceEpoch);
   }

@@ -112,7 +112,7 @@ public sealed interface IsrChange extends MetadataChange {
       return null;
     }
 
-    /** Only for a change that is not refused. */
+    /** Returns the shard with this change applied. The change must have been checked. */
     ShardMetadata shardAfter(ClusterMetadata before) {
       ShardMetadata after =
           after(before, Invariant.checkPresent(before.shards().get(shard), "the shard exists"));

@@ -15,10 +15,13 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link Placement} that moves leaders, and divides shards so that more nodes can lead.
  */
 final class LeaderPlacement {
-  /** Leaders that move at a time. Each move makes every replica begin a new file. */
+  /** The most leaders that move at a time. Each move makes every replica begin a new file. */
   private static final int MAX_TRANSFERS = 8;
 
-  /** A shard with fewer operations a second counts as this busy, for the same reason. */
+  /**
+   * Each shard counts with at least these operations a second, so that quiet shards are spread
+   * evenly.
+   */
   private static final long MIN_LOAD = 1_000;
 
   private final ClusterMetadata metadata;
@@ -92,8 +95,8 @@ final class LeaderPlacement {
   }
 
   /**
-   * Returns the in-sync replica that is least busy as a leader, if it is worth while that it takes
-   * over so much of the leader's load.
+   * Returns the in-sync replica that is least busy as a leader; null if moving this load there
+   * gains too little.
    */
   private @Nullable Integer relieverOrNull(ShardMetadata shard, long load, Map<Integer, Long> led) {
     Long own = led.get(shard.leader());
@@ -110,8 +113,8 @@ final class LeaderPlacement {
   }
 
   /**
-   * Has a shard divided that keeps its leader busy, if another node can then lead half of it. One
-   * at a time: the others may have nothing to gain once its parts have their places.
+   * Plans the division of a shard that keeps its leader busy, if another node can lead half of it.
+   * Divides one shard at a time, because one division may be enough.
    */
   void divide() {
     if (metadata.shards().size() >= SplitChange.MAX_SHARDS) {

@@ -69,8 +69,8 @@ public sealed interface MergeChange extends MetadataChange {
    * compare-and-set on epoch and version.
    *
    * <p>The versions of a key are offsets, and must not fall. So if the log has become longer than
-   * that of the neighbour was when the merge was planned, this takes the plan back instead. So it
-   * does if the neighbour has another epoch, and has dropped the copy.
+   * that of the neighbour was when the merge was planned, this takes the plan back instead. It does
+   * the same if the neighbour has another epoch, and has dropped the copy.
    *
    * @param leader the node that leads the shard
    * @param expectedVersion the version of the shard's metadata that the leader knew

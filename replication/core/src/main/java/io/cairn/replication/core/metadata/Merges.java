@@ -15,7 +15,7 @@ final class Merges {
   /** A shard is small up to this fraction of the split size. */
   private static final int SMALL = 16;
 
-  /** A merge fills no disk further. */
+  /** A merge must not fill a disk beyond this share. */
   private static final double FULL = 0.95;
 
   private final ClusterMetadata metadata;

@@ -219,10 +219,7 @@ public sealed interface NodeChange extends MetadataChange {
     }
   }
 
-  /**
-   * An operator wants to take the node away, or has changed his mind. Its shards then move
-   * elsewhere.
-   */
+  /** Marks a node as leaving, or takes that back. The shards of a leaving node move elsewhere. */
   record Leave(int nodeId, boolean leaving) implements NodeChange {
     @Override
     public <R> R accept(Visitor<R> visitor) {

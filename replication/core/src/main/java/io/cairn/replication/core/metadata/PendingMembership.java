@@ -8,8 +8,8 @@ import io.cairn.replication.core.Invariant;
  * @param adding the new one, a learner until then
  * @param removing the replica whose place it takes, or {@link NodeMetadata#NONE}
  * @param sinceVersion the version of the cluster metadata in which it was added. It may have held
- *     the shard before, and have deleted its copy. So only what it tells once it knows this version
- *     counts.
+ *     the shard before, and have deleted its copy. So its reports count only once it knows this
+ *     version.
  */
 public record PendingMembership(int adding, int removing, long sinceVersion) {
   public PendingMembership {

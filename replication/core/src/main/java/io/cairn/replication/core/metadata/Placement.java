@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first rule that has something to do wins: replace what is lost, empty the nodes that
  * leave, separate replicas in one zone, relieve full disks, spread the data, spread the leaders,
- * divide a shard that keeps a node busy, merge a small one that nobody uses. The two that spread
- * lower a sum with every move, so they come to an end.
+ * divide a shard that keeps a node busy, merge a small one that nobody uses. Each move that spreads
+ * data or leaders lowers a measure of imbalance, so the moves come to an end.
  */
 public final class Placement {
   /** Replicas of a shard if the cluster has no setting. */
@@ -35,16 +35,16 @@ public final class Placement {
   /** A node with a fuller disk gives replicas away. */
   private static final double FULL = 0.85;
 
-  /** No node gets a replica that would fill its disk further. */
+  /** No node gets a replica that would fill its disk beyond this share. */
   private static final double TARGET_FULL = 0.80;
 
-  /** The same when the replica replaces one that is lost. */
+  /** Like {@link #TARGET_FULL}, for a replica that replaces a lost one. */
   private static final double REPAIR_FULL = 0.90;
 
   /** A smaller shard counts as this large, so that nodes get equally many small ones. */
   private static final long MIN_WEIGHT = 64L << 20;
 
-  /** A move must be worth more than half of what it moves. */
+  /** The margin for a move: the imbalance must exceed the moved amount by this factor. */
   static final double WORTH = 1.5;
 
   /**
@@ -55,7 +55,7 @@ public final class Placement {
   public record Disk(long totalBytes, long freeBytes) {
     private static final long MOST_SHARD_BYTES = 8L << 30;
 
-    /** A full disk has at least about so many shards, so that some of them can move elsewhere. */
+    /** The least number of shards on a full disk, so that some of them can move elsewhere. */
     private static final int LEAST_SHARDS = 16;
 
     /**
@@ -132,7 +132,7 @@ public final class Placement {
   /** Nodes that get a replica now. */
   private final Set<Integer> receiving = new TreeSet<>();
 
-  /** Nodes that are to lose one when another has it. */
+  /** Nodes that lose a replica when its new copy is in sync. */
   private final Set<Integer> giving = new TreeSet<>();
 
   /** By node, the data that it holds or gets; see {@link #MIN_WEIGHT}. */
@@ -188,7 +188,7 @@ public final class Placement {
 
   // Repair
 
-  /** Takes back what has become needless, or cannot come to an end. */
+  /** Cancels the moves that are no longer needed or cannot finish. */
   private void cancel() {
     for (ShardMetadata shard : metadata.shards().values()) {
       PendingMembership pending = shard.pending();
@@ -402,7 +402,7 @@ public final class Placement {
     changes.addAll(Merges.cancellations(metadata));
   }
 
-  /** Has a neighbour take over the keys of a shard that nobody uses. One at a time. */
+  /** Plans the merge of an unused shard into a neighbour, one at a time. */
   private void merge() {
     PlanMerge next =
         facts.unused.isEmpty() || hasPlan()

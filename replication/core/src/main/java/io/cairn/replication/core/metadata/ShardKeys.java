@@ -21,7 +21,7 @@ public record ShardKeys(
     @Nullable Origin origin,
     long mergedEpoch) {
 
-  /** Those of a shard that has never been divided, in a cluster with no other. */
+  /** The keys of a cluster's only shard, which was never divided. */
   public static final ShardKeys ALL = from(Key.EMPTY);
 
   /**
@@ -74,7 +74,7 @@ public record ShardKeys(
     return Invariant.checkPresent(origin, "the shard was divided from another one");
   }
 
-  /** Takes back another plan. */
+  /** Returns these keys with a planned division, which replaces any earlier plan. */
   ShardKeys withSplitAt(@Nullable Key key) {
     return new ShardKeys(start, key, null, origin, mergedEpoch);
   }

@@ -17,7 +17,7 @@ import java.util.NavigableMap;
  *   u8  kind                    1 PUT, 2 DELETE, 3 DELETE_RANGE, 4 NO_OP, 5 CLOCK,
  *                               6 SYSTEM_PUT, 7 SYSTEM_DELETE, 8 KEEP_RANGE, 9 IMPORT
  *   u8  flags                   bit 0: write id present, bit 1: expiry present, bit 2: offerable,
- *                               bit 3: a DELETE of a key whose time was over,
+ *                               bit 3: a DELETE of a key that has expired,
  *                               bit 4: the next operation belongs to the same transaction
  *   i64 client id, i64 sequence only with bit 0
  *   i64 expiry                  only with bit 1: milliseconds on the shard's clock. In a CLOCK, and

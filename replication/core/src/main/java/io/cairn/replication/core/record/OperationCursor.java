@@ -173,7 +173,7 @@ public final class OperationCursor {
     return offerable;
   }
 
-  /** True for a delete of a key whose time was over. */
+  /** True for the delete of a key that has expired. */
   public boolean isExpired() {
     return expired;
   }

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  */
 final class BlockedWrites {
   /**
-   * @param untilTick it is refused then
+   * @param untilTick the tick at which the write is refused
    */
   record Blocked(Proposal proposal, int untilTick) {}
 

@@ -25,7 +25,7 @@ final class CutOffWrites {
   private final ShardClock clock;
   private final TreeMap<Key, OfferedWrite> waiting = new TreeMap<>();
 
-  /** The keys of the shard. Writes of others are kept for people only. */
+  /** The keys of the shard. Cut-off writes of other keys go to the file, but are not offered. */
   private KeySelection keys = KeySelection.ALL;
 
   /** The smallest offset at which the log was cut since {@link #waiting} was last empty. */
@@ -78,9 +78,8 @@ final class CutOffWrites {
   }
 
   /**
-   * The key was to expire at a time on the clock of its leader, and the next leader's may be ahead.
-   * So the write takes along how long the key has left. This replica still has the old time,
-   * because it has not joined the new leader yet.
+   * Replaces the expiry of a put by the time that the key has left, because the next leader's clock
+   * may be ahead. This replica has not joined that leader yet, so it still has the old clock.
    */
   private byte[] withTimeLeft(byte[] operation) {
     if (Operation.isExpiring(operation)) {

@@ -56,7 +56,7 @@ public final class ExpirySweep {
   private final int batchKeys;
   private final long markMillis;
 
-  /** The keys that were due by then are being deleted; null when all of them are. */
+  /** The time up to which keys are being deleted; null if no due key is left. */
   private @Nullable Due until;
 
   /** The epoch in which this node leads; 0 if it does not. */
@@ -79,7 +79,7 @@ public final class ExpirySweep {
 
   // The batch under way
 
-  /** Counts the proposals without an answer, and one while there may be more. */
+  /** The number of unanswered proposals, plus one while more are being made. */
   private int unanswered;
 
   private int expired;
@@ -181,7 +181,8 @@ public final class ExpirySweep {
         && !hasSkipped
         && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())) {
       byte[] mark = Operation.clock(end.millis());
-      // Only in the same epoch: the keys of another leader may have earlier deadlines.
+      // The place is valid only in its epoch, because another leader may have set earlier
+      // deadlines.
       Guard sameEpoch =
           new Guard(Look.atNothing(end.epoch()), List.of(mark), newest -> List.of(mark));
       markedMillis = end.millis();

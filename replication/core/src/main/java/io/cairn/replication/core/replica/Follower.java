@@ -41,7 +41,7 @@ final class Follower {
   /** The time of the last tick; 0 before the first. */
   private long tickNanos;
 
-  // What was committed until this moment is below the offset; 0 for nothing new
+  // All writes committed until freshNanos are below freshOffset; 0 if there is no new report
   private long freshNanos;
   private long freshOffset;
 
@@ -143,7 +143,9 @@ final class Follower {
     return log.unappliedBytes() > context.options().maxUnappliedBytes();
   }
 
-  /** Then it falls behind. The records would only wait in memory. */
+  /**
+   * True if the log has no space. The follower then drops records, which would only wait in memory.
+   */
   private boolean isDiskFull() {
     return log.space() == LogSpace.EXHAUSTED;
   }

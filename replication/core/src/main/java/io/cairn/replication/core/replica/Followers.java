@@ -272,7 +272,7 @@ final class Followers {
       follower.onTick(status.logEndOffset(), round);
       maybeRead(follower, effects);
       boolean inSync = shard.memberOrNull(follower.nodeId()) != null;
-      // One that fails is soon no longer in sync, unless nobody hears this leader.
+      // A failed follower soon leaves the ISR, unless this leader is cut off.
       isolated |= inSync && follower.lagTicks() > 2 * options.isrLagTicks();
       seen.add(
           new ReplicaStatus.Follower(

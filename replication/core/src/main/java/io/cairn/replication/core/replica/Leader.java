@@ -113,7 +113,10 @@ final class Leader {
     }
   }
 
-  /** In a merge the keys may get new values elsewhere, so that reads must not be answered here. */
+  /**
+   * Pauses or resumes writes. In a merge it stops reads too, because the keys may get new values
+   * elsewhere.
+   */
   private void pause(Consumer<Effect> effects) {
     writes.pause(reshaping.isPausing(), reshaping.isSealed(), effects);
     reads.seal(reshaping.isSealed() && isr.agreed().keys().mergePlan() != null);

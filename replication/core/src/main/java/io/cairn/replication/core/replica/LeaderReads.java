@@ -53,7 +53,7 @@ final class LeaderReads {
 
   private long leaseNanos;
 
-  /** When it is confirmed, the replicas know how new their data is; null for none. */
+  /** The round whose confirmation tells the replicas how new their data is; null for none. */
   private @Nullable TimedRound freshnessRound;
 
   LeaderReads(
@@ -75,8 +75,8 @@ final class LeaderReads {
   }
 
   /**
-   * Answers none of the reads that come from now on, or answers them again. Another shard may get
-   * the keys at any moment.
+   * Stops or resumes answering reads. They must stop when another shard may get the keys at any
+   * moment.
    */
   void seal(boolean wanted) {
     if (sealed != wanted) {
@@ -109,7 +109,7 @@ final class LeaderReads {
       return;
     }
     long offset = applied ? status.logEndOffset() - 1 : barrier.offset();
-    // What a condition rests on may not be in a record yet.
+    // The operation that decided a condition may not be in a record yet.
     Invariant.check(
         offset < retryWindow.endOffset(),
         "a read saw what was never accepted; offset, end of what is",

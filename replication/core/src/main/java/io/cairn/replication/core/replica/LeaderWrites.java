@@ -91,7 +91,7 @@ final class LeaderWrites {
         effects);
   }
 
-  /** Before {@link #onPropose}, and before anything else is accepted. */
+  /** Sets the time. Call it before {@link #onPropose}, and before anything else is accepted. */
   void onTime(Input.Propose propose, LogSpace spaceNow) {
     nowMillis = propose.nowMillis();
     clockMillis = clock.at(propose.nowNanos());
@@ -238,7 +238,7 @@ final class LeaderWrites {
     blocked.onTick(late -> refuse(late, WriteResult.Refusal.LOCKED, effects));
   }
 
-  /** Refuses what has no offset yet. */
+  /** Refuses the writes that have no offset yet. */
   void end(WriteResult.Refusal refusal, Consumer<Effect> effects) {
     blocked.takeAll().forEach(each -> refuse(each.proposal(), refusal, effects));
   }

@@ -44,7 +44,7 @@ final class LogState {
 
   private final KeptRecords kept;
 
-  /** The entries of {@link #transactions} that were loaded have everything below. */
+  /** The offset up to which {@link #transactions} was loaded from the store. */
   private final long loadedOffset;
 
   private long unappliedBytes;

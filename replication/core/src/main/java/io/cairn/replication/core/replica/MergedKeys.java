@@ -8,8 +8,8 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * The keys that a shard has from others that were merged, into it or into a shard that had them
- * before. What had happened to them before is not in its log.
+ * The keys that a shard got through merges, directly or by way of other shards. Its log lacks their
+ * earlier changes.
  */
 final class MergedKeys {
 

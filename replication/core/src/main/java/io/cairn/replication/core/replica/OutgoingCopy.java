@@ -13,20 +13,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the keys of a shard that is to be merged to the leader of its neighbour, one slice at a
- * time. The shard serves meanwhile. A write makes the copy worthless, because it is of one offset.
+ * time. The shard serves meanwhile. The copy shows the state at one offset, so a write makes it
+ * invalid.
  */
 final class OutgoingCopy {
   /** The neighbour takes one slice a tick, so a copy runs at 20 MiB a second at most. */
   private static final int SLICE_BYTES = 1 << 20;
 
-  /** The copy is given up when a slice was tried so often. */
+  /** The copy is given up after this number of attempts for one slice. */
   private static final int MAX_ATTEMPTS = 20;
 
   private final ReplicaContext context;
   private final MergePlan plan;
   private final ProcessId to;
 
-  /** The copy has everything below, and nothing else. */
+  /** The copy contains exactly the operations below this offset. */
   private final long endOffset;
 
   /** The keys that the neighbour has yet to commit; null for none. */

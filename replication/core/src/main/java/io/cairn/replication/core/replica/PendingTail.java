@@ -123,7 +123,7 @@ public final class PendingTail {
     ranges = Collections.unmodifiableList(more);
   }
 
-  /** True if an operation at or behind this offset changes one of the keys. */
+  /** True if an operation at or after this offset changes one of the keys. */
   boolean hasChanged(KeySelection keys, long fromOffset) {
     Iterator<LogRecord> newestFirst = records.descendingIterator();
     while (newestFirst.hasNext()) {

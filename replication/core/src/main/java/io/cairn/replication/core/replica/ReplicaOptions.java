@@ -29,7 +29,7 @@ public record ReplicaOptions(
     long retryWindowBytes,
     Replication replication) {
 
-  /** For a replica that only refuses requests. */
+  /** Returns these options without a retry window, for a replica that only refuses requests. */
   public static ReplicaOptions withoutWindow() {
     ReplicaOptions usual = defaults();
     return new ReplicaOptions(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The leader's part when its shard gives keys away: some of them in a division, all of them in a
  * merge. A merge begins with an {@link OutgoingCopy}. Then it lets new writes wait until all others
  * are committed and answered. Then every in-sync replica has the whole log, and both parts of a
- * division can begin with it. Only then it proposes the {@link SplitChange.Split} or the {@link
+ * division can begin with it. Only then does it propose the {@link SplitChange.Split} or the {@link
  * MergeChange.Merge}.
  *
  * <p>The proposal may arrive late. So from then on no write may be accepted until the metadata
@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 final class Reshaping {
 
   /**
-   * The time from the plan to the pause. The nodes write meanwhile what their stores have in
-   * memory, so that less is left to be written while calls wait.
+   * The time from the plan to the pause. The nodes flush their stores meanwhile, so that less is
+   * left to flush while calls wait.
    */
   private static final int NOTICE_TICKS = 20;
 
   private static final int PAUSE_TICKS = 10;
 
-  /** After a pause in which the shard did not come to rest. */
+  /** The wait before the next attempt, after a pause in which the shard did not come to rest. */
   private static final int AGAIN_TICKS = 40;
 
   private final ReplicaContext context;

@@ -43,8 +43,8 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
       LongSupplier clock) {
     boolean fresh =
         maxStalenessNanos == ANY_AGE || status.isFresh(maxStalenessNanos, clock.getAsLong());
-    // A log with a record of this epoch or a newer one has all that was committed before. The epoch
-    // first: while the log is cut and continued, its end falls before its epoch rises.
+    // A log with a record of this epoch or a newer one has all that was committed before. Read the
+    // epoch first: while the log is cut and continued, its end falls before its epoch rises.
     if (status.logEpoch() < seenEpoch) {
       return null;
     }

@@ -71,7 +71,7 @@ public final class ShardClock {
     mark = newer;
   }
 
-  /** The leader has told its time. That it took a while to arrive does no harm. */
+  /** Notes the time that the leader has sent. The delay of the message does no harm. */
   void onHeard(long millis) {
     heardMillis = millis;
   }

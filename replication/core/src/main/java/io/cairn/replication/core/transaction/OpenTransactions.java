@@ -53,10 +53,10 @@ public final class OpenTransactions {
   /** The ranges that parts will delete; few parts have any. */
   private final Map<TransactionId, KeySelection> clearing = new ConcurrentSkipListMap<>();
 
-  /** The ranges on which parts rest; few parts have any. */
+  /** The ranges that prepared parts have read; few parts have any. */
   private final Map<TransactionId, KeySelection> watching = new TreeMap<>();
 
-  /** Counts the parts that rest on a key. */
+  /** The number of prepared parts that have read each key. */
   private final Map<Key, Integer> readers = new TreeMap<>();
 
   private final ArrayDeque<Change> uncommitted = new ArrayDeque<>();
@@ -102,7 +102,7 @@ public final class OpenTransactions {
     return ByteSource.of(key.array());
   }
 
-  // What others ask. Any thread.
+  // Queries. Any thread.
 
   /** True if no key is locked. */
   public boolean lockNothing() {
@@ -195,7 +195,7 @@ public final class OpenTransactions {
     return none && prepared.isEmpty() && decided.isEmpty();
   }
 
-  /** True if a transaction rests on the key, or may write it. */
+  /** True if a prepared transaction has read the key, or may write it. */
   public boolean lock(Key key) {
     return !none
         && (mayWrite(key)

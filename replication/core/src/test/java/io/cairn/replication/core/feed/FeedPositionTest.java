@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class FeedPositionTest {
 
-  /** The log begins at offset 50, behind a record of epoch 2. Epoch 4 has begun at 80. */
+  /** The log begins at offset 50, after a record of epoch 2. Epoch 4 has begun at 80. */
   private static final List<EpochStart> HISTORY =
       List.of(new EpochStart(2, 50), new EpochStart(3, 50), new EpochStart(4, 80));
 

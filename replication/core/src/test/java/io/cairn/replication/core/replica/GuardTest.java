@@ -47,7 +47,7 @@ class GuardTest {
     return new Proposal(operation, Consistency.STRONG, Operation.NO_CLIENT, 0, 0, true, "blind");
   }
 
-  /** As a node looks whose store does not have the key. */
+  /** Returns the look of a node whose store does not have the key. */
   private Look look(String key) {
     return Look.at(replica.status(), replica.pendingTail(), Key.of(bytes(key)));
   }

@@ -65,8 +65,8 @@ final class Client {
   }
 
   /**
-   * Runs as long as there are faults. It writes one letter for a while, so other shards become
-   * unused.
+   * Returns a client that runs as long as there are faults. It writes one letter for a while, so
+   * other shards become unused.
    */
   static Client wandering(ElasticSimulation simulation, int id) {
     return new Client(simulation, id);
@@ -172,7 +172,7 @@ final class Client {
               write(replica, offset, first);
             }
           });
-      // Now and then it pauses for so long that the shard is another one afterwards.
+      // Now and then the client pauses for so long that its keys change their shard meanwhile.
       simulation.schedule(
           chance.between(10_000, chance.perMille(20) ? 6_000_000 : 150_000), this::maybeRepeat);
     }

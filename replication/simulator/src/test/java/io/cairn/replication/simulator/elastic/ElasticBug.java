@@ -68,7 +68,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** The new shard takes a write for new that the old one has applied. */
+  /** The new shard repeats a write that the old one has applied. */
   FORK_WITHOUT_THE_RETRY_WINDOW(
       "a write was applied twice",
       inputs(
@@ -300,7 +300,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A write that the merged shard has applied is taken for new by its neighbour. */
+  /** The neighbour repeats a write that the merged shard has applied. */
   MERGE_FORGOTTEN_BY_RETRIES(
       "a write was applied twice",
       metadata(
@@ -356,7 +356,7 @@ public enum ElasticBug implements PlantedBug {
                 : input);
   }
 
-  /** A leader in this role proposes a planned division behind each record that it appends. */
+  /** A leader in this role proposes a planned division after each record that it appends. */
   private static ElasticParts dividing(Role role) {
     return new ElasticParts() {
       @Override
