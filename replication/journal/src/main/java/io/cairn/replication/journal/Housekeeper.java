@@ -187,9 +187,14 @@ final class Housekeeper implements AutoCloseable {
    */
   void throwIfFull(IOException failed) {
     lookAtSpace();
-    if (usableBytes < LEAST_AHEAD_BYTES || failed.toString().contains("No space left on device")) {
+    if (usableBytes < LEAST_AHEAD_BYTES || saysNoSpace(failed)) {
       throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
     }
+  }
+
+  /** A disk can say so although it has free bytes, for example when it is out of inodes. */
+  private static boolean saysNoSpace(IOException failed) {
+    return failed.toString().contains("No space left on device");
   }
 
   /**
@@ -243,13 +248,15 @@ final class Housekeeper implements AutoCloseable {
       failedWithRoom = false;
     } catch (IOException e) {
       // A full disk is temporary, and what was filled stays filled. The error's text depends on the
-      // process's language, so the free space decides. Space may have been freed since the error,
+      // process's language, so the free space counts too. Space may have been freed since the
+      // error,
       // so only a second error in a row counts.
       lookAtSpace();
-      if (hasRoomToFill() && failedWithRoom) {
+      boolean hasRoom = hasRoomToFill() && !saysNoSpace(e);
+      if (hasRoom && failedWithRoom) {
         throw e;
       }
-      failedWithRoom = hasRoomToFill();
+      failedWithRoom = hasRoom;
     } finally {
       if (isQuiet) {
         QUIET_AT_WORK.release();

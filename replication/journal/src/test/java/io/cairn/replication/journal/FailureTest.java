@@ -321,4 +321,18 @@ final class FailureTest {
       assertThat(log.durableEndOffset()).isEqualTo(100);
     }
   }
+
+  /** A disk without free inodes still reports free bytes. */
+  @Test
+  void aDiskThatSaysItHasNoSpaceIsFullWhateverItReports() {
+    disk.failBackground("No space left on device");
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+      await().until(() -> disk.backgroundFailures() > 2);
+      disk.failBackground(null);
+
+      TestLogs.append(log, 100);
+      log.force();
+      assertThat(log.durableEndOffset()).isEqualTo(1);
+    }
+  }
 }

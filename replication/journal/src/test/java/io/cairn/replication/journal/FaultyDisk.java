@@ -38,6 +38,7 @@ final class FaultyDisk implements Disk {
   private volatile boolean spaceUnknown;
   private volatile boolean spareFails;
   private final AtomicInteger spaceAsked = new AtomicInteger();
+  private final AtomicInteger backgroundFailures = new AtomicInteger();
   private volatile long usableBytes = Long.MAX_VALUE;
 
   /** Makes every force and write throw this from now on; null for none. */
@@ -59,6 +60,10 @@ final class FaultyDisk implements Disk {
   void failBackgroundOnce(String message) {
     backgroundFailure = message;
     once = true;
+  }
+
+  int backgroundFailures() {
+    return backgroundFailures.get();
   }
 
   boolean failsBackground() {
@@ -144,6 +149,7 @@ final class FaultyDisk implements Disk {
     if (message != null && isBackground()) {
       usableBytes = full ? 0 : usableBytes;
       backgroundFailure = once ? null : message;
+      backgroundFailures.incrementAndGet();
       throw new IOException(message);
     }
     synchronized (this) {
