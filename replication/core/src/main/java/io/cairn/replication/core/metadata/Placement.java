@@ -44,7 +44,7 @@ public final class Placement {
   /** A smaller shard counts as this large, so that nodes get equally many small ones. */
   private static final long MIN_WEIGHT = 64L << 20;
 
-  /** The margin for a move: the imbalance must exceed the moved amount by this factor. */
+  /** A move is made only if the imbalance is more than this many times the moved amount. */
   static final double WORTH = 1.5;
 
   /**

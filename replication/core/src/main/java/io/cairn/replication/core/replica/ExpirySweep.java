@@ -181,7 +181,7 @@ public final class ExpirySweep {
         && !hasSkipped
         && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())) {
       byte[] mark = Operation.clock(end.millis());
-      // The place is valid only in its epoch, because another leader may have set earlier
+      // The mark is valid only in its epoch, because another leader may have set earlier
       // deadlines.
       Guard sameEpoch =
           new Guard(Look.atNothing(end.epoch()), List.of(mark), newest -> List.of(mark));
