@@ -17,18 +17,19 @@ final class ClientThreads {
    * @param work returns what the thread of a client repeats. A {@link CairnException} ends only one
    *     repetition, because the next one may reach a leader.
    */
-  ClientThreads(String name, List<CairnClient> clients, Function<CairnClient, Runnable> work) {
-    for (CairnClient client : clients) {
+  ClientThreads(String name, Clients clients, Function<CairnClient, Runnable> work) {
+    for (CairnClient client : clients.all()) {
       Runnable own = work.apply(client);
-      Thread thread = new Thread(() -> repeat(own), name);
+      Thread thread = new Thread(() -> repeat(own, clients.pace()), name);
       thread.setDaemon(true); // a run that fails does not wait for it
       threads.add(thread);
       thread.start();
     }
   }
 
-  private void repeat(Runnable work) {
+  private void repeat(Runnable work, Runnable pace) {
     while (!stopped) {
+      pace.run();
       try {
         work.run();
       } catch (CairnException fault) {

@@ -123,21 +123,25 @@ final class ClusterRounds implements AutoCloseable {
     Recorder recorder = new Recorder();
     Registers registers = new Registers(number, recorder);
     StringBuilder story = new StringBuilder();
-    Registers.Users users = registers.new Users(clients, THREADS_OF_EACH, random);
+    Clients paced = new Clients(clients, cluster::yieldToStartingNode);
+    Registers.Users users = registers.new Users(paced, THREADS_OF_EACH, random);
     List<SingleNodeUser> ofOneNode =
         cluster.members().stream()
-            .map(member -> new SingleNodeUser(registers, member, new Random(random.nextLong())))
+            .map(
+                member ->
+                    new SingleNodeUser(
+                        registers, member, new Random(random.nextLong()), paced.pace()))
             .toList();
     FeedMirror mirror = new FeedMirror(clients.get(1));
-    LockUsers locks = new LockUsers(clients, String.format(Locale.ROOT, "lock-%05d", number));
+    LockUsers locks = new LockUsers(paced, String.format(Locale.ROOT, "lock-%05d", number));
     SessionReaders readers =
-        new SessionReaders(clients, String.format(Locale.ROOT, "session-%05d", number));
+        new SessionReaders(paced, String.format(Locale.ROOT, "session-%05d", number));
     Transfers transfers =
-        new Transfers(clients, String.format(Locale.ROOT, "bank-%05d", number), false, random);
+        new Transfers(paced, String.format(Locale.ROOT, "bank-%05d", number), false, random);
     Transfers overShards =
-        new Transfers(clients, String.format(Locale.ROOT, "banks-%05d", number), true, random);
+        new Transfers(paced, String.format(Locale.ROOT, "banks-%05d", number), true, random);
     ListAppends appends =
-        new ListAppends(clients, String.format(Locale.ROOT, "lists-%05d", number), random);
+        new ListAppends(paced, String.format(Locale.ROOT, "lists-%05d", number), random);
     Stage stage =
         new Stage(
             cluster,

@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A cluster of node processes on this machine, connected by {@link Wires}. */
 final class FaultyCluster implements AutoCloseable {
-  /** The shards with which it begins. */
+  private static final int YIELD_MILLIS = 250;
+
+  /** The number of shards with which the cluster begins. */
   static final int SHARDS = 3;
 
   private static final int REPLICAS = 3;
@@ -45,6 +47,7 @@ final class FaultyCluster implements AutoCloseable {
   private final int nodes;
   private final List<ClusterMember> members = new ArrayList<>();
   private volatile long awaitedSinceNanos;
+  private volatile boolean awaitsStart;
   private final ClusterMember spare;
   private final Set<String> starts = new ConcurrentSkipListSet<>(FIRST_STARTS);
   private Wires wires;
@@ -261,6 +264,7 @@ final class FaultyCluster implements AutoCloseable {
       await("all nodes in sync", limitSeconds, this::isInSync);
     } finally {
       awaitedSinceNanos = 0;
+      awaitsStart = false;
     }
   }
 
@@ -272,10 +276,23 @@ final class FaultyCluster implements AutoCloseable {
     return since == 0 ? 0 : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since);
   }
 
+  /**
+   * Slows a client's thread down while {@link #awaitInSync} waits for a node that does not know its
+   * cluster yet. All share one machine, and under the full load a JVM takes several times as long
+   * to start. Faults and the node's catching up have the full load.
+   */
+  void yieldToStartingNode() {
+    if (awaitsStart) {
+      NodeProcess.pauseMillis(YIELD_MILLIS);
+    }
+  }
+
   private boolean isInSync() {
+    List<@Nullable DescribeResponse> views = new ArrayList<>();
+    members.forEach(member -> views.add(member.describeOrNull()));
+    awaitsStart = views.stream().anyMatch(view -> view == null || view.getShardsCount() == 0);
     long version = -1;
-    for (ClusterMember member : members) {
-      DescribeResponse view = member.describeOrNull();
+    for (DescribeResponse view : views) {
       if (view == null
           || view.getShardsCount() < SHARDS
           || (version >= 0 && view.getVersion() != version)

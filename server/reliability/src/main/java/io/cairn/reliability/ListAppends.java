@@ -55,7 +55,7 @@ final class ListAppends {
   /**
    * @param name begins the names of all lists in the first shard
    */
-  ListAppends(List<CairnClient> clients, String name, Random random) {
+  ListAppends(Clients clients, String name, Random random) {
     for (int i = 0; i < LISTS; i++) {
       lists.add((i % 2 > 0 ? "z" : "") + name + "/" + i);
     }

@@ -25,7 +25,7 @@ final class LockUsers {
   private final List<String> violations = new ArrayList<>(); // guarded by this
   private @Nullable Lock last; // guarded by this
 
-  LockUsers(List<CairnClient> clients, String name) {
+  LockUsers(Clients clients, String name) {
     key = name.getBytes(UTF_8);
     threads = new ClientThreads("lock-user", clients, client -> () -> hold(client));
   }

@@ -153,12 +153,13 @@ final class Registers {
     private volatile boolean stopping;
 
     /** Starts several threads for each client. */
-    Users(List<CairnClient> clients, int threadsOfEach, Random random) {
-      for (CairnClient client : clients) {
+    Users(Clients clients, int threadsOfEach, Random random) {
+      for (CairnClient client : clients.all()) {
         for (int i = 0; i < threadsOfEach; i++) {
           int name = threads.size() + 1;
           Random own = new Random(random.nextLong());
-          Thread thread = new Thread(() -> use(client, name, own), "client-" + name);
+          Thread thread =
+              new Thread(() -> use(client, name, own, clients.pace()), "client-" + name);
           thread.setDaemon(true);
           threads.add(thread);
         }
@@ -166,10 +167,11 @@ final class Registers {
       threads.forEach(Thread::start);
     }
 
-    private void use(CairnClient client, long name, Random random) {
+    private void use(CairnClient client, long name, Random random, Runnable pace) {
       while (!stopping) {
         once(client, name, random);
         NodeProcess.pauseMillis(PAUSE_MILLIS);
+        pace.run();
       }
     }
 

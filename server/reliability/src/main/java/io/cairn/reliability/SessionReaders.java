@@ -22,7 +22,7 @@ final class SessionReaders {
   private final ClientThreads threads;
   private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
 
-  SessionReaders(List<CairnClient> clients, String name) {
+  SessionReaders(Clients clients, String name) {
     key = name.getBytes(UTF_8);
     threads = new ClientThreads("session-reader", clients, Session::new);
   }

@@ -34,16 +34,16 @@ final class SingleNodeUser {
 
   private volatile boolean stopping;
 
-  SingleNodeUser(Registers registers, ClusterMember member, Random random) {
+  SingleNodeUser(Registers registers, ClusterMember member, Random random, Runnable pace) {
     this.registers = registers;
     this.member = member;
     this.name = 1_000L + member.nodeId();
-    thread = new Thread(() -> use(random), "client-of-node-" + member.nodeId());
+    thread = new Thread(() -> use(random, pace), "client-of-node-" + member.nodeId());
     thread.setDaemon(true);
     thread.start();
   }
 
-  private void use(Random random) {
+  private void use(Random random, Runnable pace) {
     while (!stopping) {
       // Few keys, so that it often reads its own writes.
       String key = registers.key(random.nextInt(KEYS), "own" + member.nodeId());
@@ -54,6 +54,7 @@ final class SingleNodeUser {
           get(key);
         }
         NodeProcess.pauseMillis(5);
+        pace.run();
       } catch (IllegalStateException doesNotRun) {
         NodeProcess.pauseMillis(100);
       }

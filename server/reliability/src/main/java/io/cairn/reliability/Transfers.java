@@ -52,14 +52,14 @@ final class Transfers {
    * @param name begins all accounts that are in one shard
    * @param spread true to put half of the accounts into another shard
    */
-  Transfers(List<CairnClient> clients, String name, boolean spread, Random random) {
+  Transfers(Clients clients, String name, boolean spread, Random random) {
     this.spread = spread;
     for (int i = 0; i < ACCOUNTS; i++) {
       accounts.add((spread && i % 2 > 0 ? "z" : "") + name + "/" + i);
     }
     Txn opening = new Txn();
     accounts.forEach(account -> opening.put(account, value(MONEY)));
-    clients.get(0).txn(opening);
+    clients.all().get(0).txn(opening);
     threads =
         new ClientThreads(
             "transfers",
