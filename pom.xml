@@ -65,6 +65,7 @@
     <!-- Two processors do the tests, the collector's threads and the compiler's. The tests end before C2 pays off. -->
     <tests.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</tests.jvm>
     <tests.parallel>3</tests.parallel>
+    <tests.timeout>5 m</tests.timeout>
     <!-- Java processes that share the tests of a module, and those that share its tests *IT. -->
     <tests.forks>1</tests.forks>
     <tests.programs.forks>1</tests.programs.forks>
@@ -176,7 +177,7 @@
               <configurationParameters>
 jqwik.database = target/jqwik-database
 jqwik.reporting.onlyfailures = true
-junit.jupiter.execution.timeout.default = 5 m
+junit.jupiter.execution.timeout.default = ${tests.timeout}
 junit.jupiter.execution.timeout.mode = disabled_on_debug
 junit.jupiter.execution.parallel.enabled = true
 junit.jupiter.execution.parallel.config.strategy = fixed

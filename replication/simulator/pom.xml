@@ -9,6 +9,12 @@
   <artifactId>cairn-replication-simulator</artifactId>
   <name>Cairn simulator</name>
 
+  <properties>
+    <!-- No module needs this one soon. On one thread it uses the time in which the tests of real nodes wait. -->
+    <tests.parallel>1</tests.parallel>
+    <tests.timeout>15 m</tests.timeout>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -36,6 +42,8 @@
       <activation><property><name>cairn.seeds</name></property></activation>
       <properties>
         <tests.jvm>-XX:+UseSerialGC</tests.jvm>
+        <tests.parallel>3</tests.parallel>
+        <tests.timeout>1 d</tests.timeout>
       </properties>
     </profile>
   </profiles>

@@ -10,7 +10,7 @@
   <name>Cairn node</name>
 
   <properties>
-    <tests.forks>3</tests.forks>
+    <tests.forks>4</tests.forks>
   </properties>
 
   <dependencies>

@@ -87,7 +87,10 @@ final class CairnProcess implements AutoCloseable {
     return startNode(
         folder,
         dataDirectory,
-        List.of("env", "CAIRN_JAVA_OPTS=-Djava.io.tmpdir=" + temporary, LAUNCHER.toString()));
+        List.of(
+            "env",
+            "CAIRN_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + temporary,
+            LAUNCHER.toString()));
   }
 
   /** Starts a node that writes the names of loaded classes to a file. */
