@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.replication.core.metadata.Placement;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;
@@ -12,6 +13,8 @@ import io.cairn.v1.SplitShard;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -227,6 +230,11 @@ final class ClusterChanges {
   }
 
   private void join(LocalCluster cluster) throws IOException, InterruptedException {
+    FileStore disk = Files.getFileStore(cluster.directory());
+    if (new Placement.Disk(disk.getTotalSpace(), disk.getUsableSpace()).isTooFullForMoves()) {
+      throw new IOException(
+          "The disk is more than 80 % full, so nothing would move. Use fewer MB.");
+    }
     int joined = cluster.add();
     Map<Integer, Long> sizes = new HashMap<>();
     Set<List<Integer>> moves = new HashSet<>();

@@ -7,9 +7,11 @@ import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.replication.core.metadata.Placement;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,12 +95,26 @@ public final class DemoCommand extends BaseCommand {
     Thread cleaner =
         new Thread(() -> cleanUp(cluster, dataDirectory == null), "cairn-demo-clean-up");
     Runtime.getRuntime().addShutdownHook(cleaner);
+    if (grow) {
+      requireSpaceForMoves(folder);
+    }
     boolean nothingLost = run(cluster, folder, writing);
     if (nothingLost && keep) {
       Runtime.getRuntime().removeShutdownHook(cleaner);
       tellHowToGoOn(cluster, folder);
     }
     return nothingLost ? ExitCode.OK : ExitCode.FAILED;
+  }
+
+  private static void requireSpaceForMoves(Path folder) throws IOException {
+    FileStore disk = Files.getFileStore(folder);
+    if (new Placement.Disk(disk.getTotalSpace(), disk.getUsableSpace()).isTooFullForMoves()) {
+      throw CliException.failed(
+          "The disk of "
+              + folder
+              + " is more than 80 % full, so no shard would move to a new node. Free space, or name"
+              + " a folder on another disk with --data-dir.");
+    }
   }
 
   private boolean run(DemoCluster cluster, Path folder, Duration writing)

@@ -58,6 +58,11 @@ public final class Placement {
     /** The least number of shards on a full disk, so that some of them can move elsewhere. */
     private static final int LEAST_SHARDS = 16;
 
+    /** True if the disk is so full that no replica moves here for balance. */
+    public boolean isTooFullForMoves() {
+      return freeBytes < (1 - TARGET_FULL) * totalBytes;
+    }
+
     /**
      * Returns the size at which a shard on this disk is divided, in bytes.
      *
@@ -332,8 +337,26 @@ public final class Placement {
 
   private record Move(ShardMetadata shard, int from, int to, double worth) {}
 
-  /** Moves the replica that makes the nodes most alike. */
+  /** Moves the replica that makes the nodes most alike, or notes that a disk is too full for it. */
   private void spread() {
+    Move best = bestMoveOrNull(TARGET_FULL);
+    if (best != null) {
+      add(best.shard, best.to, best.from);
+      return;
+    }
+    Move blocked = bestMoveOrNull(Double.POSITIVE_INFINITY);
+    if (blocked != null && fill(blocked.to) <= FULL) { // relieve() has reported a fuller one
+
+      obstacles.add(
+          "Shard "
+              + blocked.shard.shard()
+              + " does not move to node "
+              + blocked.to
+              + " because its disk would be more than 80 % full: free space there.");
+    }
+  }
+
+  private @Nullable Move bestMoveOrNull(double maxFill) {
     List<Integer> emptiestFirst = new ArrayList<>(metadata.nodes().keySet());
     emptiestFirst.sort(Comparator.comparing(this::share));
     Move best = null;
@@ -342,27 +365,25 @@ public final class Placement {
         Integer to =
             from == shard.leader() || giving.contains(from)
                 ? null
-                : emptierOrNull(shard, from, emptiestFirst);
+                : emptierOrNull(shard, from, emptiestFirst, maxFill);
         double worth = to == null ? 0 : worth(shard, from, to);
         if (to != null && worth > (best == null ? 0 : best.worth)) {
           best = new Move(shard, from, to, worth);
         }
       }
     }
-    if (best != null) {
-      add(best.shard, best.to, best.from);
-    }
+    return best;
   }
 
   /** Returns the first node that can have the replica of another one, and keeps as many zones. */
   private @Nullable Integer emptierOrNull(
-      ShardMetadata shard, int from, List<Integer> emptiestFirst) {
+      ShardMetadata shard, int from, List<Integer> emptiestFirst, double maxFill) {
     for (int to : emptiestFirst) {
       if (share(to) >= share(from)) {
         return null;
       }
       if (!receiving.contains(to)
-          && obstacleOrNull(shard, node(to), TARGET_FULL) == null
+          && obstacleOrNull(shard, node(to), maxFill) == null
           && zones(shard, from, to) >= zones(shard, NodeMetadata.NONE, NodeMetadata.NONE)) {
         return to;
       }

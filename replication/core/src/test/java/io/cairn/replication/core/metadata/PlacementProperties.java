@@ -225,7 +225,9 @@ class PlacementProperties {
     assertThat(plan().obstacles())
         .containsExactly(
             "The disk of node 3 is more than 85 % full, and no other node can take a shard from it:"
-                + " add a node, or free space.");
+                + " add a node, or free space.",
+            "Shard 0 does not move to node 4 because its disk would be more than 80 % full: free"
+                + " space there.");
   }
 
   /** Leaders leave a full disk, so balance must not bring them back. */
@@ -375,6 +377,32 @@ class PlacementProperties {
                 + " a node.");
     apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 2));
     assertThat(plan().changes()).containsExactly(new ReplicaChange.RemoveReplica(0, 3));
+  }
+
+  @Test
+  void aNewNodeThatGetsNothingHasAReason() {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    create(8, new Random(1), 3);
+    settle();
+    start(4, "");
+    Disk nearlyFull = new Disk(1_000 * GIB, 170 * GIB);
+    disks.put(4, nearlyFull);
+
+    assertThat(nearlyFull.isTooFullForMoves()).isTrue();
+    assertThat(plan().changes()).isEmpty();
+    assertThat(plan().obstacles())
+        .singleElement()
+        .asString()
+        .containsPattern("Shard . does not move to node 4 because .* 80 % full");
+
+    Disk freed = new Disk(1_000 * GIB, 300 * GIB);
+    disks.put(4, freed);
+
+    assertThat(freed.isTooFullForMoves()).isFalse();
+    assertThat(plan().changes()).singleElement().isInstanceOf(ReplicaChange.AddReplica.class);
+    assertThat(plan().obstacles()).isEmpty();
   }
 
   /** It once counted as a large disk, so that replicas moved to each node that started. */
