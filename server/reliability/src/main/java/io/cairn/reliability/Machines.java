@@ -194,7 +194,7 @@ final class Machines implements AutoCloseable {
       Shell.run("ip", "link", "set", ownName, "up");
     }
 
-    /** Gives it only a part of a processor, from now on. */
+    /** Limits this machine to a part of one processor. */
     void limitProcessor(int percent) throws IOException {
       boolean isUnified = Files.exists(CGROUPS.resolve("cgroup.controllers"));
       Path group = CGROUPS.resolve(isUnified ? "" : "cpu").resolve(ownName);

@@ -112,7 +112,7 @@ class CatchUpTest {
                     .hasSize(1));
   }
 
-  /** Otherwise it would have to wait until the leader sends the records again. */
+  /** Otherwise the follower would wait until the leader sends the records again. */
   @Test
   void aFollowerAsksForWhatItHadNoRoomFor() {
     Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
