@@ -64,11 +64,6 @@ final class Follower {
     this.joinNumber = joinNumber;
   }
 
-  /** True if the leader has accepted this replica's log as a beginning of its own. */
-  boolean isJoined() {
-    return joined;
-  }
-
   long joinNumber() {
     return joinNumber;
   }

@@ -392,10 +392,10 @@ public final class Replica {
    * lost if its leader wrote them: the leader has forced those that it confirmed.
    */
   private void withdraw(Consumer<Effect> effects) {
-    boolean isFollowing = follower != null && follower.isJoined();
+    boolean anotherLeads = status.leader() != NodeMetadata.NONE && status.leader() != self.nodeId();
     List<LogRecord> lost =
         log.uncommitted().stream()
-            .filter(record -> !isFollowing || record.epoch() < status.epoch())
+            .filter(record -> !anotherLeads || record.epoch() < status.epoch())
             .toList();
     follower = null;
     status.role(Role.WITHDRAWN);

@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  *   fail NODE                      the controller takes the node to have failed
  *   split KEY                      an operator wants the shard to be divided at the key
  *   return NODE                    the node is reachable again, and the controller notices
+ *   remove NODE                    an operator takes the replica from the node
  *   withdraw NODE                  the node ends its replica, because others hold the shard
  *   ticks N                        time passes
  * </pre>
@@ -68,6 +70,7 @@ final class ClusterScenario {
       case "fail" -> fail(node(words));
       case "return" -> comeBack(node(words));
       case "split" -> agree(new SplitChange.PlanSplit(0, Key.of(words[1].getBytes(UTF_8))));
+      case "remove" -> agree(new ReplicaChange.RemoveReplica(0, Integer.parseInt(words[1])));
       case "withdraw" -> node(words).hear(new Input.Withdraw());
       case "ticks" -> tick(Integer.parseInt(words[1]));
       default -> throw new IllegalArgumentException("unknown line: " + line);

@@ -18,6 +18,8 @@ class WithdrawalTest {
 
   @Test
   void aFollowerLosesNothingThatItsLeaderWrote() {
+    assertThat(cluster.run("remove 3")).contains("metadata: epoch 1, leader 1, in sync [1, 2]");
+
     assertThat(cluster.run("withdraw 3"))
         .contains("node 3 no longer holds the shard, and keeps 0 records");
   }
