@@ -232,8 +232,7 @@ final class ClusterChanges {
   private void join(LocalCluster cluster) throws IOException, InterruptedException {
     FileStore disk = Files.getFileStore(cluster.directory());
     if (new Placement.Disk(disk.getTotalSpace(), disk.getUsableSpace()).isTooFullForMoves()) {
-      throw new IOException(
-          "The disk is more than 80 % full, so nothing would move. Use fewer MB.");
+      throw new IOException("The disk is too full for any shard to move. Use fewer MB.");
     }
     int joined = cluster.add();
     Map<Integer, Long> sizes = new HashMap<>();
