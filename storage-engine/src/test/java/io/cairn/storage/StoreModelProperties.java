@@ -3,6 +3,7 @@ package io.cairn.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ class StoreModelProperties {
     return keys.toArray(byte[][]::new);
   }
 
-  @Property(tries = 5)
+  @Property(tries = 50)
   void behavesLikeASortedMap(@ForAll long seed, @ForAll @IntRange(min = 1, max = 30) int steps)
       throws IOException {
     Path directory = Files.createTempDirectory("cairn-store-model");
@@ -201,7 +202,18 @@ class StoreModelProperties {
     }
 
     private static void assertSame(@Nullable StoredRecord actual, @Nullable StoredRecord expected) {
-      assertThat(actual).usingRecursiveComparison().isEqualTo(expected);
+      assertThat(fields(actual)).isEqualTo(fields(expected));
+    }
+
+    /** A recursive comparison would look at each byte of the value by reflection. */
+    private static List<Object> fields(@Nullable StoredRecord record) {
+      return record == null
+          ? List.of()
+          : List.of(
+              ByteBuffer.wrap(record.value()),
+              record.version(),
+              record.modifiedMillis(),
+              record.expiryMillis());
     }
 
     private void compareScan(ScanRange range) {

@@ -1,8 +1,12 @@
 package io.cairn.cli;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -12,6 +16,11 @@ import io.cairn.node.CairnNode;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.storage.RocksDbStore;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -87,5 +96,37 @@ class LibraryWallsTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage(library);
+  }
+
+  /**
+   * Cairn must not use the JVM's common pool. With two processors the pool has one thread. Java 25
+   * also uses it for "async" steps of futures, and Ratis appends to its log there. Connections were
+   * once closed on it, which took three seconds each, so a new cluster never agreed on anything.
+   */
+  @Test
+  void nothingRunsInTheCommonPool() {
+    noClasses().should().callMethodWhere(target(runsInTheCommonPool())).check(PRODUCT);
+  }
+
+  private static DescribedPredicate<AccessTarget> runsInTheCommonPool() {
+    return DescribedPredicate.describe(
+        "it runs in the common pool",
+        target -> {
+          JavaClass owner = target.getOwner();
+          if (owner.isAssignableTo(Collection.class)) {
+            return target.getName().equals("parallelStream");
+          }
+          if (owner.isEquivalentTo(ForkJoinPool.class)) {
+            return target.getName().equals("commonPool");
+          }
+          return owner.isAssignableTo(CompletableFuture.class)
+              && target.getName().endsWith("Async")
+              && target instanceof AccessTarget.CodeUnitCallTarget call
+              && !takesAnExecutor(call.getRawParameterTypes());
+        });
+  }
+
+  private static boolean takesAnExecutor(List<JavaClass> parameters) {
+    return parameters.stream().anyMatch(parameter -> parameter.isEquivalentTo(Executor.class));
   }
 }

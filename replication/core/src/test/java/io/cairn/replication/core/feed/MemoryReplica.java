@@ -9,6 +9,7 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,11 @@ final class MemoryReplica implements FeedSource {
 
   /** All records that there ever were. */
   final List<LogRecord> records = new ArrayList<>();
+
+  /**
+   * The states that were asked for, by offset. They stay true, because records are only appended.
+   */
+  private final Map<Long, NavigableMap<Key, Long>> states = new HashMap<>();
 
   private int committed;
   private int applied;
@@ -101,6 +107,10 @@ final class MemoryReplica implements FeedSource {
 
   /** Returns the entries after all operations below an offset. */
   NavigableMap<Key, Long> stateAt(long offset) {
+    return new TreeMap<>(states.computeIfAbsent(Math.min(offset, endOffset()), this::replay));
+  }
+
+  private NavigableMap<Key, Long> replay(long offset) {
     NavigableMap<Key, Long> state = new TreeMap<>();
     records.forEach(record -> apply(state, record, offset));
     return state;

@@ -2,7 +2,8 @@ package io.cairn.replication.simulator.history;
 
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.simulator.history.Answer.Outcome;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -14,7 +15,7 @@ final class BruteForce {
   private BruteForce() {}
 
   static boolean isLinearizable(List<OperationRecord> operations) {
-    return canGoOn(operations, new HashSet<>(), null);
+    return canGoOn(operations, Collections.newSetFromMap(new IdentityHashMap<>()), null);
   }
 
   private static boolean canGoOn(
