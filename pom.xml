@@ -286,28 +286,6 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
           <execution><phase>verify</phase><goals><goal>check</goal></goals></execution>
         </executions>
       </plugin>
-      <!-- Sources and Javadoc are made in the phase install, so that package and verify do not wait for them. -->
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-        <executions><execution><id>sources</id><phase>install</phase><goals><goal>jar-no-fork</goal></goals></execution></executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.12.0</version>
-        <configuration>
-          <doclint>all,-missing</doclint>
-          <quiet>true</quiet>
-        </configuration>
-        <executions><execution><id>javadoc</id><phase>install</phase><goals><goal>jar</goal></goals></execution></executions>
-      </plugin>
-      <plugin>
-        <!-- Maven's own execution would run before those two. -->
-        <artifactId>maven-install-plugin</artifactId>
-        <executions>
-          <execution><id>default-install</id><phase>none</phase></execution>
-          <execution><id>install</id><goals><goal>install</goal></goals></execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -358,9 +336,22 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       <build>
         <plugins>
           <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <quiet>true</quiet>
+            </configuration>
+            <executions><execution><id>javadoc</id><goals><goal>jar</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
             <artifactId>maven-gpg-plugin</artifactId>
             <version>3.2.8</version>
-            <executions><execution><phase>install</phase><goals><goal>sign</goal></goals></execution></executions>
+            <executions><execution><phase>verify</phase><goals><goal>sign</goal></goals></execution></executions>
           </plugin>
         </plugins>
       </build>
