@@ -7,7 +7,6 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.FeedCursor;
-import io.cairn.v1.FeedPlace;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.CallOptions;
@@ -19,13 +18,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -62,22 +59,12 @@ final class WatchStreams implements AutoCloseable {
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
 
   // Guarded by this
+  private final WatchPlaces places = new WatchPlaces();
+  private final WatchRoute route;
   private final List<Stream> open = new ArrayList<>();
 
   /** Messages that came before all streams had begun. */
   private final Deque<Message> early = new ArrayDeque<>();
-
-  /**
-   * The place in each shard after what the reader has taken. Only the nodes know which keys a shard
-   * had there. When it was divided, they name the places in both parts. A shard that was merged
-   * keeps its place until the watch has come to the merge in the other one.
-   */
-  private final TreeMap<Integer, FeedPlace> places = new TreeMap<>();
-
-  private ByteString clusterId = ByteString.EMPTY;
-
-  /** The cluster's {@link ShardMap#keyChanges} when it named the places. */
-  private int keyChanges;
 
   /** The shards in which the watch has a place, but no stream. */
   private final TreeSet<Integer> missing = new TreeSet<>();
@@ -85,16 +72,6 @@ final class WatchStreams implements AutoCloseable {
   /** The keys for which no stream has begun or is being opened. */
   private final List<KeyRange> fresh = new ArrayList<>();
 
-  /** The nodes that have failed since a stream has begun. */
-  private final Set<Node> avoided = new HashSet<>();
-
-  /** By shard, the nodes that cannot continue the watch, although others may. */
-  private final Map<Integer, Set<Node>> unable = new TreeMap<>();
-
-  private @Nullable FailureStatus lastFailure;
-  private long lostSinceNanos;
-  private int pauses;
-  private long retryNanos;
   private boolean planned;
   private boolean learning;
   private boolean closed;
@@ -107,7 +84,7 @@ final class WatchStreams implements AutoCloseable {
     this.client = client;
     this.options = options;
     this.onNews = onNews;
-    retryNanos = client.timer().nanoTime();
+    route = new WatchRoute(client, options);
   }
 
   /** The stream from one node. */
@@ -186,7 +163,7 @@ final class WatchStreams implements AutoCloseable {
     byte[] cursor = options.cursorOrNull();
     if (cursor != null) {
       synchronized (this) {
-        take(cursorOf(ByteString.copyFrom(cursor)));
+        places.take(cursorOf(ByteString.copyFrom(cursor)));
       }
     }
     watchForSilence();
@@ -241,18 +218,12 @@ final class WatchStreams implements AutoCloseable {
 
   /** Returns the place after all that was polled. */
   synchronized byte[] cursor() {
-    return cursor(places.values()).toByteArray();
+    return places.cursor().toByteArray();
   }
 
   /** Returns why a part of the keys has had no node for longer than the client's deadline. */
   synchronized @Nullable FailureStatus lostOrNull() {
-    FailureStatus failure = lastFailure;
-    long lostNanos = client.timer().nanoTime() - lostSinceNanos;
-    if (failure == null || lostNanos < client.options().deadline().toNanos()) {
-      return null;
-    }
-    lostSinceNanos = client.timer().nanoTime(); // the next call waits as long again
-    return Failures.withStory(failure, 1, lostNanos, client.cluster().foreignerOrNull());
+    return route.lostOrNull();
   }
 
   synchronized boolean isClosed() {
@@ -311,15 +282,10 @@ final class WatchStreams implements AutoCloseable {
     boolean first = !stream.begun;
     if (first) {
       stream.begun = true;
-      stream.shards.forEach(unable::remove);
-      avoided.clear();
-      pauses = 0;
-      if (allHaveBegun()) {
-        lastFailure = null;
-      }
+      route.onBegun(stream.shards, allHaveBegun());
     }
-    stream.shards.forEach(places::remove);
-    stream.shards = take(cursor);
+    places.remove(stream.shards);
+    stream.shards = places.take(cursor);
     stream.onTaken();
     List<Change> changes = new ArrayList<>(response.getChangesCount());
     for (io.cairn.v1.Change change : response.getChangesList()) {
@@ -330,7 +296,7 @@ final class WatchStreams implements AutoCloseable {
     }
     return first && changes.isEmpty()
         ? null
-        : new ChangeBatch(List.copyOf(changes), cursor(response), isCopying());
+        : new ChangeBatch(List.copyOf(changes), cursor(response), places.isCopying());
   }
 
   private FeedCursor cursorOf(ByteString bytes) {
@@ -339,18 +305,6 @@ final class WatchStreams implements AutoCloseable {
     } catch (InvalidProtocolBufferException damaged) {
       throw fail(invalidCursor("These bytes are no cursor."));
     }
-  }
-
-  /** Returns the shards of the cursor. */
-  private Set<Integer> take(FeedCursor cursor) {
-    clusterId = cursor.getClusterId();
-    keyChanges = Math.max(keyChanges, cursor.getShards());
-    Set<Integer> shards = new TreeSet<>();
-    for (FeedPlace place : cursor.getPlacesList()) {
-      places.put(place.getShard(), place);
-      shards.add(place.getShard());
-    }
-    return shards;
   }
 
   private static FailureStatus invalidCursor(String message) {
@@ -363,19 +317,6 @@ final class WatchStreams implements AutoCloseable {
         : cursor();
   }
 
-  private ByteString cursor(Iterable<FeedPlace> of) {
-    return FeedCursor.newBuilder()
-        .setClusterId(clusterId)
-        .addAllPlaces(of)
-        .setShards(keyChanges)
-        .build()
-        .toByteString();
-  }
-
-  private boolean isCopying() {
-    return places.values().stream().anyMatch(FeedPlace::hasCopyFrom);
-  }
-
   private void onEnd(Stream stream, FailureStatus failure) {
     open.remove(stream);
     stream.call.cancel("The watch continues at another node.", null); // the node may only hang
@@ -385,28 +326,8 @@ final class WatchStreams implements AutoCloseable {
     } else {
       fresh.addAll(stream.ranges);
     }
-    if (lastFailure == null) {
-      lostSinceNanos = client.timer().nanoTime();
-    }
-    lastFailure = failure;
-    switch (failure.failure()) {
-      case FEED_TRIMMED, UNIMPLEMENTED -> {
-        String named = failure.metadata().get("shard");
-        for (int shard : stream.shards) {
-          if (named == null || named.equals(Integer.toString(shard))) {
-            unable.computeIfAbsent(shard, unused -> new HashSet<>()).add(stream.node);
-          }
-        }
-      }
-      default -> {
-        if (!failure.failure().isRetryable() && failure.failure() != Failure.OTHER_CLUSTER) {
-          throw fail(failure);
-        }
-        avoided.add(stream.node);
-        if (Failures.isLost(failure)) {
-          client.nodes().leave(stream.node);
-        }
-      }
+    if (!route.onEnd(stream.node, stream.shards, failure)) {
+      throw fail(failure);
     }
     client.cluster().refresh();
   }
@@ -423,9 +344,9 @@ final class WatchStreams implements AutoCloseable {
     ShardMap map = client.cluster().mapOrNull();
     if (map == null) {
       learn();
-    } else if (!planned && map.keyChanges() < keyChanges) {
+    } else if (!planned && places.areNewerThan(map)) {
       onOldMap();
-    } else if (client.timer().nanoTime() - retryNanos >= 0) {
+    } else if (!route.isPaused()) {
       plan(map);
       open(map);
     }
@@ -433,13 +354,11 @@ final class WatchStreams implements AutoCloseable {
 
   /** Without all shards the client cannot know which places of the cursor it needs. */
   private void onOldMap() {
-    if (lastFailure == null) {
-      lostSinceNanos = client.timer().nanoTime();
-    }
-    lastFailure =
+    route.onFailure(
         FailureStatus.ofRead(
             Failure.NOT_SERVING,
-            "No node that was asked knows all shards of the cursor. Is it of this cluster?");
+            "No node that was asked knows all shards of the cursor. Is it of this cluster?"),
+        0);
     learn();
   }
 
@@ -454,10 +373,7 @@ final class WatchStreams implements AutoCloseable {
     synchronized (this) {
       learning = false;
       if (failure != null) {
-        if (lastFailure == null) {
-          lostSinceNanos = client.timer().nanoTime() - client.options().deadline().toNanos();
-        }
-        lastFailure = failure;
+        route.onFailure(failure, client.options().deadline().toNanos());
       }
     }
     onNews.run();
@@ -472,31 +388,13 @@ final class WatchStreams implements AutoCloseable {
       fresh.addAll(options.ranges());
       return;
     }
-    for (KeyRange range : options.ranges()) {
-      for (int shard : map.shardsOf(range)) {
-        Set<Integer> merged = new TreeSet<>(places.keySet());
-        merged.removeIf(place -> map.has(place) || map.heirOf(place) != shard);
-        missing.addAll(merged);
-        if (merged.isEmpty() || places.containsKey(shard)) {
-          missing.add(placeOf(map, shard));
-        }
-      }
+    Set<Integer> needed = places.narrowOrNull(map, options.ranges());
+    if (needed == null) {
+      throw fail(
+          invalidCursor(
+              "The cursor lacks a part of the keys: give the keys that it was made for."));
     }
-    places.keySet().retainAll(missing);
-  }
-
-  /** Returns the shard of the cursor that has the keys of this one, or had them. */
-  private int placeOf(ShardMap map, int shard) {
-    int known = shard;
-    while (!places.containsKey(known)) {
-      known = map.dividedFrom(known);
-      if (known == Route.NONE) {
-        throw fail(
-            invalidCursor(
-                "The cursor lacks a part of the keys: give the keys that it was made for."));
-      }
-    }
-    return known;
+    missing.addAll(needed);
   }
 
   private void open(ShardMap map) {
@@ -505,7 +403,7 @@ final class WatchStreams implements AutoCloseable {
       if (open.stream().anyMatch(stream -> stream.sharesKeys(map, shard))) {
         return; // that stream ends where the two were merged, and then both continue together
       }
-      Node node = nodeOrNull(map, shard);
+      Node node = route.nodeOrNull(map, shard);
       if (node == null) {
         onNoNode(map, shard);
         return;
@@ -518,7 +416,7 @@ final class WatchStreams implements AutoCloseable {
       byte[] start = range.start();
       Node last = null;
       for (int shard : map.shardsOf(range)) { // in the order of their keys
-        Node node = nodeOrNull(map, shard);
+        Node node = route.nodeOrNull(map, shard);
         if (node == null) {
           onNoNode(map, shard);
           return;
@@ -544,9 +442,7 @@ final class WatchStreams implements AutoCloseable {
         (node, its) ->
             open(
                 new Stream(node, List.of(), its),
-                options.request().toBuilder()
-                    .addAllShards(its)
-                    .setCursor(cursor(its.stream().map(places::get).toList()))));
+                options.request().toBuilder().addAllShards(its).setCursor(places.cursor(its))));
     begun.forEach(
         (node, ranges) ->
             open(
@@ -565,50 +461,13 @@ final class WatchStreams implements AutoCloseable {
     return options.copies() ? request.setSnapshot(true) : request.setNow(true);
   }
 
-  /** Returns the best node that may serve a place; null if each has failed. */
-  private @Nullable Node nodeOrNull(ShardMap map, int place) {
-    int shard = map.heirOf(place);
-    Node preferred = client.nodes().preferred();
-    List<Node> candidates = new ArrayList<>();
-    ConsistencyLevel level = options.levelOrNull();
-    Node leader = map.leaderOrNull(shard);
-    if (leader != null
-        && (level == null ? client.options().defaultLevel() : level) == ConsistencyLevel.STRONG) {
-      candidates.add(leader);
-    }
-    candidates.add(map.replica(shard, preferred, 0));
-    candidates.addAll(map.replicas(shard));
-    Set<Node> excluded = unable.getOrDefault(place, Set.of());
-    for (Node node : candidates) {
-      if (!avoided.contains(node) && !excluded.contains(node)) {
-        return node;
-      }
-    }
-    return null;
-  }
-
   /** Tries all again after a pause, unless no node can have what the watch needs. */
   private void onNoNode(ShardMap map, int shard) {
-    FailureStatus failure = lastFailure;
-    Set<Node> excluded = unable.getOrDefault(shard, Set.of());
-    boolean waitedLong =
-        client.timer().nanoTime() - lostSinceNanos >= client.options().deadline().toNanos();
-    if (failure != null
-        && !excluded.isEmpty()
-        && (excluded.containsAll(map.replicas(map.heirOf(shard))) || waitedLong)) {
-      throw fail(
-          failure.failure().isRetryable()
-              ? FailureStatus.ofRead(
-                  Failure.FEED_TRIMMED,
-                  "No node that can be reached has the changes behind the cursor.")
-              : failure);
+    FailureStatus failure = route.finalFailureOrNull(map, shard);
+    if (failure != null) {
+      throw fail(failure);
     }
-    avoided.clear();
-    long nanos =
-        Backoff.delayNanos(
-            pauses++, failure == null ? 0 : failure.retryDelay().toNanos(), client.random());
-    retryNanos = client.timer().nanoTime() + nanos;
-    client.timer().schedule(onNews, nanos);
+    client.timer().schedule(onNews, route.pause());
   }
 
   /** Leaves nodes that hang. Runs on the timer, because the reader may wait. */

@@ -1,6 +1,6 @@
 package io.cairn.replication.core.metadata;
 
-import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.metadata.DataBalance.Move;
 import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
 import io.cairn.replication.core.metadata.ReplicaChange.AddReplica;
 import io.cairn.replication.core.metadata.ReplicaChange.CancelAdd;
@@ -12,7 +12,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -40,9 +39,6 @@ public final class Placement {
 
   /** Like {@link #TARGET_FULL}, for a replica that replaces a lost one. */
   private static final double REPAIR_FULL = 0.90;
-
-  /** A smaller shard counts as this large, so that nodes get equally many small ones. */
-  private static final long MIN_WEIGHT = 64L << 20;
 
   /** A move is made only if the imbalance is more than this many times the moved amount. */
   static final double WORTH = 1.5;
@@ -130,33 +126,16 @@ public final class Placement {
 
   private final ClusterMetadata metadata;
   private final Facts facts;
+  private final ReplicaLayout layout;
   private final LeaderPlacement leaders;
   private final List<MetadataChange> changes = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
-
-  /** Nodes that get a replica now. */
-  private final Set<Integer> receiving = new TreeSet<>();
-
-  /** Nodes that lose a replica when its new copy is in sync. */
-  private final Set<Integer> giving = new TreeSet<>();
-
-  /** By node, the data that it holds or gets; see {@link #MIN_WEIGHT}. */
-  private final Map<Integer, Long> weights = new TreeMap<>();
 
   private Placement(ClusterMetadata metadata, Facts facts) {
     this.metadata = metadata;
     this.facts = facts;
     leaders = new LeaderPlacement(metadata, facts, changes, obstacles);
-    for (int nodeId : metadata.nodes().keySet()) {
-      weights.put(nodeId, 0L);
-    }
-    for (ShardMetadata shard : metadata.shards().values()) {
-      shard.replicas().forEach(nodeId -> weights.merge(nodeId, weight(shard), Long::sum));
-      PendingMembership pending = shard.pending();
-      if (pending != null) {
-        begin(shard, pending.adding(), pending.removing());
-      }
-    }
+    layout = new ReplicaLayout(metadata, facts);
   }
 
   /** Returns what to do next. */
@@ -200,8 +179,8 @@ public final class Placement {
       if (pending != null) {
         boolean isBack =
             facts.repaired.contains(shard.shard())
-                && isAlive(pending.removing())
-                && !node(pending.removing()).place().leaving();
+                && layout.isAlive(pending.removing())
+                && !layout.node(pending.removing()).place().leaving();
         if (isBack || facts.lost.contains(pending.adding())) {
           changes.add(new CancelAdd(shard.shard()));
         }
@@ -213,7 +192,7 @@ public final class Placement {
   private void repair() {
     Set<Integer> holders = new TreeSet<>();
     metadata.shards().values().forEach(shard -> holders.addAll(shard.replicas()));
-    long away = holders.stream().filter(nodeId -> !isAlive(nodeId)).count();
+    long away = holders.stream().filter(nodeId -> !layout.isAlive(nodeId)).count();
     if (anyOf(holders, facts.lost) != null && away * 3 > holders.size()) {
       obstacles.add(
           "More than a third of the nodes is away, so nothing is replaced: that is more likely the"
@@ -229,12 +208,12 @@ public final class Placement {
               if (lost != null) {
                 replace(shard, lost, REPAIR_FULL);
               } else if (shard.replicas().size() < factor()) {
-                fill(shard);
+                addMissing(shard);
               }
             });
   }
 
-  private void fill(ShardMetadata shard) {
+  private void addMissing(ShardMetadata shard) {
     boolean isPossible =
         metadata.nodes().values().stream()
             .anyMatch(node -> isWanted(node) && !shard.replicas().contains(node.nodeId()));
@@ -285,8 +264,8 @@ public final class Placement {
         shard.replicas().stream()
             .filter(nodeId -> nodeId != shard.leader())
             .max(
-                Comparator.<Integer, Boolean>comparing(nodeId -> sharesZone(shard, nodeId))
-                    .thenComparing(this::fill))
+                Comparator.<Integer, Boolean>comparing(nodeId -> layout.sharesZone(shard, nodeId))
+                    .thenComparing(layout::fill))
             .ifPresent(nodeId -> changes.add(new RemoveReplica(shard.shard(), nodeId)));
       }
     }
@@ -295,10 +274,11 @@ public final class Placement {
   private void separate() {
     for (ShardMetadata shard : movable(true)) {
       for (int nodeId : shard.replicas()) {
-        if (nodeId != shard.leader() && sharesZone(shard, nodeId)) {
-          Integer target = bestOrNull(shard, nodeId, TARGET_FULL, new ArrayList<>());
+        if (nodeId != shard.leader() && layout.sharesZone(shard, nodeId)) {
+          Integer target = layout.bestOrNull(shard, nodeId, TARGET_FULL, new ArrayList<>());
           if (target != null
-              && zones(shard, nodeId, target) > zones(shard, NodeMetadata.NONE, NodeMetadata.NONE)
+              && layout.zones(shard, nodeId, target)
+                  > layout.zones(shard, NodeMetadata.NONE, NodeMetadata.NONE)
               && add(shard, target, nodeId)) {
             return;
           }
@@ -309,20 +289,20 @@ public final class Placement {
 
   private void relieve() {
     for (int nodeId : metadata.nodes().keySet()) {
-      if (isAlive(nodeId) && fill(nodeId) > FULL && !giving.contains(nodeId)) {
+      if (layout.isAlive(nodeId) && layout.fill(nodeId) > FULL && !layout.isGiving(nodeId)) {
         List<ShardMetadata> largestFirst = new ArrayList<>(movable(false));
         largestFirst.removeIf(
             shard -> !shard.replicas().contains(nodeId) || shard.leader() == nodeId);
-        largestFirst.sort(Comparator.comparing(this::weight).reversed());
+        largestFirst.sort(Comparator.comparing(layout::weight).reversed());
         boolean moved = false;
         for (ShardMetadata shard : largestFirst) {
-          Integer target = bestOrNull(shard, nodeId, TARGET_FULL, new ArrayList<>());
+          Integer target = layout.bestOrNull(shard, nodeId, TARGET_FULL, new ArrayList<>());
           if (target != null) {
             moved = add(shard, target, nodeId);
             break;
           }
         }
-        if (!moved && receiving.isEmpty()) {
+        if (!moved && !layout.hasMoves()) {
           obstacles.add(
               "The disk of node "
                   + nodeId
@@ -335,75 +315,24 @@ public final class Placement {
 
   // Balance
 
-  private record Move(ShardMetadata shard, int from, int to, double worth) {}
-
   /** Moves the replica that makes the nodes most alike, or notes that a disk is too full for it. */
   private void spread() {
-    Move best = bestMoveOrNull(TARGET_FULL);
+    DataBalance balance = new DataBalance(metadata, layout);
+    Move best = balance.bestMoveOrNull(movable(true), TARGET_FULL);
     if (best != null) {
-      add(best.shard, best.to, best.from);
+      add(best.shard(), best.to(), best.from());
       return;
     }
-    Move blocked = bestMoveOrNull(Double.POSITIVE_INFINITY);
-    if (blocked != null && fill(blocked.to) <= FULL) { // relieve() has reported a fuller one
-
+    Move blocked = balance.bestMoveOrNull(movable(true), Double.POSITIVE_INFINITY);
+    if (blocked != null
+        && layout.fill(blocked.to()) <= FULL) { // relieve() has reported a fuller one
       obstacles.add(
           "Shard "
-              + blocked.shard.shard()
+              + blocked.shard().shard()
               + " does not move to node "
-              + blocked.to
+              + blocked.to()
               + " because its disk would be more than 80 % full: free space there.");
     }
-  }
-
-  private @Nullable Move bestMoveOrNull(double maxFill) {
-    List<Integer> emptiestFirst = new ArrayList<>(metadata.nodes().keySet());
-    emptiestFirst.sort(Comparator.comparing(this::share));
-    Move best = null;
-    for (ShardMetadata shard : movable(true)) {
-      for (int from : shard.replicas()) {
-        Integer to =
-            from == shard.leader() || giving.contains(from)
-                ? null
-                : emptierOrNull(shard, from, emptiestFirst, maxFill);
-        double worth = to == null ? 0 : worth(shard, from, to);
-        if (to != null && worth > (best == null ? 0 : best.worth)) {
-          best = new Move(shard, from, to, worth);
-        }
-      }
-    }
-    return best;
-  }
-
-  /** Returns the first node that can have the replica of another one, and keeps as many zones. */
-  private @Nullable Integer emptierOrNull(
-      ShardMetadata shard, int from, List<Integer> emptiestFirst, double maxFill) {
-    for (int to : emptiestFirst) {
-      if (share(to) >= share(from)) {
-        return null;
-      }
-      if (!receiving.contains(to)
-          && obstacleOrNull(shard, node(to), maxFill) == null
-          && zones(shard, from, to) >= zones(shard, NodeMetadata.NONE, NodeMetadata.NONE)) {
-        return to;
-      }
-    }
-    return null;
-  }
-
-  /** Returns the share of a disk that the node's shards take. */
-  private double share(int nodeId) {
-    return weightOf(nodeId) / size(nodeId);
-  }
-
-  /**
-   * How much a move lowers the sum of (data of a node)² / (size of its disk), for each byte; with a
-   * margin, so that sizes that change a little move nothing back.
-   */
-  private double worth(ShardMetadata shard, int from, int to) {
-    double fromSize = size(from);
-    double toSize = size(to);
-    return 2 * (share(from) - share(to)) - WORTH * weight(shard) * (1 / fromSize + 1 / toSize);
   }
 
   private void divide() {
@@ -442,10 +371,10 @@ public final class Placement {
       return; // nobody could let the new replica in
     }
     List<String> reasons = new ArrayList<>();
-    Integer target = bestOrNull(shard, removing, maxFill, reasons);
+    Integer target = layout.bestOrNull(shard, removing, maxFill, reasons);
     if (target != null) {
       add(shard, target, removing);
-    } else if (!reasons.isEmpty() || receiving.isEmpty()) {
+    } else if (!reasons.isEmpty() || !layout.hasMoves()) {
       obstacles.add(
           "Shard "
               + shard.shard()
@@ -458,76 +387,14 @@ public final class Placement {
     }
   }
 
-  /**
-   * Returns the node that keeps the most zones apart, and then has the most room.
-   *
-   * @param reasons gets why others cannot have the replica. It stays empty if one can, later.
-   */
-  private @Nullable Integer bestOrNull(
-      ShardMetadata shard, int removing, double maxFill, List<String> reasons) {
-    List<Integer> candidates = new ArrayList<>();
-    List<String> obstaclesOfNodes = new ArrayList<>();
-    boolean later = false;
-    for (NodeMetadata node : metadata.nodes().values()) {
-      String obstacle = obstacleOrNull(shard, node, maxFill);
-      if (obstacle == null && receiving.contains(node.nodeId())) {
-        later = true;
-      } else if (obstacle == null) {
-        candidates.add(node.nodeId());
-      } else if (!obstacle.isEmpty()) {
-        obstaclesOfNodes.add("node " + node.nodeId() + " " + obstacle);
-      }
-    }
-    if (candidates.isEmpty() && !later) {
-      reasons.addAll(obstaclesOfNodes);
-    }
-    return candidates.stream()
-        .max(
-            Comparator.<Integer, Integer>comparing(nodeId -> zones(shard, removing, nodeId))
-                .thenComparing(
-                    Comparator.<Integer, Double>comparing(
-                            nodeId -> (weightOf(nodeId) + weight(shard)) / size(nodeId))
-                        .reversed()))
-        .orElse(null);
-  }
-
-  /** Returns why a node cannot get a replica; empty if it has one, and null if it can. */
-  private @Nullable String obstacleOrNull(ShardMetadata shard, NodeMetadata node, double maxFill) {
-    if (shard.involves(node.nodeId())) {
-      return "";
-    }
-    if (!node.alive()) {
-      return "is away";
-    }
-    if (node.place().leaving()) {
-      return "is leaving";
-    }
-    Disk disk = facts.disks.get(node.nodeId());
-    if (disk == null || disk.totalBytes == 0) {
-      return "has not told the size of its disk";
-    }
-    return fill(node.nodeId()) + (double) facts.usage(shard).bytes / disk.totalBytes > maxFill
-        ? "has too little free space"
-        : null;
-  }
-
   /** Proposes a move, unless one of the two nodes has one already. */
   private boolean add(ShardMetadata shard, int adding, int removing) {
-    if (receiving.contains(adding) || giving.contains(removing)) {
+    if (layout.isReceiving(adding) || layout.isGiving(removing)) {
       return false;
     }
     changes.add(new AddReplica(shard.shard(), adding, removing));
-    begin(shard, adding, removing);
+    layout.begin(shard, adding, removing);
     return true;
-  }
-
-  private void begin(ShardMetadata shard, int adding, int removing) {
-    receiving.add(adding);
-    weights.merge(adding, weight(shard), Long::sum);
-    if (removing != NodeMetadata.NONE) {
-      giving.add(removing);
-      weights.merge(removing, -weight(shard), Long::sum);
-    }
   }
 
   /**
@@ -559,58 +426,5 @@ public final class Placement {
 
   private boolean isWanted(NodeMetadata node) {
     return !node.place().leaving() && !facts.lost.contains(node.nodeId());
-  }
-
-  private boolean isAlive(int nodeId) {
-    NodeMetadata node = metadata.nodes().get(nodeId);
-    return node != null && node.alive();
-  }
-
-  private NodeMetadata node(int nodeId) {
-    return Invariant.checkPresent(metadata.nodes().get(nodeId), "a replica's node is known");
-  }
-
-  private long weight(ShardMetadata shard) {
-    return Math.max(MIN_WEIGHT, facts.usage(shard).bytes);
-  }
-
-  private long weightOf(int nodeId) {
-    return weights.getOrDefault(nodeId, 0L);
-  }
-
-  private double size(int nodeId) {
-    Disk disk = facts.disks.get(nodeId);
-    return disk == null || disk.totalBytes == 0 ? 1L << 40 : disk.totalBytes;
-  }
-
-  private double fill(int nodeId) {
-    Disk disk = facts.disks.get(nodeId);
-    return disk == null || disk.totalBytes == 0 ? 0 : 1 - (double) disk.freeBytes / disk.totalBytes;
-  }
-
-  private boolean sharesZone(ShardMetadata shard, int nodeId) {
-    String zone = node(nodeId).place().zone();
-    return !zone.isEmpty()
-        && shard.replicas().stream()
-            .anyMatch(other -> other != nodeId && node(other).place().zone().equals(zone));
-  }
-
-  /** Returns in how many zones a shard would be. A node without a zone has one of its own. */
-  private int zones(ShardMetadata shard, int without, int with) {
-    Set<String> zones = new TreeSet<>();
-    for (int nodeId : shard.replicas()) {
-      if (nodeId != without) {
-        zones.add(zone(nodeId));
-      }
-    }
-    if (with != NodeMetadata.NONE) {
-      zones.add(zone(with));
-    }
-    return zones.size();
-  }
-
-  private String zone(int nodeId) {
-    String zone = node(nodeId).place().zone();
-    return zone.isEmpty() ? "node " + nodeId : "zone " + zone;
   }
 }

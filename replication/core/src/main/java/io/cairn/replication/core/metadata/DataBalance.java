@@ -1,0 +1,71 @@
+package io.cairn.replication.core.metadata;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the move of a replica that makes the disks of the nodes most equally full. */
+final class DataBalance {
+  record Move(ShardMetadata shard, int from, int to, double worth) {}
+
+  private final ClusterMetadata metadata;
+  private final ReplicaLayout layout;
+
+  DataBalance(ClusterMetadata metadata, ReplicaLayout layout) {
+    this.metadata = metadata;
+    this.layout = layout;
+  }
+
+  /**
+   * Returns null if no move is worth it.
+   *
+   * @param maxFill the share of its disk that the receiver may have filled afterwards
+   */
+  @Nullable Move bestMoveOrNull(List<ShardMetadata> movable, double maxFill) {
+    List<Integer> emptiestFirst = new ArrayList<>(metadata.nodes().keySet());
+    emptiestFirst.sort(Comparator.comparing(layout::share));
+    Move best = null;
+    for (ShardMetadata shard : movable) {
+      for (int from : shard.replicas()) {
+        Integer to =
+            from == shard.leader() || layout.isGiving(from)
+                ? null
+                : emptierOrNull(shard, from, emptiestFirst, maxFill);
+        double worth = to == null ? 0 : worth(shard, from, to);
+        if (to != null && worth > (best == null ? 0 : best.worth)) {
+          best = new Move(shard, from, to, worth);
+        }
+      }
+    }
+    return best;
+  }
+
+  /** Returns the first node that can have the replica of another one, and keeps as many zones. */
+  private @Nullable Integer emptierOrNull(
+      ShardMetadata shard, int from, List<Integer> emptiestFirst, double maxFill) {
+    for (int to : emptiestFirst) {
+      if (layout.share(to) >= layout.share(from)) {
+        return null;
+      }
+      if (!layout.isReceiving(to)
+          && layout.obstacleOrNull(shard, layout.node(to), maxFill) == null
+          && layout.zones(shard, from, to)
+              >= layout.zones(shard, NodeMetadata.NONE, NodeMetadata.NONE)) {
+        return to;
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Returns how much a move lowers the sum of (data of a node)² / (size of its disk), for each
+   * byte. A margin keeps small changes of size from moving a replica back.
+   */
+  private double worth(ShardMetadata shard, int from, int to) {
+    double fromSize = layout.size(from);
+    double toSize = layout.size(to);
+    return 2 * (layout.share(from) - layout.share(to))
+        - Placement.WORTH * layout.weight(shard) * (1 / fromSize + 1 / toSize);
+  }
+}

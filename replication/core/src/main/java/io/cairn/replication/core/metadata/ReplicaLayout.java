@@ -1,0 +1,181 @@
+package io.cairn.replication.core.metadata;
+
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.metadata.Placement.Disk;
+import io.cairn.replication.core.metadata.Placement.Facts;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The nodes as one plan of {@link Placement} sees them: their data, disks, zones and moves. */
+final class ReplicaLayout {
+  /** A smaller shard counts as this large, so that nodes get equally many small ones. */
+  private static final long MIN_WEIGHT = 64L << 20;
+
+  private final ClusterMetadata metadata;
+  private final Facts facts;
+
+  /** Nodes that get a replica now. */
+  private final Set<Integer> receiving = new TreeSet<>();
+
+  /** Nodes that lose a replica when its new copy is in sync. */
+  private final Set<Integer> giving = new TreeSet<>();
+
+  /** By node, the data that it holds or gets; see {@link #MIN_WEIGHT}. */
+  private final Map<Integer, Long> weights = new TreeMap<>();
+
+  ReplicaLayout(ClusterMetadata metadata, Facts facts) {
+    this.metadata = metadata;
+    this.facts = facts;
+    for (int nodeId : metadata.nodes().keySet()) {
+      weights.put(nodeId, 0L);
+    }
+    for (ShardMetadata shard : metadata.shards().values()) {
+      shard.replicas().forEach(nodeId -> weights.merge(nodeId, weight(shard), Long::sum));
+      PendingMembership pending = shard.pending();
+      if (pending != null) {
+        begin(shard, pending.adding(), pending.removing());
+      }
+    }
+  }
+
+  /** Counts a move as under way. */
+  void begin(ShardMetadata shard, int adding, int removing) {
+    receiving.add(adding);
+    weights.merge(adding, weight(shard), Long::sum);
+    if (removing != NodeMetadata.NONE) {
+      giving.add(removing);
+      weights.merge(removing, -weight(shard), Long::sum);
+    }
+  }
+
+  boolean hasMoves() {
+    return !receiving.isEmpty();
+  }
+
+  boolean isReceiving(int nodeId) {
+    return receiving.contains(nodeId);
+  }
+
+  boolean isGiving(int nodeId) {
+    return giving.contains(nodeId);
+  }
+
+  /**
+   * Returns the node that keeps the most zones apart, and then has the most room.
+   *
+   * @param reasons gets why others cannot have the replica. It stays empty if one can, later.
+   */
+  @Nullable Integer bestOrNull(
+      ShardMetadata shard, int removing, double maxFill, List<String> reasons) {
+    List<Integer> candidates = new ArrayList<>();
+    List<String> obstaclesOfNodes = new ArrayList<>();
+    boolean later = false;
+    for (NodeMetadata node : metadata.nodes().values()) {
+      String obstacle = obstacleOrNull(shard, node, maxFill);
+      if (obstacle == null && receiving.contains(node.nodeId())) {
+        later = true;
+      } else if (obstacle == null) {
+        candidates.add(node.nodeId());
+      } else if (!obstacle.isEmpty()) {
+        obstaclesOfNodes.add("node " + node.nodeId() + " " + obstacle);
+      }
+    }
+    if (candidates.isEmpty() && !later) {
+      reasons.addAll(obstaclesOfNodes);
+    }
+    return candidates.stream()
+        .max(
+            Comparator.<Integer, Integer>comparing(nodeId -> zones(shard, removing, nodeId))
+                .thenComparing(
+                    Comparator.<Integer, Double>comparing(
+                            nodeId -> (weightOf(nodeId) + weight(shard)) / size(nodeId))
+                        .reversed()))
+        .orElse(null);
+  }
+
+  /** Returns why a node cannot get a replica; empty if it has one, and null if it can. */
+  @Nullable String obstacleOrNull(ShardMetadata shard, NodeMetadata node, double maxFill) {
+    if (shard.involves(node.nodeId())) {
+      return "";
+    }
+    if (!node.alive()) {
+      return "is away";
+    }
+    if (node.place().leaving()) {
+      return "is leaving";
+    }
+    Disk disk = facts.disks().get(node.nodeId());
+    if (disk == null || disk.totalBytes() == 0) {
+      return "has not told the size of its disk";
+    }
+    return fill(node.nodeId()) + (double) facts.usage(shard).bytes() / disk.totalBytes() > maxFill
+        ? "has too little free space"
+        : null;
+  }
+
+  boolean isAlive(int nodeId) {
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    return node != null && node.alive();
+  }
+
+  NodeMetadata node(int nodeId) {
+    return Invariant.checkPresent(metadata.nodes().get(nodeId), "a replica's node is known");
+  }
+
+  long weight(ShardMetadata shard) {
+    return Math.max(MIN_WEIGHT, facts.usage(shard).bytes());
+  }
+
+  /** Returns the share of a disk that the node's shards take. */
+  double share(int nodeId) {
+    return weightOf(nodeId) / size(nodeId);
+  }
+
+  double size(int nodeId) {
+    Disk disk = facts.disks().get(nodeId);
+    return disk == null || disk.totalBytes() == 0 ? 1L << 40 : disk.totalBytes();
+  }
+
+  double fill(int nodeId) {
+    Disk disk = facts.disks().get(nodeId);
+    return disk == null || disk.totalBytes() == 0
+        ? 0
+        : 1 - (double) disk.freeBytes() / disk.totalBytes();
+  }
+
+  boolean sharesZone(ShardMetadata shard, int nodeId) {
+    String zone = node(nodeId).place().zone();
+    return !zone.isEmpty()
+        && shard.replicas().stream()
+            .anyMatch(other -> other != nodeId && node(other).place().zone().equals(zone));
+  }
+
+  /** Returns in how many zones a shard would be. A node without a zone has one of its own. */
+  int zones(ShardMetadata shard, int without, int with) {
+    Set<String> zones = new TreeSet<>();
+    for (int nodeId : shard.replicas()) {
+      if (nodeId != without) {
+        zones.add(zone(nodeId));
+      }
+    }
+    if (with != NodeMetadata.NONE) {
+      zones.add(zone(with));
+    }
+    return zones.size();
+  }
+
+  private String zone(int nodeId) {
+    String zone = node(nodeId).place().zone();
+    return zone.isEmpty() ? "node " + nodeId : "zone " + zone;
+  }
+
+  private long weightOf(int nodeId) {
+    return weights.getOrDefault(nodeId, 0L);
+  }
+}

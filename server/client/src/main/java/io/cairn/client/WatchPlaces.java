@@ -1,0 +1,94 @@
+package io.cairn.client;
+
+import com.google.protobuf.ByteString;
+import io.cairn.v1.FeedCursor;
+import io.cairn.v1.FeedPlace;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of a watch in each shard, after what its reader has taken. Not thread-safe.
+ *
+ * <p>Only the nodes know which keys a shard had there. When it was divided, they name the places in
+ * both parts. A shard that was merged keeps its place until the watch has come to the merge in the
+ * other one.
+ */
+final class WatchPlaces {
+  private final TreeMap<Integer, FeedPlace> places = new TreeMap<>();
+  private ByteString clusterId = ByteString.EMPTY;
+
+  /** The cluster's {@link ShardMap#keyChanges} when it named the places. */
+  private int keyChanges;
+
+  /** Adopts the places of a cursor, and returns their shards. */
+  Set<Integer> take(FeedCursor cursor) {
+    clusterId = cursor.getClusterId();
+    keyChanges = Math.max(keyChanges, cursor.getShards());
+    Set<Integer> shards = new TreeSet<>();
+    for (FeedPlace place : cursor.getPlacesList()) {
+      places.put(place.getShard(), place);
+      shards.add(place.getShard());
+    }
+    return shards;
+  }
+
+  void remove(Set<Integer> shards) {
+    shards.forEach(places::remove);
+  }
+
+  /** True if the places were named after a division or merge that the map lacks. */
+  boolean areNewerThan(ShardMap map) {
+    return map.keyChanges() < keyChanges;
+  }
+
+  boolean isCopying() {
+    return places.values().stream().anyMatch(FeedPlace::hasCopyFrom);
+  }
+
+  /**
+   * Keeps only the places for these keys, and returns their shards; null if some keys have none.
+   */
+  @Nullable Set<Integer> narrowOrNull(ShardMap map, List<KeyRange> ranges) {
+    Set<Integer> needed = new TreeSet<>();
+    for (KeyRange range : ranges) {
+      for (int shard : map.shardsOf(range)) {
+        Set<Integer> merged = new TreeSet<>(places.keySet());
+        merged.removeIf(place -> map.has(place) || map.heirOf(place) != shard);
+        needed.addAll(merged);
+        if (merged.isEmpty() || places.containsKey(shard)) {
+          needed.add(placeOf(map, shard));
+        }
+      }
+    }
+    if (needed.contains(Route.NONE)) {
+      return null;
+    }
+    places.keySet().retainAll(needed);
+    return needed;
+  }
+
+  /** Returns the shard with a place that has or had the keys of this one, or {@link Route#NONE}. */
+  private int placeOf(ShardMap map, int shard) {
+    int known = shard;
+    while (known != Route.NONE && !places.containsKey(known)) {
+      known = map.dividedFrom(known);
+    }
+    return known;
+  }
+
+  ByteString cursor() {
+    return cursor(places.keySet());
+  }
+
+  ByteString cursor(Set<Integer> shards) {
+    return FeedCursor.newBuilder()
+        .setClusterId(clusterId)
+        .addAllPlaces(shards.stream().map(places::get).toList())
+        .setShards(keyChanges)
+        .build()
+        .toByteString();
+  }
+}

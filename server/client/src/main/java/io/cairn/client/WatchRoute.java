@@ -1,0 +1,154 @@
+package io.cairn.client;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the nodes for a watch, and remembers which have failed and since when. Not thread-safe.
+ */
+final class WatchRoute {
+  private final ClientState client;
+  private final WatchOptions options;
+
+  /** The nodes that have failed since a stream has begun. */
+  private final Set<Node> avoided = new HashSet<>();
+
+  /** By shard, the nodes that cannot continue the watch, although others may. */
+  private final Map<Integer, Set<Node>> unable = new TreeMap<>();
+
+  private @Nullable FailureStatus lastFailure;
+  private long lostSinceNanos;
+  private int pauses;
+  private long retryNanos;
+
+  WatchRoute(ClientState client, WatchOptions options) {
+    this.client = client;
+    this.options = options;
+    retryNanos = client.timer().nanoTime();
+  }
+
+  /** Returns the best node that may serve a place; null if each has failed. */
+  @Nullable Node nodeOrNull(ShardMap map, int place) {
+    int shard = map.heirOf(place);
+    Node preferred = client.nodes().preferred();
+    List<Node> candidates = new ArrayList<>();
+    ConsistencyLevel level = options.levelOrNull();
+    Node leader = map.leaderOrNull(shard);
+    if (leader != null
+        && (level == null ? client.options().defaultLevel() : level) == ConsistencyLevel.STRONG) {
+      candidates.add(leader);
+    }
+    candidates.add(map.replica(shard, preferred, 0));
+    candidates.addAll(map.replicas(shard));
+    Set<Node> excluded = unable.getOrDefault(place, Set.of());
+    for (Node node : candidates) {
+      if (!avoided.contains(node) && !excluded.contains(node)) {
+        return node;
+      }
+    }
+    return null;
+  }
+
+  /**
+   * A stream for these shards has sent its first message.
+   *
+   * @param isLast true if all keys have a node now
+   */
+  void onBegun(Set<Integer> shards, boolean isLast) {
+    shards.forEach(unable::remove);
+    avoided.clear();
+    pauses = 0;
+    if (isLast) {
+      lastFailure = null;
+    }
+  }
+
+  /** Notes that a stream has ended. Returns false if no other node can help. */
+  boolean onEnd(Node node, Set<Integer> shards, FailureStatus failure) {
+    onFailure(failure, 0);
+    switch (failure.failure()) {
+      case FEED_TRIMMED, UNIMPLEMENTED -> {
+        String named = failure.metadata().get("shard");
+        for (int shard : shards) {
+          if (named == null || named.equals(Integer.toString(shard))) {
+            unable.computeIfAbsent(shard, unused -> new HashSet<>()).add(node);
+          }
+        }
+      }
+      default -> {
+        if (!failure.failure().isRetryable() && failure.failure() != Failure.OTHER_CLUSTER) {
+          return false;
+        }
+        avoided.add(node);
+        if (Failures.isLost(failure)) {
+          client.nodes().leave(node);
+        }
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Notes why some keys have no node.
+   *
+   * @param tookNanos the time that the failed attempt has waited
+   */
+  void onFailure(FailureStatus failure, long tookNanos) {
+    if (lastFailure == null) {
+      lostSinceNanos = client.timer().nanoTime() - tookNanos;
+    }
+    lastFailure = failure;
+  }
+
+  /** Returns why a part of the keys has had no node for longer than the client's deadline. */
+  @Nullable FailureStatus lostOrNull() {
+    FailureStatus failure = lastFailure;
+    long lostNanos = client.timer().nanoTime() - lostSinceNanos;
+    if (failure == null || lostNanos < client.options().deadline().toNanos()) {
+      return null;
+    }
+    lostSinceNanos = client.timer().nanoTime(); // the next call waits as long again
+    return Failures.withStory(failure, 1, lostNanos, client.cluster().foreignerOrNull());
+  }
+
+  /** Returns the failure that ends the watch if no node can continue it in this shard. */
+  @Nullable FailureStatus finalFailureOrNull(ShardMap map, int shard) {
+    FailureStatus failure = lastFailure;
+    Set<Node> excluded = unable.getOrDefault(shard, Set.of());
+    boolean waitedLong =
+        client.timer().nanoTime() - lostSinceNanos >= client.options().deadline().toNanos();
+    if (failure != null
+        && !excluded.isEmpty()
+        && (excluded.containsAll(map.replicas(map.heirOf(shard))) || waitedLong)) {
+      return failure.failure().isRetryable()
+          ? FailureStatus.ofRead(
+              Failure.FEED_TRIMMED,
+              "No node that can be reached has the changes behind the cursor.")
+          : failure;
+    }
+    return null;
+  }
+
+  /** Begins a pause, after which all nodes are tried again. Returns its length in nanoseconds. */
+  long pause() {
+    avoided.clear();
+    long nanos =
+        Backoff.delayNanos(
+            pauses++,
+            lastFailure == null ? 0 : lastFailure.retryDelay().toNanos(),
+            client.random());
+    retryNanos = client.timer().nanoTime() + nanos;
+    return nanos;
+  }
+
+  boolean isPaused() {
+    return client.timer().nanoTime() - retryNanos < 0;
+  }
+}
