@@ -14,8 +14,7 @@
     <tests.parallel>1</tests.parallel>
     <tests.timeout>15 m</tests.timeout>
     <!-- C2 that inlines little: a third less processor time than C1 alone, or than C2 as it comes. -->
-    <tests.jvm>-XX:+UseSerialGC -XX:MaxInlineLevel=4 -XX:FreqInlineSize=35 -XX:InlineSmallCode=400 ${tests.priority}</tests.jvm>
-    <tests.priority/>
+    <tests.jvm>-XX:+UseSerialGC -XX:MaxInlineLevel=4 -XX:FreqInlineSize=35 -XX:InlineSmallCode=400</tests.jvm>
   </properties>
 
   <dependencies>
@@ -39,14 +38,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <!-- Runs the tests at nice 8, so that they leave the processors to the modules for which others wait. -->
-      <id>low-priority</id>
-      <activation><os><name>linux</name></os></activation>
-      <properties>
-        <tests.priority>-XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=8 -XX:JavaPriority9_To_OSPriority=8 -XX:JavaPriority10_To_OSPriority=8</tests.priority>
-      </properties>
-    </profile>
     <profile>
       <!-- For long runs with -Dcairn.seeds=N. -->
       <id>many-seeds</id>

@@ -25,15 +25,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that only one module calls each big library. Maven cannot prevent it, because the node and
- * the command also see the libraries of their dependencies. This module depends on all others that
- * are shipped.
+ * Checks that only one module calls each big library, and none the common pool. Maven cannot
+ * prevent it, because the node and the command also see the libraries of their dependencies. This
+ * module depends on all others that are shipped.
  */
 @Tag("slow")
 class LibraryWallsTest {
 
   /** All classes that are shipped. Reading them takes seconds. */
-  static final JavaClasses PRODUCT =
+  private static final JavaClasses PRODUCT =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("io.cairn");
