@@ -61,8 +61,8 @@ public class BesideBenchmark {
    *   <li>nothing
    *   <li>feed: a client in this process watches every key
    *   <li>idle-watchers: 10,000 watches of keys that never change
-   *   <li>silent-watchers: 1,000 watches of every key, whose clients take nothing
-   *   <li>expiry: a million keys are due in the same second, right before the measurement
+   *   <li>silent-watchers: 1,000 watches of every key, whose clients never read
+   *   <li>expiry: a million keys expire in the same second, right before the measurement
    * </ul>
    */
   @Param({"nothing", "feed", "idle-watchers", "silent-watchers", "expiry"})
@@ -160,7 +160,7 @@ public class BesideBenchmark {
         });
   }
 
-  /** 64 puts at a time: the time of each, as its share of the whole. */
+  /** Runs 64 puts at a time. The score is the elapsed time divided by the number of puts. */
   @Benchmark
   @BenchmarkMode(Mode.AverageTime)
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
@@ -168,7 +168,7 @@ public class BesideBenchmark {
     puts(RawGrpcEcho.OPERATIONS);
   }
 
-  /** One put after the other: its latencies, of which the 99th percentile matters. */
+  /** Runs one put at a time and samples the latency. The 99th percentile is the figure to watch. */
   @Benchmark
   @BenchmarkMode(Mode.SampleTime)
   public long one() {

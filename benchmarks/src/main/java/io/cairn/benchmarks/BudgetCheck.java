@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures each benchmark that has a budget, right after its baseline, and reports which budgets
- * are kept. The first look is brief. Later ones are long, and measure only what was over its budget
- * before, because other work on the machine disturbs single measurements, and what was far better
- * than its baseline, because then the baseline was measured wrong.
+ * are kept. The first round is brief. Later rounds are long, and repeat only two kinds of
+ * benchmarks. Those over budget are repeated because other work on the machine disturbs single
+ * measurements. Those far faster than their baseline are repeated because the baseline was probably
+ * measured wrong.
  */
 final class BudgetCheck {
 
@@ -22,9 +23,7 @@ final class BudgetCheck {
     Measurement measure(String benchmark) throws Exception;
   }
 
-  /**
-   * One brief look and three long ones must all find a budget broken before it counts as broken.
-   */
+  /** A budget counts as broken only if one brief round and three long ones all find it broken. */
   static final int MEASUREMENTS = 4;
 
   private static final String ROW = "%-46s %12s %10s %12s %10s %10s  %s%n";
@@ -35,7 +34,7 @@ final class BudgetCheck {
   private final int measurements;
 
   /**
-   * @param thorough measures in all looks but the first
+   * @param thorough measures in all rounds but the first
    * @param measurements the most measurements of a broken budget, including the first
    */
   BudgetCheck(Measurer brief, Measurer thorough, PrintStream out, int measurements) {
@@ -98,7 +97,10 @@ final class BudgetCheck {
     return new Round(again, broken);
   }
 
-  /** The comparisons of a subject come first, so that its baseline is measured just before it. */
+  /**
+   * Groups the budgets by subject. In each group, budgets with a baseline come first, so that the
+   * baseline is measured just before the subject.
+   */
   private static Iterable<List<Budget>> bySubject(List<Budget> budgets) {
     Map<String, List<Budget>> groups = new LinkedHashMap<>();
     for (Budget budget : budgets) {

@@ -48,7 +48,10 @@ final class ChildProcess implements AutoCloseable {
     return new ChildProcess(process, Integer.parseInt(line));
   }
 
-  /** Prints the port and waits until the input ends. {@code main} calls it once it serves. */
+  /**
+   * Prints the port and waits until the input ends. The child's {@code main} calls this method when
+   * it is ready to serve.
+   */
   static void serve(int port) throws IOException {
     System.out.println(port);
     while (System.in.read() >= 0) {}

@@ -91,7 +91,7 @@ public class ClientBenchmark {
         });
   }
 
-  /** Puts that the node decides on: the key must have the value that it always has here. */
+  /** Conditional puts. Each expects the one value that this benchmark always writes. */
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void conditionalPut() throws InterruptedException {

@@ -185,7 +185,10 @@ final class ClusterChanges {
     out.println(calls.row(name, (System.nanoTime() - began) / 1e9));
   }
 
-  /** A call that begins late because others are slow counts from when it was due. */
+  /**
+   * Sends calls at a constant rate. Latency is measured from the time a call was due, even if it
+   * starts late.
+   */
   private void load(AsyncCairnClient client, Calls calls, Semaphore stopped) {
     long pause = TimeUnit.SECONDS.toNanos(1) / callsASecond;
     byte[] value = new byte[VALUE_BYTES];
@@ -226,7 +229,7 @@ final class ClusterChanges {
                 .anyMatch(
                     shard ->
                         shard.getStart().toStringUtf8().equals(middle) && shard.getLeader() > 0));
-    TimeUnit.SECONDS.sleep(5); // its first calls, and what is done in the background
+    TimeUnit.SECONDS.sleep(5); // covers the new shard's first calls and background work
   }
 
   private void join(LocalCluster cluster) throws IOException, InterruptedException {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Writes to a file that is filled ahead, with one force for all writes that have gathered. This is
- * the least cost of a durable put in any store.
+ * Writes to a file that is pre-filled with zeros, with one force for all queued writes. This is the
+ * minimum cost of a durable put in any store.
  */
 final class GroupForce implements AutoCloseable {
   private static final int FILE_BYTES = 64 << 20;

@@ -26,7 +26,7 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
   private static final Pattern NAME =
       Pattern.compile("(?<method>(?<class>\\w+)\\.\\w+)(\\((?<parameters>\\w+=[^()]+)\\))?");
 
-  /** A brief look cuts longer warm-ups down to a second. Its JVM is warm already. */
+  /** A brief measurement shortens longer warm-ups to this time, because its JVM is already warm. */
   private static final long LONG_WARMUP_MILLIS = 1_000;
 
   private static final TimeValue BRIEF_ITERATION = TimeValue.milliseconds(150);
@@ -38,8 +38,8 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
   }
 
   /**
-   * Measures in this JVM, for at most some seconds each. A benchmark that fails has no numbers,
-   * which break every budget.
+   * Measures in this JVM, for at most a few seconds a benchmark. A benchmark that fails yields NaN,
+   * which breaks every budget.
    */
   static JmhMeasurer brief() {
     return new JmhMeasurer(true);

@@ -45,16 +45,19 @@ import org.openjdk.jmh.annotations.Warmup;
 public class JournalBenchmark {
   private static final int RECORDS = 20_000;
 
-  /** Space for all records of an iteration. A log fills ahead by its own size, up to a limit. */
+  /**
+   * Space for all records of an iteration. A log pre-fills as many bytes as it already holds, up to
+   * a limit.
+   */
   private static final int FILLED_BYTES = 7 << 20;
 
-  /** Ends the wait on a full disk, where the log is never filled ahead. */
+  /** The longest wait for the log to pre-fill its file. On a full disk it never does. */
   private static final Duration FILL_LIMIT = Duration.ofSeconds(60);
 
   private static final JournalOptions OPTIONS =
       new JournalOptions(64 << 20, 32 << 20, 0, 256 << 20, 64 << 20, 0);
 
-  /** A large first record, so that the log fills ahead like one that has been in use. */
+  /** A large first record, so that the log pre-fills as much space as one that has been in use. */
   private static final LogRecord FIRST =
       LogRecord.of(
           LogRecord.Type.DATA,

@@ -25,7 +25,7 @@ import org.openjdk.jmh.annotations.Warmup;
 /**
  * Appends a group of 64 puts as one record and forces it. The baselines force the same bytes,
  * written with the library alone or with one write to a plain file. A third baseline appends each
- * put as an entry of its own. All files are filled ahead.
+ * put as an entry of its own. All files are pre-filled with zeros.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -133,7 +133,7 @@ public class JournalForceBenchmark {
     }
   }
 
-  /** Fills the file one page at a time, as the log does; the reason is explained there. */
+  /** Fills the file one page at a time, as the log does; the log's code explains why. */
   static void fill(FileChannel channel, long start, long end) throws IOException {
     ByteBuffer zeros = ByteBuffer.allocateDirect(4096);
     for (long at = start; at < end; at += zeros.capacity()) {
@@ -161,7 +161,10 @@ public class JournalForceBenchmark {
     state.channel.force(false);
   }
 
-  /** The limit of a log alone: one entry of the library for each put, one force for 128 puts. */
+  /**
+   * The throughput limit of a bare log: one Chronicle Queue entry for each put, one force for 128
+   * puts.
+   */
   @Benchmark
   @OperationsPerInvocation(PUTS)
   public void rawAppend128AndForce(RawQueue state) throws IOException {

@@ -43,7 +43,7 @@ public final class LocalCluster implements AutoCloseable {
   private final List<CairnNode> nodes = new ArrayList<>();
   private final List<ChildProcess> processes = new ArrayList<>();
 
-  /** The settings of each process, to start it again. The first ones are those of node 1. */
+  /** The settings of each process, to start it again. Index 0 is node 1. */
   private final List<Map<String, String>> settings = new ArrayList<>();
 
   private final List<Integer> clientPorts = new ArrayList<>();
@@ -204,7 +204,7 @@ public final class LocalCluster implements AutoCloseable {
     return ask(nodes -> nodes.status(StatusRequest.getDefaultInstance())).getShardsList();
   }
 
-  /** True if each node says that the next one may be restarted. */
+  /** True if every node passes its health check, so that the next node may be restarted. */
   boolean isReady() {
     for (int port : clientPorts) {
       ManagedChannel channel =
@@ -266,7 +266,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Waits until all nodes are in sync. Returns the port at which clients call the first leader. */
+  /** Waits until all nodes are in sync. Returns the client port of the first shard's leader. */
   public int leaderPort() {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", clientPorts.get(0)).usePlaintext().build();
@@ -303,7 +303,8 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * True if the node answers. A new leader does after it has applied the first record of its epoch.
+   * True if the node answers a get. A new leader answers only after it has applied the first record
+   * of its epoch.
    */
   private static boolean serves(int port) {
     ManagedChannel channel =

@@ -61,7 +61,7 @@ public final class Main {
     }
     if (rest.size() <= 1 && command.equals("budgets")) {
       List<Budget> budgets = readBudgets(rest.isEmpty() ? "" : rest.get(0));
-      // The brief look must find a planted slowdown by itself.
+      // The brief round alone must find a planted slowdown.
       int measurements = Planted.Kind.asked() == Planted.Kind.NONE ? BudgetCheck.MEASUREMENTS : 1;
       JvmFlags.setProperties();
       BudgetCheck check =

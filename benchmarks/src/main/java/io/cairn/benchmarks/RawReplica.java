@@ -109,7 +109,7 @@ final class RawReplica implements AutoCloseable {
   private final List<StreamObserver<byte[]>> followers = new ArrayList<>();
   private final Thread thread = new Thread(this::run, "raw-replica");
 
-  /** The newest group on disk, of the leader and of each follower. */
+  /** For the leader and each follower, the number of the newest group on its disk. */
   private final long[] onDisk;
 
   private final Queue<Unconfirmed> unconfirmed = new ArrayDeque<>();

@@ -27,8 +27,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(1)
-// Long enough for the JVM to compile CRC32C to its intrinsic. Before, it takes fifteen times as
-// long.
+// Long enough for the JVM to compile CRC32C to its intrinsic. Until then, the CRC takes fifteen
+// times as long.
 @Warmup(iterations = 5, time = 500, timeUnit = TimeUnit.MILLISECONDS)
 @Measurement(iterations = 5, time = 300, timeUnit = TimeUnit.MILLISECONDS)
 public class RecordCodecBenchmark {

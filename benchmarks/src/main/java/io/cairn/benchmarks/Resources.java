@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Reads the text files that lie beside these classes. */
+/** Reads the text files that are packaged with these classes. */
 final class Resources {
   private Resources() {}
 

@@ -88,7 +88,7 @@ final class ShardCosts {
             status(cluster, "VmRSS") / 1024,
             megabytesOnDisk(cluster));
         IntSupplier any = () -> ThreadLocalRandom.current().nextInt(shards);
-        putFor(async, any, nodes * WARM_UP_SECONDS); // the nodes compile on the same processors
+        putFor(async, any, nodes * WARM_UP_SECONDS); // the nodes' JITs share the processors
         long inAll = putsPerSecond(async, any);
         long inOne = putsPerSecond(async, () -> 0);
         out.printf(Locale.ROOT, " %14d %15d", inAll, inOne);
@@ -164,7 +164,7 @@ final class ShardCosts {
         .reduce(Duration.ZERO, Duration::plus);
   }
 
-  /** Returns a number of Linux's {@code /proc/PID/status}, the mean of the nodes. */
+  /** Returns a field of Linux's {@code /proc/PID/status}, averaged over the nodes. */
   private long status(LocalCluster cluster, String name) throws IOException {
     long sum = 0;
     for (ProcessHandle process : cluster.processes()) {

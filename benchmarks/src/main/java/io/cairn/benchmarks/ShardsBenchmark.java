@@ -23,7 +23,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Transfers between two keys on three nodes: within a shard, and over two, beside single puts. */
+/**
+ * Transfers between two keys on three nodes, within one shard and across two. Single puts are
+ * measured for comparison.
+ */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -113,7 +113,7 @@ final class YcsbCommand {
     return properties.containsKey("cairn.endpoints");
   }
 
-  /** The phases that it runs, in this order. */
+  /** The phases to run, in order. */
   List<Phase> phases() {
     return List.copyOf(phases);
   }

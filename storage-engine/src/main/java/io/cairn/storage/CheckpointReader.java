@@ -17,7 +17,8 @@ import org.rocksdb.RocksDBException;
 final class CheckpointReader {
 
   /**
-   * Without a limit RocksDB reads the index of every file, while the calls of a divided shard wait.
+   * Limits the open files. Without a limit RocksDB reads the index of every file, and calls to a
+   * shard that is being divided would wait for that.
    */
   private static final int OPEN_FILES = 20;
 
@@ -44,7 +45,10 @@ final class CheckpointReader {
     }
   }
 
-  /** Deletes RocksDB's info logs, which are not part of the copy. Reading alone writes one. */
+  /**
+   * Deletes RocksDB's info logs, which are not part of the copy. Even a read-only open writes such
+   * a log.
+   */
   private static void deleteInfoLogs(Path directory) throws IOException {
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "LOG*")) {
       for (Path log : logs) {

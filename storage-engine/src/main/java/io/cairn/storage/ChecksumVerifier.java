@@ -12,7 +12,8 @@ import org.rocksdb.SstFileReader;
 
 /**
  * Reads a store's files again, bypassing every cache, and verifies the checksum of every block.
- * Enters the store for one file at a time, so that closing it need not wait for all files.
+ * Holds the store's {@link CloseGuard} for one file at a time, so that closing the store need not
+ * wait for all files.
  */
 final class ChecksumVerifier {
   private final RocksHandles handles;

@@ -1,7 +1,7 @@
 package io.cairn.storage;
 
 /**
- * The newest time that the store has {@linkplain StoreBatch#clock heard}.
+ * The latest time of the shard's clock that was {@linkplain StoreBatch#clock written} to the store.
  *
  * @param millis on the clock by which keys expire
  * @param wallMillis milliseconds since 1970 at that moment

@@ -18,7 +18,7 @@ final class KeyEstimate {
   private static final int SAMPLED_KEYS = 4096;
   private static final int MAX_PLACES = 16;
 
-  /** The sample leaves a place after skipping this many entries without a key. */
+  /** Sampling at one position stops after skipping this many old values and deletions. */
   private static final int MAX_SKIPPED = 4096;
 
   private final RocksHandles handles;
@@ -29,7 +29,9 @@ final class KeyEstimate {
     this.handles = handles;
   }
 
-  /** Exact if the store has few keys. The store must be entered. */
+  /**
+   * Returns the estimate, which is exact for few keys. Call it inside {@link RocksHandles#enter}.
+   */
   long estimate() throws RocksDBException {
     List<LiveFileMetaData> files =
         handles.db.getLiveFilesMetaData().stream()
@@ -50,7 +52,10 @@ final class KeyEstimate {
     return Math.round((double) entries * keys / Math.max(1, Math.max(keys, sampledEntries)));
   }
 
-  /** Returns the first key of the store and of some files. Files have about the same size. */
+  /**
+   * Returns the positions to sample at: the start of the store and the first keys of some files.
+   * They are evenly spread, because files have about the same size.
+   */
   private static List<byte[]> places(List<LiveFileMetaData> files) {
     List<byte[]> places = new ArrayList<>();
     places.add(new byte[] {StoreFormat.KEY_SPACE});
@@ -86,7 +91,7 @@ final class KeyEstimate {
       iterator.status();
       return true;
     } catch (RocksDBException stopped) {
-      // Too many entries without a key, or a damaged block. Reads and checks report the latter.
+      // Too many skipped entries, or a damaged block. Damage is reported by reads and checks.
       return false;
     }
   }

@@ -28,14 +28,14 @@ public interface KeyValueStore extends AutoCloseable {
   /**
    * Like {@link #get}, but never waits for the disk.
    *
-   * @return {@link StoredRecord#notCached()} if the answer is not in memory, and sometimes without
-   *     checking, after many misses in a row
+   * @return {@link StoredRecord#notCached()} if the answer is not in memory, and sometimes even if
+   *     it is: after many misses in a row, some calls do not look
    */
   @Nullable StoredRecord getCached(byte[] key);
 
   /**
    * Reads the keys in the given order from one snapshot. Holds one record at a time, so that the
-   * visitor can stop before there are too many.
+   * visitor can stop before the result grows too large.
    */
   void multiGet(List<byte[]> keys, MultiGetVisitor visitor);
 
@@ -50,9 +50,9 @@ public interface KeyValueStore extends AutoCloseable {
   StoreCursor scan(ScanRange range);
 
   /**
-   * Returns the next keys that were to expire by a time, earliest first.
+   * Returns the next deadlines up to and including {@code untilMillis}, earliest first.
    *
-   * @param after the last one of an earlier call; null to begin
+   * @param after the last deadline that the previous call returned; null for the first call
    */
   List<Deadline> deadlines(@Nullable Deadline after, long untilMillis, int limit);
 
@@ -77,8 +77,8 @@ public interface KeyValueStore extends AutoCloseable {
   long bytesIn(ScanRange range);
 
   /**
-   * Returns a key of the range with about half of its data before it. It need not exist. Returns
-   * null if no key has at least a quarter on both sides.
+   * Returns a key that divides the range's data about in half. The key need not exist in the store.
+   * Returns null if no key leaves at least a quarter of the data on each side.
    */
   byte @Nullable [] middleOrNull(ScanRange range);
 
@@ -111,7 +111,7 @@ public interface KeyValueStore extends AutoCloseable {
 
   StoreStatistics statistics();
 
-  /** Estimates the number of keys. Reads some thousand of them and may wait for the disk. */
+  /** Estimates the number of keys. Reads a few thousand of them and may wait for the disk. */
   long estimateKeys();
 
   /** Waits for running calls, writes memory to files and closes. Closing twice is allowed. */

@@ -63,7 +63,7 @@ final class NativeLibrary {
       }
       Files.delete(directory);
     } catch (IOException e) {
-      // The loader has already registered the file itself.
+      // RocksDB's loader has already marked the file for deletion at exit.
       directory.toFile().deleteOnExit();
     }
   }

@@ -16,17 +16,17 @@ import org.rocksdb.Slice;
  * of ranges, which it knows from its indexes, and reads only a few keys.
  */
 final class RangeSize {
-  /** Each step halves what is left, in 8 bytes of the keys at a time. */
+  /** Limits the binary search for the middle. Each step halves the range, using 8 key bytes. */
   private static final int MAX_STEPS = 256;
 
-  /** A part with a smaller share is not worth a division. */
+  /** A division is not worthwhile if one part would get less than this share of the data. */
   private static final double LEAST_SHARE = 0.25;
 
   private final RocksHandles handles;
   private final byte[] start;
   private final byte[] end;
 
-  /** The store must be entered. */
+  /** Use it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
   RangeSize(RocksHandles handles, ScanRange range) {
     this.handles = handles;
     start = StoreFormat.lowerBound(range.start());
@@ -115,8 +115,8 @@ final class RangeSize {
   }
 
   /**
-   * Returns the place in the middle between two others, as if the bytes after what they share were
-   * a number; null if there is none.
+   * Returns the key halfway between two keys; null if there is none. Treats the 8 bytes after their
+   * common prefix as a number.
    */
   static byte @Nullable [] betweenOrNull(byte[] low, byte[] high) {
     int shared = Arrays.mismatch(low, high);

@@ -204,8 +204,8 @@ final class RocksDbBatch implements StoreBatch {
   /**
    * Returns the batch with the applied offset as its last record. Valid until the next call.
    *
-   * <p>RocksDB accepts only whole arrays, so a record of log data fills the rest of a reused one.
-   * Log data is only for the write-ahead log and changes nothing in the store.
+   * <p>RocksDB accepts only whole arrays, so the rest of a reused array is padded with a "log data"
+   * record. Such a record is only for the write-ahead log and changes nothing in the store.
    */
   byte[] seal(long appliedOffset) {
     byte[] bytes = arrayFor(Math.addExact(position, OFFSET_BYTES + PADDING_HEAD_BYTES));

@@ -35,7 +35,7 @@ final class RocksDbCursor implements StoreCursor {
   private byte[] key = new byte[0];
   private @Nullable StoredRecord current;
 
-  /** The store must be entered. */
+  /** Call it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
   RocksDbCursor(RocksHandles handles, ScanRange range) throws RocksDBException {
     this.handles = handles;
     reverse = range.reverse();
@@ -148,7 +148,7 @@ final class RocksDbCursor implements StoreCursor {
     return appliedOffset;
   }
 
-  /** Does nothing if the store is closed, because that has closed its cursors. */
+  /** Does nothing if the store is closed, because closing the store also closes its cursors. */
   @Override
   public void close() {
     if (handles.tryEnter()) {

@@ -33,14 +33,15 @@ public final class RocksDbStore implements KeyValueStore {
   private static final ThreadLocal<ReadScratch> SCRATCH = ThreadLocal.withInitial(ReadScratch::new);
 
   /**
-   * After a miss, this many reads check the cache first. A check costs at most a third of an
-   * exception, so it pays if more than one in eight reads misses.
+   * After a cache miss, this many reads first check whether their block is cached. RocksDB
+   * otherwise reports a miss by an exception, which costs at least three times as much. The check
+   * pays off if more than one in eight reads misses.
    */
   private static final int CAREFUL_READS = 8;
 
   /**
-   * After this number of misses in a row, one read counts as a miss without a check; after twice as
-   * many, two. The check costs a fifth of a read from the system's file cache.
+   * For every this many misses in a row, one more read is reported as a miss without checking the
+   * cache. The check costs a fifth of a read from the system's file cache.
    */
   private static final int MISSES_PER_ASSUMED = 4;
 
@@ -59,7 +60,7 @@ public final class RocksDbStore implements KeyValueStore {
   /** Misses since the last cached read that found its answer. */
   private int missesInARow;
 
-  /** Number of cached reads that will be taken for misses without a check. */
+  /** Number of cached reads that will be reported as misses without checking the cache. */
   private int assumedMisses;
 
   private RocksDbStore(Path path, RocksHandles handles) {
@@ -138,9 +139,9 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   /**
-   * Returns true if the key may exist and its block is not in the cache. A get reports the same by
-   * an exception, which takes longer than reading the block. All other answers are left to a get,
-   * because this check reports a damaged key as absent.
+   * Returns true if the key may exist and its block is not in the cache. A get reports that case by
+   * an exception, which takes longer than reading the block. After false the caller must still do a
+   * get, because this check reports a damaged key as absent.
    */
   private boolean isOnDiskOnly(byte[] key) {
     ReadScratch scratch = SCRATCH.get();

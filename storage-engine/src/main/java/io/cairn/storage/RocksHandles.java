@@ -150,16 +150,16 @@ final class RocksHandles {
     guard.exit();
   }
 
-  /** The store must be entered. */
+  /** Flushes both column families and waits. Call it between {@link #enter} and {@link #exit}. */
   void flush() throws RocksDBException {
     refuseAfterBackgroundError();
     db.flush(flushOptions, List.of(data, meta));
   }
 
   /**
-   * Throws the error that has stopped RocksDB, if any; an empty write reveals it. A flush would
-   * instead be tried for one second and delay the recovery meanwhile. Frequent flushes would block
-   * it for minutes.
+   * Throws the error that has stopped RocksDB, if any; an empty write reveals it. Without this
+   * check, RocksDB would try the flush for one second and delay its own recovery meanwhile.
+   * Frequent flushes would block the recovery for minutes.
    */
   private void refuseAfterBackgroundError() throws RocksDBException {
     try (WriteBatch nothing = new WriteBatch()) {
@@ -171,7 +171,7 @@ final class RocksHandles {
     }
   }
 
-  /** Returns 0 if there is none. The store must be entered. */
+  /** Returns 0 if no offset is stored. Call it between {@link #enter} and {@link #exit}. */
   long readAppliedOffset(ReadOptions options) throws RocksDBException {
     byte[] value = db.get(meta, options, StoreFormat.APPLIED_KEY);
     if (value == null) {
@@ -183,7 +183,7 @@ final class RocksHandles {
     return (long) StoredValue.LONG.get(value, 0);
   }
 
-  /** Adds a cursor, which closes with the store at the latest. The store must be entered. */
+  /** Registers a cursor to be closed with the store. Call it after {@link #enter}. */
   void add(RocksDbCursor cursor) {
     cursors.add(cursor);
   }

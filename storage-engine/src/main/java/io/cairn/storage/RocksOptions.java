@@ -29,9 +29,9 @@ final class RocksOptions {
   private static final int MAX_RANGE_DELETES_IN_MEMORY = 100;
 
   /**
-   * The step by which write buffers grow. With RocksDB's own megabyte the buffers of some hundred
-   * stores use up all their memory while they are empty. Then each write is flushed to a file of
-   * its own.
+   * The step by which write buffers grow. With RocksDB's default of 1 MiB, the empty buffers of a
+   * few hundred stores use up all the shared memory. Then each write is flushed to a file of its
+   * own.
    */
   private static final int WRITE_BUFFER_STEP_BYTES = 64 << 10;
 
@@ -52,7 +52,7 @@ final class RocksOptions {
         .setMaxOpenFiles(options.maxOpenFiles())
         .setMaxBackgroundJobs(options.backgroundJobs())
         .setAvoidUnnecessaryBlockingIO(true)
-        .setAvoidFlushDuringShutdown(true) // close() has flushed before, to learn of a failure
+        .setAvoidFlushDuringShutdown(true) // close() flushes first, to detect a failure
         .setBytesPerSync(1 << 20)
         .setMaxManifestFileSize(MANIFEST_FILE_BYTES)
         .setManifestPreallocationSize(MANIFEST_PREALLOCATED_BYTES)

@@ -40,8 +40,8 @@ public interface StoreBatch extends AutoCloseable {
   void clock(long millis, long wallMillis);
 
   /**
-   * Every key that was to expire by this time has been deleted. So its {@link Deadline} is no
-   * longer needed.
+   * Deletes every {@link Deadline} up to and including this time. The keys that expired by then
+   * must already be deleted.
    */
   void forgetDeadlines(long untilMillis);
 

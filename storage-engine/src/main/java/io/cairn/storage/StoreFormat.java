@@ -54,13 +54,13 @@ final class StoreFormat {
     return end.length == 0 ? new byte[] {KEY_SPACE_END} : prefixed(end);
   }
 
-  /** Returns the place of the first deadline at this time. */
+  /** Returns the stored key at which the deadlines of this time begin. */
   static byte[] deadline(long millis) {
     return deadline(millis, new byte[0], 0);
   }
 
   /**
-   * @param extra bytes after the key, which are 0
+   * @param extra number of zero bytes to append; 1 gives the smallest stored key after this one
    */
   static byte[] deadline(long millis, byte[] key, int extra) {
     return ByteBuffer.allocate(DEADLINE_HEADER_BYTES + key.length + extra)

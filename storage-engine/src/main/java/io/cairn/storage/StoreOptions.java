@@ -9,8 +9,8 @@ import java.util.List;
  * @param blockCacheBytes node-wide: memory for blocks read from files, shared by all stores
  * @param writeBuffersBytes node-wide: memory for data that is not yet in files; above it, stores
  *     flush early
- * @param writeBufferBytes per store: memory filled between two flushes, and so what a restart after
- *     a crash replays from the log
+ * @param writeBufferBytes per store: memory filled between two flushes. A restart after a crash
+ *     replays this much from the log.
  * @param writeBufferNumber per store: write buffers being filled or flushed at once; if all are
  *     full, the store is BUSY
  * @param blockBytes size of a data block in a file, before compression

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *    1 u8  flags            bit 0: expiry present
  *    2 i64 version          offset of the operation that wrote it
  *   10 i64 modified         milliseconds since 1970
- *   18 i64 expiry           only with bit 0: milliseconds since 1970
+ *   18 i64 expiry           only with bit 0: milliseconds on the shard's clock
  *      value
  * </pre>
  *

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's twin for tests: it keeps the same promises without files. Its {@link Disk} survives a
- * crash; open another store on it to restart.
+ * An in-memory store for tests: it keeps the same promises without files. Its {@link Disk} survives
+ * a crash; open another store on it to restart.
  */
 public final class InMemoryStore implements KeyValueStore {
 
@@ -65,7 +65,7 @@ public final class InMemoryStore implements KeyValueStore {
     disk.open = false;
   }
 
-  /** Makes each {@link #apply} throw this exception; null ends that. */
+  /** Makes each {@link #apply} throw this exception; null makes it succeed again. */
   public synchronized void refuseApply(@Nullable StoreException exception) {
     refusal = exception;
   }

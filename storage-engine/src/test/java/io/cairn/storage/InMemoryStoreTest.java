@@ -1,6 +1,6 @@
 package io.cairn.storage;
 
-/** Runs the contract on the twin. */
+/** Runs the contract on the in-memory store. */
 class InMemoryStoreTest extends KeyValueStoreContract {
   private final InMemoryStore.Disk disk = new InMemoryStore.Disk();
 

@@ -461,7 +461,7 @@ abstract class KeyValueStoreContract {
   @Test
   void findsTheMiddleOfARange() {
     byte[] value = new byte[10_000];
-    Random random = new Random(1); // what it makes cannot be compressed
+    Random random = new Random(1); // random values cannot be compressed
     try (StoreBatch batch = store.newBatch()) {
       for (int i = 100; i < 900; i++) {
         random.nextBytes(value);

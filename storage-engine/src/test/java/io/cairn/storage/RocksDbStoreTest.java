@@ -16,7 +16,7 @@ class RocksDbStoreTest extends KeyValueStoreContract {
 
   @AfterEach
   void closeResources() {
-    // Runs before the store is closed, because an open store must outlive its resources.
+    // Runs before the store is closed, to check that resources may be closed first.
     resources.close();
     resources.close();
     assertThat(store).isNotNull();
@@ -36,7 +36,7 @@ class RocksDbStoreTest extends KeyValueStoreContract {
     ((RocksDbStore) running).crash();
   }
 
-  /** Else each write to any of them is flushed to a file of its own. */
+  /** If small stores used up the shared memory, each write would be flushed to its own file. */
   @Test
   void storesWithLittleDataTakeLittleOfTheSharedMemory() {
     StoreOptions usual = StoreTesting.SMALL;
@@ -68,7 +68,7 @@ class RocksDbStoreTest extends KeyValueStoreContract {
     }
   }
 
-  /** Also after a miss, when the store looks for further misses in another way. */
+  /** Includes the reads after a miss, for which the store checks the cache in a different way. */
   @Test
   void getCachedTellsWhatIsOnDiskFromWhatIsAbsent() {
     int keys = 200;

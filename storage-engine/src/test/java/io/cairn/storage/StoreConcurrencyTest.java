@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The store with several threads, with more load than it can take, and its memory allocation. */
+/** Tests the store with several threads and under overload, and how much memory it allocates. */
 class StoreConcurrencyTest {
   @TempDir Path directory;
   private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);

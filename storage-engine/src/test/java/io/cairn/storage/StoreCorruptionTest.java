@@ -101,7 +101,7 @@ class StoreCorruptionTest {
   }
 
   /**
-   * Reads in every way, with an empty cache. Returns 1 if damage was reported. Anything wrong fails
+   * Reads in every way, with an empty cache. Returns 1 if damage was reported. A wrong result fails
    * the test.
    */
   private static int readEverything(Path path) {
@@ -150,7 +150,7 @@ class StoreCorruptionTest {
         try {
           found = cursor.next();
         } catch (StoreException e) {
-          // Asked again, it must not report the end.
+          // A second call must throw again, and not report the end.
           assertThatThrownBy(cursor::next).isInstanceOf(StoreException.class);
           throw e;
         }
@@ -202,7 +202,7 @@ class StoreCorruptionTest {
           .hasMessageContaining(file.toString())
           .extracting(e -> ((StoreException) e).category())
           .isEqualTo(Category.CORRUPTION);
-      // An unreadable file need not be damaged.
+      // An unreadable file is a failure, but not corruption.
       Files.createDirectory(file);
       assertThatThrownBy(store::verifyChecksums)
           .isInstanceOf(StoreException.class)

@@ -55,7 +55,7 @@ class StoreModelProperties {
     }
   }
 
-  /** Applies one history to RocksDB, its twin and the map. */
+  /** Applies one history to RocksDB, the in-memory store and the map. */
   private static final class History {
     private final Path directory;
     private final StoreResources resources;

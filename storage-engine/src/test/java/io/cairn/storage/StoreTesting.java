@@ -55,7 +55,7 @@ final class StoreTesting {
     batch.deleteRange(array, 1, start.length, 1 + start.length, end.length);
   }
 
-  /** Puts one text and sets the applied offset to the one after its version. */
+  /** Puts one key and value, and sets the applied offset to {@code version + 1}. */
   static void apply(KeyValueStore store, String key, String value, long version) {
     try (StoreBatch batch = store.newBatch()) {
       put(batch, bytes(key), bytes(value), version);

@@ -69,8 +69,8 @@ class BudgetsIT {
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    // JMH keeps its lock there. In a shared directory, another benchmark would make this one end at
-    // once.
+    // JMH keeps its lock file in the temporary directory. If that were shared, another running
+    // benchmark would make this one exit at once.
     Path temporary = Files.createDirectories(Path.of("target", "tmp")).toAbsolutePath();
     command.add("-Djava.io.tmpdir=" + temporary);
     command.addAll(jvmArguments);

@@ -26,9 +26,9 @@ import site.ycsb.workloads.CoreWorkload;
  *
  * <p>An update of all fields is a put, which also creates a missing record. An update of some
  * fields reads the record, replaces these fields and puts it back. It holds the key's lock, so no
- * other write of this program comes between. Cairn has no conditional writes yet, so several
- * programs that update fields of the same records would lose some updates. Give each program its
- * own records, or update all fields ({@code writeallfields=true}).
+ * other write of this program comes between. This binding does not use conditional writes, so
+ * several programs that update fields of the same records would lose some updates. Give each
+ * program its own records, or update all fields ({@code writeallfields=true}).
  */
 public final class CairnDb extends DB {
   private static final Failures FAILURES = new Failures(System.err);

@@ -7,7 +7,10 @@ import java.util.Locale;
 /** One run of YCSB: it writes the records, or runs a workload on them. */
 public enum Phase {
   LOAD("a"),
-  /** Deletes the records first, because those that D has added would slow down the scans of E. */
+  /**
+   * Deletes the records first, because those added by workload D would slow down the scans of
+   * workload E.
+   */
   RELOAD("e"),
   A("a"),
   B("b"),

@@ -82,7 +82,7 @@ final class RecordFormat {
     return fields;
   }
 
-  /** Reads a length and checks that the rest of the record is as long. */
+  /** Reads a length and checks that at least so many bytes remain in the record. */
   private int readLength() throws MalformedException {
     int length = 0;
     for (int shift = 0; shift < 35 && position < record.length; shift += 7) {

@@ -15,8 +15,9 @@ import site.ycsb.DBException;
 import site.ycsb.workloads.CoreWorkload;
 
 /**
- * Runs YCSB's own client for a phase, in its own process: it measures from the start of a JVM,
- * keeps its measurements in static fields, and ends the process when done.
+ * Runs YCSB's own client for a phase, in a separate process. That is necessary because the client
+ * measures from the start of a JVM, keeps its measurements in static fields, and ends the process
+ * when done.
  */
 public final class YcsbRun {
   private static final int LOG_LINES = 20;

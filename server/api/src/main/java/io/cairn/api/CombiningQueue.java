@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Items for a stream that only one thread at a time may write to. The thread that adds an item also
  * writes what others add meanwhile, so no thread waits or hands over work. Items that arrive while
- * a message is built go into the next one. First in, first out.
+ * a message is built go into the next one. First in, first out. A <i>turn</i> is one run of the
+ * task that writes.
  */
 public final class CombiningQueue<T> {
   private final Runnable turn;
@@ -30,7 +31,9 @@ public final class CombiningQueue<T> {
     items.add(item);
   }
 
-  /** Runs a turn, or makes the thread that is running one run another. Any thread. */
+  /**
+   * Runs a turn. If another thread is running turns, that thread runs one more instead. Any thread.
+   */
   public void drain() {
     if (wanted.getAndIncrement() == 0) {
       takeTurns();
@@ -39,7 +42,7 @@ public final class CombiningQueue<T> {
 
   /**
    * Runs a task that may add and drain many times, then one turn for all of it. If another thread
-   * is running turns, that one does it.
+   * is running turns, that thread runs the turn.
    */
   public void gather(Runnable task) {
     boolean mine = wanted.getAndIncrement() == 0;

@@ -34,7 +34,7 @@ public enum Failure {
   ANSWER_TOO_LARGE(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** A queue or the budget of bytes in flight is full. */
   OVERLOADED(Status.Code.RESOURCE_EXHAUSTED, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(20)),
-  /** Not retryable, because disk space does not become free that soon. */
+  /** Not retryable, because disk space is rarely freed within the time of a retry. */
   DISK_FULL(Status.Code.RESOURCE_EXHAUSTED, WRITE_OUTCOME_NOT_APPLIED),
   /** The shard is recovering its log or opening its epoch. */
   NOT_SERVING(Status.Code.UNAVAILABLE, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(100)),
@@ -70,10 +70,10 @@ public enum Failure {
   INVALID_TTL(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** The node no longer has the changes after a cursor. Another one may still have them. */
   FEED_TRIMMED(Status.Code.OUT_OF_RANGE, WRITE_OUTCOME_NOT_APPLIED),
-  /** A change feed has changes that the cluster has given up. */
+  /** A change feed has delivered changes that the cluster has since discarded. */
   FEED_DIVERGED(Status.Code.OUT_OF_RANGE, WRITE_OUTCOME_NOT_APPLIED),
   INVALID_CURSOR(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
-  /** A transaction that can never be done as it is. The message says why. */
+  /** A transaction that can never succeed in this form. The message says why. */
   INVALID_TRANSACTION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** A transaction over several shards has locked a key, and is not decided yet. */
   TRANSACTION_PENDING(Status.Code.UNAVAILABLE, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(5)),
@@ -98,9 +98,9 @@ public enum Failure {
   CLIENT_CLOSED(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** In the client: the node belongs to another cluster than the one used so far. */
   OTHER_CLUSTER(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
-  /** In the client: others changed what a transaction had read, again and again. */
+  /** In the client: other writers kept changing the data that a transaction had read. */
   TRANSACTION_CONFLICT(Status.Code.ABORTED, WRITE_OUTCOME_NOT_APPLIED),
-  /** In the client: the lock that guards a transaction belongs to somebody else by now. */
+  /** In the client: the lock that guards a transaction is no longer held. */
   LOCK_LOST(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** In the client: a key or value is not well-formed text. */
   NOT_TEXT(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED);
@@ -148,7 +148,7 @@ public enum Failure {
     return retryDelay == null ? Duration.ZERO : retryDelay;
   }
 
-  /** True if a node answers with it. The others come from gRPC or the client. */
+  /** True if nodes send this failure. The others come from gRPC or the client. */
   public boolean isOnTheWire() {
     return compareTo(DEADLINE_EXCEEDED) < 0;
   }

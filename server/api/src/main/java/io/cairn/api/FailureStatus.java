@@ -61,7 +61,9 @@ public record FailureStatus(
         failure, message, failure.writeOutcome(), failure.retryDelay(), Map.of());
   }
 
-  /** Returns the same with another outcome, as for a clear that some shards had completed. */
+  /**
+   * Returns a copy with another outcome, for example for a clear that only some shards completed.
+   */
   public FailureStatus withWriteOutcome(WriteOutcome newWriteOutcome) {
     return new FailureStatus(failure, message, newWriteOutcome, retryDelay, metadata);
   }
@@ -83,7 +85,7 @@ public record FailureStatus(
     return StatusProto.toStatusRuntimeException(toStatus());
   }
 
-  /** Returns the same as one answer of a pipelined stream. */
+  /** Returns this failure as one answer of a pipelined stream. */
   public PipelineFailure toAnswer() {
     com.google.rpc.Status status = toStatus();
     return PipelineFailure.newBuilder()
@@ -123,7 +125,7 @@ public record FailureStatus(
   }
 
   /**
-   * Reads the status with which a call ended. If it has no reason of Cairn, the gRPC code
+   * Reads the status with which a call ended. If it carries no Cairn error reason, the gRPC code
    * determines the failure.
    */
   public static FailureStatus read(Status ended, @Nullable Metadata trailers) {

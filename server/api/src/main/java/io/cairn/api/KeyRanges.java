@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Divides all keys into ranges, one after the other. Each shard has a range. Immutable.
+ * Divides all keys into consecutive ranges. Each shard has a range. Immutable.
  *
- * <p>Keys compare as unsigned bytes. A range has its start and not its end, which is the start of
- * the next. An empty end is that of the last range, which has no upper bound.
+ * <p>Keys compare as unsigned bytes. A range includes its start and excludes its end, which is the
+ * start of the next range. The last range has an empty end, which means no upper bound.
  */
 public final class KeyRanges {
   private static final byte[] NO_BOUND = new byte[0];
@@ -60,9 +60,9 @@ public final class KeyRanges {
     return indexOf(key, 0, key.length);
   }
 
-  /** Does the same for a key that is a slice of an array. */
+  /** Like {@link #indexOf(byte[])}, for a key that is a slice of an array. */
   public int indexOf(byte[] array, int position, int length) {
-    int low = 0; // the start of this range is not behind the key
+    int low = 0; // the start of this range is at or before the key
     int high = starts.length;
     while (high - low > 1) {
       int middle = (low + high) >>> 1;

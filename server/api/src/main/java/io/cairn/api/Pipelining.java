@@ -13,7 +13,7 @@ public final class Pipelining {
 
   private Pipelining() {}
 
-  /** Returns the bytes that an operation counts until it is answered. */
+  /** Returns the size with which an operation counts towards the limit of unanswered bytes. */
   public static long bytesOf(PipelineOperation operation) {
     return (long) operation.getSerializedSize() + OPERATION_BYTES;
   }

@@ -11,8 +11,8 @@ public final class TxnKeys {
   private TxnKeys() {}
 
   /**
-   * Returns a key of a transaction. Its shard decides the transaction, so client and node choose
-   * the same.
+   * Returns the key whose shard decides the transaction. Client and node both use this method, so
+   * they choose the same shard.
    */
   public static ByteString deciding(TxnRequest request) {
     if (request.getChecksCount() > 0) {

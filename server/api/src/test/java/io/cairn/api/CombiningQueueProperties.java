@@ -23,7 +23,7 @@ class CombiningQueueProperties {
 
   /** Sends all items in turns, and checks that the turns never overlap. */
   private static final class Wire {
-    final List<Item> sent = new ArrayList<>(); // only used in turns, which publish it to each other
+    final List<Item> sent = new ArrayList<>(); // only used in turns, so it needs no lock
     final List<Integer> messages = new ArrayList<>();
     final CombiningQueue<Item> queue = new CombiningQueue<>(this::turn);
     private final AtomicInteger inside = new AtomicInteger();

@@ -35,7 +35,7 @@ class FailureStatusTest {
         .isEqualTo(FailureStatus.ofRead(failure, "Another."));
   }
 
-  /** Nobody would hear of an exception there. */
+  /** The client calls load() in the background, where an exception would go unnoticed. */
   @Test
   void loadsWhatAFailureNeeds() {
     assertThatCode(FailureStatus::load).doesNotThrowAnyException();

@@ -29,9 +29,9 @@ public final class ClassDataArchive {
   /**
    * Makes the archive, unless it exists or another process is making it.
    *
-   * @param args the archive's file, and the id of the Java and the application that can use it. The
-   *     id is written to a file beside the complete archive. An id without an archive means that
-   *     this Java cannot make one.
+   * @param args the archive's file, and an id that names the JVM and the installation that can use
+   *     it. The id is written to a file beside the complete archive. An id without an archive means
+   *     that this Java cannot make one.
    */
   public static void main(String[] args) throws IOException {
     Path archive = Path.of(args[0]);
@@ -53,7 +53,7 @@ public final class ClassDataArchive {
       }
       Files.createDirectory(training);
       try {
-        // The launcher checks whether this process runs, before it starts another one.
+        // Lets the launcher see that this process is running, so that it starts no second one.
         Files.writeString(training.resolve("pid"), ProcessHandle.current().pid() + "\n");
         ClassDataTraining.run(training);
         Path made = training.resolve("archive");

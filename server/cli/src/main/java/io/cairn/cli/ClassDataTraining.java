@@ -48,7 +48,7 @@ final class ClassDataTraining {
     runCluster(folder);
   }
 
-  /** Runs a cluster of two nodes. Only the first takes part in the agreement on the metadata. */
+  /** Runs a cluster of two nodes. Only the first is a member of the metadata quorum. */
   private static void runCluster(Path folder) throws IOException {
     String members = "1=127.0.0.1:" + freePort() + "/" + freePort();
     try (CairnNode first = startMember(folder, 1, members, "");

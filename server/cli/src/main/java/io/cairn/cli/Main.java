@@ -31,8 +31,8 @@ public final class Main {
   /** Runs one command line in this process and returns its exit code. */
   static int run(Shell shell, String... args) {
     CommandLine commandLine = commandLine(shell, args.length == 0 ? "" : args[0]);
-    // For help and version. Picocli itself would print a stack trace if it could not write to
-    // stdout.
+    // Buffers the output of help and version. Picocli itself would print a stack trace if it could
+    // not write to stdout.
     StringWriter printed = new StringWriter();
     commandLine.setOut(new PrintWriter(printed));
     try {

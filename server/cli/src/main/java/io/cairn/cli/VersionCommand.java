@@ -35,7 +35,7 @@ final class VersionCommand extends BaseCommand {
     return ExitCode.OK;
   }
 
-  /** From the jar's manifest; "development" when there is no jar. */
+  /** Returns the version from the jar's manifest; "development" when there is no jar. */
   static String number() {
     String version = VersionCommand.class.getPackage().getImplementationVersion();
     return version == null ? "development" : version;

@@ -268,7 +268,7 @@ class CommandsOnNodeTest {
     assertThat(run("exists", "a").exitCode()).isEqualTo(ExitCode.FAILED);
   }
 
-  /** An empty variable in a script would give such an argument. */
+  /** An empty variable in a script would give an empty argument. */
   @Test
   void clearRefusesAnEmptyRange() {
     run("put", "a", "1");

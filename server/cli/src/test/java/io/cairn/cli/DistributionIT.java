@@ -142,7 +142,9 @@ class DistributionIT {
     }
   }
 
-  /** Some libraries unpack files there, or create folders that they might need. */
+  /**
+   * Some libraries unpack files into the temporary folder, or create folders that they might need.
+   */
   @Test
   void aNodeLeavesNothingInTheTemporaryFolder() throws Exception {
     Path temporary = Files.createDirectory(folder.resolve("temporary"));
@@ -382,7 +384,7 @@ class DistributionIT {
     assumeTrue(isThere, "skipped: " + otherwise);
   }
 
-  /** Returns true if the command ends well, and prints its output otherwise. */
+  /** Returns true if the command succeeds, and prints its output otherwise. */
   private boolean ends(String... command) throws IOException, InterruptedException {
     Path out = folder.resolve("command.out");
     Process process;

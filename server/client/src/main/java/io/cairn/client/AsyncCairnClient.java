@@ -23,9 +23,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The asynchronous view of a {@link CairnClient}. No call ever blocks. If the client has as many
- * calls under way as it may, the future fails at once with a retryable {@link UnavailableException}
- * (TOO_MANY_OUTSTANDING). Waiting instead could block a thread that has to complete other calls.
+ * The asynchronous view of a {@link CairnClient}. No call ever blocks. If the client has reached
+ * its limit of outstanding calls, the future fails at once with a retryable {@link
+ * UnavailableException} (TOO_MANY_OUTSTANDING). Waiting instead could block a thread that has to
+ * complete other calls.
  *
  * <p>Futures complete on the connection's event loop. A failed one has a {@link CairnException}.
  * Functions that depend on a future must not block; give longer work to a pool of your own ({@code
@@ -236,7 +237,7 @@ public final class AsyncCairnClient {
                 .build());
   }
 
-  /** Does several writes together or not at all. Always STRONG. */
+  /** Applies several writes atomically. Always STRONG. */
   public CompletableFuture<TxnResult> txn(Txn txn) {
     TxnRequest request = txn.toWire();
     Route route = Route.toShardOf(client, TxnKeys.deciding(request).toByteArray(), true);
@@ -312,7 +313,7 @@ public final class AsyncCairnClient {
   /**
    * Sends a write of one key.
    *
-   * @param key nobody changes it
+   * @param key not copied, so it must not be changed
    * @param request makes the request of each attempt from its write id
    */
   private <Q, A, R> CompletableFuture<R> write(

@@ -11,8 +11,9 @@ final class Backoff {
   private Backoff() {}
 
   /**
-   * Returns a pause that doubles from 10 ms to 1 s, less a random part of up to one half, so that
-   * clients do not retry at the same moment. The pause that the node asked for is added.
+   * Returns a pause that doubles with each round, from 10 ms to 1 s. It is shortened by a random
+   * amount of up to half, so that clients do not retry at the same moment. The pause that the node
+   * asked for is added.
    *
    * @param round the number of pauses before this one
    * @param askedNanos the pause that the node asked for
@@ -20,7 +21,7 @@ final class Backoff {
    */
   static long delayNanos(int round, long askedNanos, double random) {
     long ceiling = Math.min(LARGEST_NANOS, FIRST_NANOS << Math.min(round, 20));
-    // Added, because the node asked all its clients for the same pause.
+    // Added rather than used as a minimum: the node asks all its clients for the same pause.
     return (long) (ceiling * (1 - random / 2)) + Math.max(0, askedNanos);
   }
 }

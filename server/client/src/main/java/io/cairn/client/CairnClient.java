@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * repetition. A call that fails for good throws a {@link CairnException}.
  *
  * <p>If the thread is interrupted, the call is cancelled and throws a {@code CairnException} with
- * the reason CANCELLED; the interrupt flag stays set. If the client has as many calls under way as
- * it may ({@link CairnClientBuilder#maxOutstanding}), a new call waits for its turn within its
- * deadline.
+ * the reason CANCELLED; the interrupt flag stays set. If the client has reached its limit of
+ * outstanding calls ({@link CairnClientBuilder#maxOutstanding}), a new call waits for its turn
+ * within its deadline.
  *
  * <p>A key has at least 1 byte and at most the node's limit, 64 KiB by default. A value may be
  * empty and has at most 1 MiB by default. Arrays are copied. Calls that name no {@link
@@ -41,7 +41,9 @@ public final class CairnClient implements AutoCloseable {
   private final ClientState client;
   private final AsyncCairnClient async;
 
-  /** The same calls for threads that wait for the answer, and can therefore wait to start. */
+  /**
+   * Serves the blocking methods. Its calls wait if too many are outstanding, instead of failing.
+   */
   private final AsyncCairnClient awaited;
 
   CairnClient(ClientState client) {
@@ -157,7 +159,7 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
-   * Does several writes together or not at all, and only if all checks hold. Always STRONG.
+   * Applies several writes atomically, and only if all checks hold. Always STRONG.
    *
    * @see Txn
    */
@@ -166,8 +168,8 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
-   * Runs a function as a transaction: what it reads, it reads at one moment, and what it writes
-   * happens at the same moment, or not at all (strict serializability).
+   * Runs a function as a transaction: all its reads and writes take effect at one moment, or not at
+   * all (strict serializability).
    *
    * <pre>{@code
    * client.transact(tx -> {
@@ -180,10 +182,10 @@ public final class CairnClient implements AutoCloseable {
    *
    * <p>If somebody else changes what the function has read, it runs again, so it must have no other
    * effects. An exception that it throws ends the transaction without a write. Nothing is locked
-   * while it runs, so a program that hangs hinders nobody.
+   * while it runs, so a program that hangs blocks nobody else.
    *
-   * @throws CairnException with the reason TRANSACTION_CONFLICT if others are faster again and
-   *     again, until the client's deadline
+   * @throws CairnException with the reason TRANSACTION_CONFLICT if the transaction keeps
+   *     conflicting with other writers until the client's deadline
    */
   public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
     return new Transactions(client, this).run(work);
@@ -238,7 +240,7 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
-   * Writes a key that is there as long as this program lives.
+   * Writes a key that exists as long as this program runs.
    *
    * @param ttl the time from the program's death until the key expires; at least 1 s in practice
    */
@@ -258,7 +260,7 @@ public final class CairnClient implements AutoCloseable {
 
   /**
    * Waits for a lock, but not for longer than {@code wait}, which may be zero. Returns null if
-   * somebody else has it until then.
+   * somebody else still holds the lock after that time.
    *
    * @see #lock
    */
@@ -271,7 +273,7 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
-   * Stands for election.
+   * Joins a leader election as a candidate.
    *
    * @param key of the lock that decides, which must have no other use
    * @param candidate the name that {@link Election#leaderOrNull} reports
@@ -306,7 +308,7 @@ public final class CairnClient implements AutoCloseable {
       return future.get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof CairnException cairn) {
-        cairn.fillInStackTrace(); // that of the caller instead of the event loop
+        cairn.fillInStackTrace(); // shows the caller's stack instead of the event loop's
         throw cairn;
       }
       throw new IllegalStateException("A call failed in an unexpected way.", e.getCause());

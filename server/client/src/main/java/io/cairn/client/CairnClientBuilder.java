@@ -80,8 +80,8 @@ public final class CairnClientBuilder {
 
   /**
    * Limits the age of the data of SESSION reads. They see all writes that were committed at least
-   * this long ago. Default: zero, which stands for any age, as long as the client's reads do not go
-   * back in time.
+   * this long ago. Default: zero, which means no limit. The client's reads never go back in time in
+   * either case.
    *
    * <p>Replicas learn about four times a second how new their data is, and under load more often.
    * With less than a second here, most reads go to the leader. So does the first read of data that
@@ -177,8 +177,8 @@ public final class CairnClientBuilder {
    * True if gets, puts and other calls with one answer share a stream to each node. When many are
    * under way, many travel in one message, which is cheaper. Default: true.
    *
-   * <p>With false each of them is a gRPC call of its own, so that a proxy can balance them. Large
-   * requests, and requests to a node that knows no such streams, are always calls of their own.
+   * <p>If false, each request is a separate gRPC call, so that a proxy can balance them. Large
+   * requests, and requests to a node that does not support such streams, are always separate calls.
    */
   public CairnClientBuilder pipelining(boolean on) {
     options =
@@ -195,8 +195,9 @@ public final class CairnClientBuilder {
 
   /**
    * True if the client has a network thread of its own, which ends when the client is closed. That
-   * suits commands, which then end sooner, and programs that unload their classes. Default: false,
-   * all clients of the process share threads, which end a second after the last client.
+   * suits command-line tools, which then exit sooner, and programs that unload their classes.
+   * Default: false, all clients of the process share threads, which end a second after the last
+   * client.
    */
   public CairnClientBuilder ownThread(boolean own) {
     ownThread = own;
@@ -227,7 +228,7 @@ public final class CairnClientBuilder {
     if (given != null) {
       Node only = new Node("the node", given, timer);
       only.channel();
-      // Every address leads to it.
+      // Every address maps to this one node.
       return new Nodes(List.of(only), address -> only, Network.shared());
     }
     EmbeddedNode here = embedded;

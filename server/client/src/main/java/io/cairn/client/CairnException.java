@@ -67,7 +67,7 @@ public class CairnException extends RuntimeException {
     };
   }
 
-  /** The same failure for a write of several shards, some of which have applied it. */
+  /** Returns this failure with an unknown outcome, for a write that only some shards applied. */
   CairnException asUnknown() {
     return of(
         new FailureStatus(

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * ask, an {@link Exchange} carries the request there and back, and the {@link RetryRule} decides
  * whether it may be sent again after a failure.
  *
- * <p>gRPC's own retries would not do. A write must number its attempts, another node must be tried
- * in turn, and a retry is safe or not depending on the outcome of the write, not only on the status
- * code.
+ * <p>gRPC's own retries are not enough. A write must number its attempts, and the nodes must be
+ * tried in turn. Whether a retry is safe depends on the outcome of the write, not only on the
+ * status code.
  *
  * <p>The attempts of a call never overlap, so its fields need no lock. Only {@code exchange} is
  * read by other threads. Answers are handled on the connection's event loop: a hand-over to a pool
- * would cost five times the throughput.
+ * would cut the throughput to a fifth.
  *
  * @param <Q> request
  * @param <A> answer of the node
@@ -175,7 +175,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     return Math.min(nanos, leftNanos());
   }
 
-  /** The rest of the call's deadline, at least 1. */
+  /** The time left until the call's deadline, at least 1 ns. */
   private long leftNanos() {
     long spentNanos = client.timer().nanoTime() - startNanos;
     return Math.max(1, client.options().deadline().toNanos() - spentNanos);
@@ -215,7 +215,10 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     retryOrFail(node, failure, cause);
   }
 
-  /** The node knows no streams and has not got the request. Repeats the attempt without one. */
+  /**
+   * Repeats the attempt as a separate call. The node does not support pipelined streams, so it has
+   * not received the request.
+   */
   void onNoStream(Node node) {
     endAttempt();
     sendTo(node);

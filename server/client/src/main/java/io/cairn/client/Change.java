@@ -22,7 +22,7 @@ public final class Change {
      * many changes as the cluster has shards.
      */
     RANGE_DELETE(ChangeType.CHANGE_TYPE_RANGE_DELETE),
-    /** No change, but a key as it was when the watch began with a copy. */
+    /** Not a change, but an entry of the initial copy with which the watch began. */
     ENTRY(ChangeType.CHANGE_TYPE_ENTRY);
 
     private final ChangeType wire;
@@ -85,7 +85,7 @@ public final class Change {
     return isGone() ? null : value.getData().toByteArray();
   }
 
-  /** True if the change deleted what it concerns. */
+  /** True if the change deleted its key or range. */
   public boolean isGone() {
     return type != Type.PUT && type != Type.ENTRY;
   }

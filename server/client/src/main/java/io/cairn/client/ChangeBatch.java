@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * Changes that arrived together. There may be none: then only the cursor has moved on.
  *
- * @param changes in the order in which they were committed, as far as they concern the same key
+ * @param changes the changes; those of the same key are in commit order
  * @param cursor the place after these changes, and after all earlier ones. A watch that begins
  *     {@linkplain WatchOptions#from from it} misses nothing and repeats nothing. A few bytes for
  *     each shard; not copied, so do not change it.

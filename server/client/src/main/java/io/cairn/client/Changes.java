@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The loop ends only when another thread closes the watch, or with a {@link CairnException}. If
- * a connection breaks, the watch continues at another node by itself, where it was. If no node can
- * be reached for as long as the client's deadline, reading throws an {@link UnavailableException};
- * it may be tried again.
+ * a connection breaks, the watch automatically resumes at another node, from the same place. If no
+ * node can be reached for as long as the client's deadline, reading throws an {@link
+ * UnavailableException}; it may be tried again.
  *
- * <p>A reader that is slow costs the node nothing: the changes wait in its log. If they have left
- * the log when they are needed, reading throws a {@code CairnException} with the reason
- * FEED_TRIMMED.
+ * <p>A reader that is slow costs the node nothing: the changes wait in the node's log. If they are
+ * trimmed from the log before they are read, reading throws a {@code CairnException} with the
+ * reason FEED_TRIMMED.
  */
 public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   private static final long LONGEST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -67,7 +67,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   }
 
   /**
-   * Waits for the next changes. They come at least each second, then perhaps without changes.
+   * Waits for the next batch. One arrives at least once a second, and may have no changes.
    *
    * @throws NoSuchElementException if the watch is closed
    */
@@ -91,7 +91,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     }
     long beganNanos = System.nanoTime();
     while (true) {
-      news.drainPermits(); // what comes from now on is noticed
+      news.drainPermits(); // any event from now on releases a new permit
       ChangeBatch batch = streams.pollOrNull();
       long leftNanos = nanos - (System.nanoTime() - beganNanos);
       if (batch != null || leftNanos <= 0 || streams.isClosed()) {
@@ -144,7 +144,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     };
   }
 
-  /** Ends the watch, also for a thread that waits. Closing twice is allowed. */
+  /** Ends the watch, and wakes a thread that is waiting for changes. Closing twice is allowed. */
   @Override
   public void close() {
     streams.close();

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys of a range. Each node is asked for what it leads, one after the other in key
- * order; mostly there is one. Each shard is cleared at one point of its own log.
+ * Deletes the keys of a range. The leaders are asked in key order, each for its part of the range.
+ * Usually one node leads all of it. Each shard is cleared at one point of its own log.
  */
 final class Clear extends CompletableFuture<@Nullable Void> {
   private final ClientState client;

@@ -33,7 +33,7 @@ record ClientOptions(
           true,
           Duration.ZERO);
 
-  /** Long enough for a slow sync of the disk, and short enough to leave a leader that hangs. */
+  /** Long enough for a slow sync of the disk, and short enough to give up on a hung leader. */
   private static final long FIRST_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   ClientOptions {

@@ -33,7 +33,7 @@ final class ClientState implements AutoCloseable {
       return !hasQueuedThreads() && tryAcquire();
     }
 
-    /** Takes a place even if none is free. */
+    /** Takes a permit even if none is free. */
     void take() {
       reducePermits(1);
     }
@@ -166,7 +166,7 @@ final class ClientState implements AutoCloseable {
     return waiting;
   }
 
-  /** Runs the listeners of watches, which may take long. Refuses them when the client is closed. */
+  /** Runs the listeners of watches, which may take long. Rejects tasks after {@link #close}. */
   Executor listeners() {
     return listeners;
   }

@@ -36,7 +36,7 @@ final class Cluster implements AutoCloseable {
 
   private volatile @Nullable ShardMap map;
 
-  /** A sentence on the last node that belonged to another cluster, for error messages. */
+  /** A sentence about the last node that belonged to another cluster, for error messages. */
   private volatile @Nullable String foreigner;
 
   private @Nullable CompletableFuture<ShardMap> fetching; // guarded by this
@@ -67,7 +67,8 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Fetches the map and continues with it, or with a failure when the time has passed.
+   * Fetches the map and passes it to {@code then}. Calls {@code otherwise} if the fetch fails or
+   * times out.
    *
    * @param nanos the longest time to wait
    */
@@ -101,7 +102,7 @@ final class Cluster implements AutoCloseable {
         String.valueOf((cause == null ? error : cause).getMessage()));
   }
 
-  /** Fetches the map while nobody waits for it. */
+  /** Fetches the map in the background. */
   @SuppressWarnings("FutureReturnValueIgnored") // calls that need the map are told by onMap
   void refresh() {
     fetch();
@@ -176,7 +177,7 @@ final class Cluster implements AutoCloseable {
     return adopted;
   }
 
-  /** Notes the offsets of further shards that an answer reports. */
+  /** Records the offsets that an answer reports for shards other than the one in its header. */
   void saw(List<Seen> further) {
     ShardMap known = map;
     if (known != null) {
@@ -216,7 +217,7 @@ final class Cluster implements AutoCloseable {
     return false;
   }
 
-  /** A sentence on a node of another cluster that the client met; null if it met none. */
+  /** A sentence about a node of another cluster that the client met; null if it met none. */
   @Nullable String foreignerOrNull() {
     return foreigner;
   }

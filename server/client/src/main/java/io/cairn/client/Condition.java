@@ -32,8 +32,8 @@ public final class Condition {
   /**
    * The key exists and nobody has written it since it had this version.
    *
-   * @param version at least 1, from the answer to a STRONG read or write. One from an EVENTUAL
-   *     answer may be given to another write after a failover.
+   * @param version at least 1, from the answer to a STRONG read or write. A version from an
+   *     EVENTUAL answer may be reused for another write after a failover.
    */
   public static Condition version(long version) {
     return new Condition(io.cairn.v1.Condition.newBuilder().setVersion(version));

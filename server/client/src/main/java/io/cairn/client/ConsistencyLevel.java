@@ -2,7 +2,7 @@ package io.cairn.client;
 
 import io.cairn.v1.Consistency;
 
-/** The promise of a write or a read. The default is {@link #STRONG}. */
+/** The guarantee of a write or a read. The default is {@link #STRONG}. */
 public enum ConsistencyLevel implements WriteOption {
   /**
    * A write is confirmed when every in-sync replica has it on disk and it is committed; from then

@@ -6,10 +6,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Ends the exchanges that are late. One task looks at all of them when the earliest deadline has
- * passed, because a timer for each would cost as much as sending the request. Thread-safe.
+ * Times out the exchanges that have passed their deadline. One task looks at all of them when the
+ * earliest deadline has passed, because a timer for each would cost as much as sending the request.
+ * Thread-safe.
  *
- * <p>Uses {@link System#nanoTime} and not the client's {@link Timer}, as gRPC's deadlines do.
+ * <p>Like gRPC's deadlines, it uses {@link System#nanoTime} and not the client's {@link Timer}.
  */
 final class Deadlines {
 

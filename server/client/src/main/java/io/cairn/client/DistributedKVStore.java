@@ -188,7 +188,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Runs a function as a transaction: what it reads and writes happens at one moment, or not at
+   * Runs a function as a transaction: all its reads and writes take effect at one moment, or not at
    * all.
    *
    * <pre>{@code
@@ -210,7 +210,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Does several writes together or not at all, and only if all checks hold.
+   * Applies several writes atomically, and only if all checks hold.
    *
    * @see Txn
    */
@@ -268,7 +268,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Writes a key that is there as long as this program lives.
+   * Writes a key that exists as long as this program runs.
    *
    * @param ttl the time from the program's death until the key expires; at least 1 s in practice
    */
@@ -288,14 +288,14 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /**
    * Waits for a lock, but not for longer than {@code wait}, which may be zero. Returns null if
-   * somebody else has it until then.
+   * somebody else still holds the lock after that time.
    */
   public @Nullable Lock tryLock(String name, Duration ttl, Duration wait) {
     return client.tryLock(Text.encode("name", name), ttl, wait);
   }
 
   /**
-   * Stands for election, in which one program at a time is chosen.
+   * Joins a leader election as a candidate. One program at a time is elected.
    *
    * @param name a key that has no other use
    * @param candidate the name that {@link Election#leaderOrNull} reports

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each candidate waits for the same {@link Lock} on a thread of its own. The one that gets it is
  * elected, and its function is called on that thread. It leads until the function returns or
- * throws; then another candidate is elected, and this one stands again. If the lock is lost
- * meanwhile, the thread is interrupted: stop then, because somebody else may lead already.
+ * throws; then another candidate is elected, and this one waits for the lock again. If the lock is
+ * lost meanwhile, the thread is interrupted: stop then, because somebody else may lead already.
  */
 public final class Election implements AutoCloseable {
   private static final Duration REST = Duration.ofMillis(100);
@@ -55,7 +55,7 @@ public final class Election implements AutoCloseable {
       String candidate,
       Duration ttl,
       Consumer<Lock> leads) {
-    WriteOption.expireAfter(ttl); // refuses a wrong one here
+    WriteOption.expireAfter(ttl); // rejects an invalid ttl on the caller's thread
     Election election = new Election(state, client, key, candidate, ttl, leads);
     election.thread.start();
     return election;
@@ -77,7 +77,7 @@ public final class Election implements AutoCloseable {
       } finally {
         lock = null;
       }
-      Thread.interrupted(); // that was for the function
+      Thread.interrupted(); // clears an interrupt that was meant for the function
     }
   }
 
@@ -85,7 +85,7 @@ public final class Election implements AutoCloseable {
     try {
       Thread.sleep(REST.toMillis());
     } catch (InterruptedException closedMeanwhile) {
-      // The loop looks.
+      // The loop in run() checks whether the election was closed.
     }
   }
 

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The nodes embedded in this process. Stores on the same data directory share one node, which stops
  * when the last of them is closed.
  *
- * <p>There is no shutdown hook. All hooks run at the same time, and one of the program may still
- * use its store. Nothing is lost if the JVM ends while a node runs: confirmed writes are on disk,
- * and the next start replays from the log what the store has not flushed.
+ * <p>There is no shutdown hook. All hooks run at the same time, and one of the program's own hooks
+ * may still use its store. Nothing is lost if the JVM ends while a node runs: confirmed writes are
+ * on disk, and the next start replays from the log what the store has not flushed.
  */
 final class EmbeddedNodes {
 
@@ -66,8 +66,8 @@ final class EmbeddedNodes {
       return Path.of(property);
     }
     Path ofCairn = Path.of(home, ".cairn");
-    // Java returns "?" for a user without an account. That would be a folder in whichever directory
-    // the program was started.
+    // Java returns "?" for a user without an account. That would be a path relative to the
+    // program's working directory.
     if (!ofCairn.isAbsolute() || !(Files.exists(ofCairn) || Files.isWritable(Path.of(home)))) {
       throw new IllegalStateException(
           "This user has no home directory that can be written ('"

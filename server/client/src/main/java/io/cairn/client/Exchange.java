@@ -9,16 +9,16 @@ interface Exchange {
 
   Node node();
 
-  /** Sends the request; called once. The exchange may end within. */
+  /** Sends the request; called once. The exchange may end before this returns. */
   void start();
 
   /** Ends the exchange with a failure, unless it has already ended. Any thread. */
   void cancel(String why);
 
-  /** The time on {@link System#nanoTime} at which it is late. */
+  /** The deadline, in terms of {@link System#nanoTime}. */
   long deadlineNanos();
 
-  /** True if it has ended or is known to be late. */
+  /** True if the exchange has ended or timed out. */
   boolean isOver();
 
   /** The deadline has passed. */

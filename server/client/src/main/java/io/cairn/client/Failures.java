@@ -58,7 +58,7 @@ final class Failures {
           FailureStatus.ofRead(
               Failure.UNIMPLEMENTED,
               node + " does not know the call: is it a Cairn node of this version?");
-      // A reason that only newer versions know. Its outcome and its retry delay still count.
+      // A reason that only newer versions know. Its outcome and its retry delay still apply.
       case UNRECOGNISED -> failure.withMessage(node + " answered " + failure.message());
       default -> failure;
     };
@@ -122,7 +122,7 @@ final class Failures {
   /**
    * Adds the number of attempts, and a warning if the outcome of a write is unknown.
    *
-   * @param foreigner a sentence on a node of another cluster that the client met; null if it met
+   * @param foreigner a sentence about a node of another cluster that the client met; null if it met
    *     none
    */
   static FailureStatus withStory(

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the cursor of a watch in a key of the store, as base64. One put at a time is under way, and
- * one a second at most.
+ * Keeps the cursor of a watch in a key of the store, as base64. At most one put is in progress at a
+ * time, and at most one starts per second.
  */
 final class KeptCursor {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -68,7 +68,7 @@ final class KeptCursor {
     }
   }
 
-  /** The watch has begun here. Returns when the cursor is kept, or cannot be. */
+  /** Stores the watch's first cursor. The future completes when the put has succeeded or failed. */
   synchronized CompletableFuture<?> begin(byte[] first) {
     cursor = first;
     return put();
@@ -77,7 +77,7 @@ final class KeptCursor {
   /** Notes that the program has processed these changes. */
   synchronized void onHandled(ChangeBatch batch) {
     cursor = batch.cursor();
-    // In a watch of all keys, the key of the cursor is a change, too.
+    // A watch of all keys also sees the writes of its own cursor, which must not count as new.
     isNew |= batch.changes().stream().anyMatch(change -> !Arrays.equals(change.key(), key));
     long sinceNanos = state.timer().nanoTime() - putNanos;
     if (put.isDone() && sinceNanos >= (isNew ? PAUSE_NANOS : QUIET_PAUSE_NANOS)) {
@@ -97,7 +97,7 @@ final class KeptCursor {
     return true;
   }
 
-  /** Returns when the newest cursor is kept, or cannot be. */
+  /** Stores the newest cursor if needed. The future completes when that has succeeded or failed. */
   synchronized CompletableFuture<?> end() {
     return put.thenCompose(earlier -> endOf());
   }

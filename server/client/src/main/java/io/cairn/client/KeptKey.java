@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A key that is there as long as this program lives, for example the address of a service:
+ * A key that exists as long as this program runs, for example the address of a service:
  *
  * <pre>{@code
  * KeptKey here = store.keep("service/search/7", "10.0.0.7:8080", ofSeconds(10));
@@ -30,7 +30,7 @@ public final class KeptKey implements AutoCloseable {
     this.ttl = ttl;
   }
 
-  /** Writes the key. Returns when it is there. */
+  /** Writes the key and schedules its renewal. Returns when the write is confirmed. */
   static KeptKey put(
       ClientState state, CairnClient client, byte[] key, byte[] value, Duration ttl) {
     KeptKey kept = new KeptKey(state, client, key.clone(), value.clone(), ttl);
@@ -59,7 +59,7 @@ public final class KeptKey implements AutoCloseable {
   }
 
   /**
-   * Deletes the key, unless somebody has changed it. Works also if the thread is interrupted. If no
+   * Deletes the key, unless somebody has changed it. Works even if the thread is interrupted. If no
    * node can be reached, the key expires. Closing twice is allowed.
    */
   @Override

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that at most one program holds at a time, for all that use the same cluster:
+ * A lock that at most one program holds at a time, among all programs that use the same cluster:
  *
  * <pre>{@code
  * try (Lock lock = store.lock("jobs/nightly", ofSeconds(10))) {
@@ -24,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  * has expired.
  *
  * <p><b>A lock can be lost</b>: if the program is paused, or reaches no node, for nearly as long as
- * the time to live. {@link #isHeld} tells, and {@link #whenLost} reports it. But a program that is
- * paused right after it has asked does not notice. So another system that must not take orders from
- * two holders needs the {@link #token}: each holder's is larger than those before, and the system
- * refuses a smaller one than it has seen (a fencing token).
+ * the time to live. {@link #isHeld} then returns false, and {@link #whenLost} completes. But a
+ * program that is paused right after checking does not notice. So an external system that must not
+ * accept requests from two holders needs the {@link #token} (a fencing token). Each holder's token
+ * is larger than all earlier ones, and the system must refuse a token that is smaller than one it
+ * has seen.
  *
- * <p>Thread-safe. Not reentrant: each call asks for the lock anew, also on the same thread.
+ * <p>Thread-safe. Not reentrant: each call competes for the lock, even on a thread that already
+ * holds it.
  */
 public final class Lock implements AutoCloseable {
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -45,7 +47,7 @@ public final class Lock implements AutoCloseable {
   private final long token;
   private final CompletableFuture<@Nullable Void> lost = new CompletableFuture<>();
 
-  /** On the client's monotonic clock. */
+  /** The time until which the lock counts as held, on the client's monotonic clock. */
   private volatile long heldUntilNanos;
 
   private volatile boolean closed;
@@ -70,7 +72,7 @@ public final class Lock implements AutoCloseable {
   /**
    * Waits for the lock.
    *
-   * @param holder shown to those who look at the key
+   * @param holder the holder's name, which is stored in the key's value
    * @return null after the timeout
    */
   static @Nullable Lock acquireOrNull(
@@ -137,7 +139,8 @@ public final class Lock implements AutoCloseable {
     for (long rest = nanos; rest > 0; rest = nanos - (System.nanoTime() - beganNanos)) {
       ChangeBatch batch = releases.next(Duration.ofNanos(rest));
       if (batch != null && !batch.changes().isEmpty()) {
-        // A renewal is a change, too. Then the next attempt tells how long the lock has left.
+        // A renewal is a change, too, but does not end the wait. The next attempt finds out how
+        // long the lock has left.
         boolean free = batch.changes().get(batch.changes().size() - 1).isGone();
         long jitter = ThreadLocalRandom.current().nextLong(JITTER_MILLIS);
         if (free) {
@@ -152,7 +155,7 @@ public final class Lock implements AutoCloseable {
     try {
       TimeUnit.NANOSECONDS.sleep(nanos);
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt(); // the next call fails with it
+      Thread.currentThread().interrupt(); // makes the next call fail
     }
   }
 
@@ -165,7 +168,7 @@ public final class Lock implements AutoCloseable {
     return owner;
   }
 
-  /** Returns the number of this holder's turn. Later holders of the lock have larger ones. */
+  /** Returns this holder's fencing token. Later holders of the lock have larger ones. */
   public long token() {
     return token;
   }
@@ -179,8 +182,8 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the lock is lost. It never does after {@link #close}. What
-   * depends on it runs on a thread of the client, and must not block.
+   * Returns a future that completes when the lock is lost. It never does after {@link #close}. Its
+   * callbacks run on a thread of the client, and must not block.
    */
   public CompletableFuture<@Nullable Void> whenLost() {
     return lost.copy();
@@ -225,7 +228,7 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
-   * Releases the lock, also if the thread is interrupted. If no node can be reached, the lock is
+   * Releases the lock, even if the thread is interrupted. If no node can be reached, the lock is
    * free when it expires. Closing twice is allowed.
    */
   @Override

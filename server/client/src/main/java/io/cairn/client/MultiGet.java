@@ -85,7 +85,7 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
   }
 
   /**
-   * @param groups the numbers of the keys of each part
+   * @param groups for each part, the indexes of its keys
    */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void send(Collection<List<Integer>> groups) {

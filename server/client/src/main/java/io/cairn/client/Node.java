@@ -75,8 +75,8 @@ final class Node {
 
   /**
    * Makes the exchange of one request, which the caller has to start. The request goes by the
-   * node's stream if the stream takes it, otherwise by a gRPC call of its own. In this process
-   * single calls are cheaper than a stream, and each thread does its own reads.
+   * node's stream if the stream takes it, otherwise by a gRPC call of its own. For an embedded
+   * node, single calls are cheaper than a stream, and each thread does its own reads.
    */
   <Q, A> Exchange exchange(
       boolean pipelining, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
@@ -112,7 +112,7 @@ final class Node {
       opened = new NodeStream(this);
       stream = opened;
     }
-    opened.open(); // without the lock, because the stream may end within
+    opened.open(); // without the lock, because the stream may end during this call
     return opened;
   }
 
@@ -122,8 +122,8 @@ final class Node {
 
   /**
    * Makes a gRPC call that does not belong to the caller's {@link Context}. If the caller itself
-   * serves a gRPC request, calls of that context would end with the request, and so would the
-   * stream that others share.
+   * serves a gRPC request, calls in its context would be cancelled when that request ends. That
+   * would include the shared stream.
    */
   <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
     Context callers = Context.ROOT.attach();
@@ -202,7 +202,10 @@ final class Node {
     }
   }
 
-  /** Returns the channel, which must be shut down without the lock, because calls end within. */
+  /**
+   * Marks the node as closed and returns its channel. The caller must shut the channel down outside
+   * the lock, because that runs the callbacks of its calls.
+   */
   private synchronized @Nullable ManagedChannel closeOrNull() {
     closed = true;
     return channel;

@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A pipelined stream to a node, from its start to its end. Thread-safe.
  *
- * <p>Batches form by themselves. An operation is sent at once if the network has taken the message
- * before. Otherwise it goes with the next message, as do operations that are added while answers
- * are handed out.
+ * <p>Batches form naturally. An operation is sent at once if the network has accepted the previous
+ * message. Otherwise it goes with the next message, as do operations that are added while answers
+ * are being delivered.
  *
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
- * wait here. Their number is limited by the calls that the client may have under way.
+ * wait here. Their number is limited by the client's limit of outstanding calls.
  */
 final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -47,8 +47,8 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private static final long MILLI_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /**
-   * The smallest threshold, so that the stream is not ready until the network has taken the whole
-   * message before. This is what makes batches.
+   * Uses the smallest on-ready threshold, so the stream is not ready until the network has accepted
+   * the whole previous message. This is what creates batches.
    */
   private static final CallOptions OPTIONS =
       CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()).withOnReadyThreshold(1);
@@ -139,7 +139,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     /** Called just before it is sent. Returns false if it has already ended. */
     boolean depart() {
-      departed = true; // before the check, so that a failure from now on takes it as sent
+      departed = true; // set first, so that any later failure treats the request as sent
       return !over;
     }
 
@@ -179,7 +179,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       }
     }
 
-    /** The node is not told. Its answer frees the bytes on the stream when it comes. */
+    /**
+     * Cancels only in the client. The node's answer frees the bytes on the stream when it comes.
+     */
     @Override
     public void cancel(String why) {
       if (endNow()) {
@@ -208,7 +210,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     }
   }
 
-  /** Sends what has gathered. The queue runs it on one thread at a time. */
+  /** Sends the queued operations. The queue runs this method on one thread at a time. */
   private void write() {
     End over = end;
     if (over != null) {
@@ -303,7 +305,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     outgoing.drain();
   }
 
-  /** Takes no more operations. The stream ends when all that it has are answered. */
+  /** Takes no more operations. The stream ends when all its operations are answered. */
   void retire() {
     retired = true;
     outgoing.drain();

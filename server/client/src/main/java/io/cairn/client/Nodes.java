@@ -13,13 +13,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that the client can talk to: the seeds, which the user named, and the nodes of the
- * cluster that these described. One of them is the preferred node. It gets the requests that any
- * node can answer, until it fails and the next in turn takes its place. Thread-safe.
+ * The nodes that the client can talk to: the seeds, which the user named, and the other nodes of
+ * the cluster, which it learned from the seeds. One of them is the preferred node. It gets the
+ * requests that any node can answer, until it fails and the next in turn takes its place.
+ * Thread-safe.
  */
 final class Nodes implements AutoCloseable {
 
-  /** Limits the addresses that are believed, because each one costs a channel. */
+  /** Limits the number of addresses that the client accepts, because each one costs a channel. */
   private static final int MAX_NODES = 256;
 
   private final List<Node> seeds;
@@ -46,7 +47,7 @@ final class Nodes implements AutoCloseable {
   private record Seed(Node node, String address) {}
 
   /**
-   * @param network what the nodes' channels use; closed after them
+   * @param network used by the nodes' channels; closed after them
    */
   Nodes(List<Node> seeds, Function<String, @Nullable Node> opener, Network network) {
     this.network = network;
@@ -135,8 +136,8 @@ final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Takes over the nodes of a cluster and drops all others except the seeds. If a seed reaches a
-   * node, the client keeps using the seed's address, because that one is known to work.
+   * Adopts the nodes of a cluster and drops all others except the seeds. If a seed reaches a node,
+   * the client keeps using the seed's address, because that one is known to work.
    *
    * @param addresses the addresses of the nodes by node id
    * @param from the node that described the cluster
@@ -146,7 +147,7 @@ final class Nodes implements AutoCloseable {
   Map<Integer, Node> adopt(Map<Integer, String> addresses, Node from, int fromId) {
     List<Node> left = new ArrayList<>();
     Map<Integer, Node> members = adopt(addresses, from, fromId, left);
-    left.forEach(Node::retire); // without the lock, because calls may end within
+    left.forEach(Node::retire); // without the lock, because retiring may run callbacks of calls
     return members;
   }
 

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  * continues at another node. At most two chunks wait here unread. The node sends the next one when
  * the caller has read one.
  *
- * <p>If the stream breaks, another one is opened after the last item that the caller got, from the
- * node that answers for the next keys by then.
+ * <p>If the stream breaks, another one is opened after the last item that the caller got, from
+ * whichever node then serves the next keys.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
- * up to 1 MB here and a place at its node.
+ * up to 1 MB here and a slot at its node.
  */
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
@@ -147,7 +147,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
-  /** The key behind which the scan continues. */
+  /** The key after which the scan continues. */
   private ByteString after() {
     T item = last;
     return ByteString.copyFrom(item == null ? options.after() : rpc.key().apply(item));
@@ -160,7 +160,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   @Override
   public boolean hasNext() {
     if (failed != null) {
-      throw failed; // again, so that the caller never takes the scan for complete
+      throw failed; // again, so that the caller never mistakes the scan for complete
     }
     while (next == null && !finished) {
       if (options.limit() > 0 && returned >= options.limit()) {
@@ -187,8 +187,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   /**
-   * Returns by shard the offset up to which the scan has seen everything; nothing for an empty
-   * range. If it was opened again, parts of it have seen more.
+   * Returns, for each shard, the offset below which the scan has seen every change. Empty for an
+   * empty range. If the scan was resumed, its later parts may have seen newer changes too.
    */
   Map<Integer, Long> readOffsets() {
     return readOffsets;
@@ -328,7 +328,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       onBroken(open.node, client.cluster().foreign(), null);
       return;
     }
-    if (header.getEpoch() > 0) { // it is of a shard
+    if (header.getEpoch() > 0) { // the chunk has a shard's header
       readOffsets.putIfAbsent(header.getShard(), rpc.readOffset().applyAsLong(message));
     }
     open.rest = rpc.rest().apply(message);
@@ -384,7 +384,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
             (failures - 1) / nodes, failure.retryDelay().toNanos(), client.random());
   }
 
-  /** Waits for a new map, so that the scan leaves a leader that hangs if there is a new one. */
+  /** Waits for a new shard map, so that the scan can move from a hung leader to its successor. */
   private void awaitMap() {
     try {
       var unusedMap = client.cluster().fetch().get(1, TimeUnit.SECONDS);

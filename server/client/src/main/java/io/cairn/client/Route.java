@@ -10,18 +10,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one call to its node: where each attempt goes, and how long to wait before the next.
+ * The routing of one call: where each attempt goes, and how long to wait before the next.
  *
  * <p>Requests that need the leader of a shard go to the node that the shard map names. If that node
- * does not lead, they follow its hint: the first time at once, later with pauses. If nobody knows
- * the leader, the map is fetched while the call waits. The call continues as soon as the map names
+ * does not lead, they follow its hint: the first time at once, later with pauses. If the leader is
+ * unknown, the map is fetched while the call waits. The call continues as soon as the map names
  * another node, or another call has found the leader.
  *
  * <p>All other requests go to the preferred node, and to the next in turn if that fails.
  */
 final class Route {
 
-  /** Stands for a shard where there is none. */
+  /** The shard number that means "no shard". */
   static final int NONE = -1;
 
   private final ClientState client;
@@ -53,14 +53,14 @@ final class Route {
   /**
    * To a node that has the shard of a key.
    *
-   * @param key nobody changes it
+   * @param key not copied, so it must not be changed
    * @param toLeader true if only the leader of the shard will do
    */
   static Route toShardOf(ClientState client, byte[] key, boolean toLeader) {
     return new Route(client, List.of(key), toLeader);
   }
 
-  /** To one node for several keys, which has the shards of all of them by the shard map. */
+  /** To a node that has the shards of all these keys, according to the shard map. */
   static Route toShardsOf(ClientState client, List<byte[]> keys, boolean toLeader) {
     return new Route(client, keys, toLeader);
   }
@@ -98,7 +98,7 @@ final class Route {
         : map().replica(shard(), client.nodes().nearest(lostNodes), lostNodes);
   }
 
-  /** True if the call must be divided: no other node may lead all of its shards. */
+  /** True if the call must be divided by shard, because its shards may have different leaders. */
   boolean fallsApart(FailureStatus failure) {
     return keys.size() > 1
         && failure.failure() == Failure.NOT_LEADER
@@ -145,7 +145,7 @@ final class Route {
     if (redirections == 1) {
       return 0;
     }
-    client.cluster().refresh(); // nodes that name each other know nothing
+    client.cluster().refresh(); // repeated redirects mean that the hints are stale
     soughtShard = toLeader ? shard() : NONE;
     return backoffNanos(failure);
   }
@@ -207,7 +207,7 @@ final class Route {
     return soughtShard;
   }
 
-  /** The leader that the map names has answered another call. */
+  /** Drops the last hint, because the leader in the map has answered another call. */
   void onLeaderFound() {
     named = null;
   }

@@ -58,7 +58,8 @@ record Rpc<Q, A, R extends @Nullable Object>(
    * The envelopes of request and answer on a pipelined stream.
    *
    * @param request puts the request into an operation
-   * @param answer takes the answer out of its envelope; returns null if that has another kind
+   * @param answer takes the answer out of its envelope; returns null if the envelope holds another
+   *     kind of answer
    */
   record Piped<Q, A>(
       BiConsumer<PipelineOperation.Builder, Q> request,

@@ -58,7 +58,7 @@ public record ScanOptions(
     return new ScanOptions(range, reverse, limit, newLevel, after);
   }
 
-  /** The same scan behind a key, such as the last one that an earlier scan returned. */
+  /** The same scan, starting after a key, such as the last one that an earlier scan returned. */
   public ScanOptions after(byte[] lastKey) {
     return new ScanOptions(range, reverse, limit, level, lastKey);
   }

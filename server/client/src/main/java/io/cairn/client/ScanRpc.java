@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param <A> chunk
  * @param <T> item of a chunk
  * @param header reads the header of a chunk, which only the first chunk of each shard has
- * @param readOffset reads up to which offset of that shard the scan sees the log
+ * @param readOffset reads the offset below which the scan sees all changes of that shard
  * @param items reads the items of a chunk, in order
- * @param rest reads what another node has to be asked for; null for nothing
+ * @param rest reads the range to request from another node; null for none
  * @param key reads the key of an item
  */
 record ScanRpc<Q, A, T>(

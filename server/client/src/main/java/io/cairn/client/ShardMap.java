@@ -73,12 +73,12 @@ final class ShardMap {
   private final @Nullable Shard[] byNumber;
   private final int keyChanges;
 
-  /** The shards that are gone, and those that have their keys now. */
+  /** Maps each merged shard to the shard that took over its keys. */
   private final Map<Integer, Integer> merged = new HashMap<>();
 
   /**
-   * By shard. All maps of a cluster share this object. It can have a shard that this map lacks: one
-   * that was made since, when another shard was divided.
+   * The progress of each shard, by number. All maps of a cluster share this object, so it may
+   * include a shard that a division created after this map was fetched.
    */
   private final Map<Integer, Progress> progress;
 
@@ -118,15 +118,15 @@ final class ShardMap {
       byKey.add(shard);
       byNumber[shard.number] = shard;
       if (known != null && !known.hasAll(shard.number, ranges, byKey.size() - 1)) {
-        // The client may have seen these keys in another shard. A replica that has this epoch has
-        // all of that.
+        // The client may have seen these keys in another shard. A replica that has reached this
+        // epoch has everything that the client saw there.
         raise(progress(shard.number).answeredEpoch, each.getEpoch());
       }
     }
     saw(answer);
   }
 
-  /** True if all keys of a range of a newer map belong to this shard here. */
+  /** True if all keys of a range of a newer map belong to the given shard in this map. */
   private boolean hasAll(int shard, KeyRanges newer, int index) {
     return shardOf(newer.start(index)) == shard && shardBefore(newer.end(index)) == shard;
   }
@@ -178,8 +178,8 @@ final class ShardMap {
   }
 
   /**
-   * Returns the shard that has taken over the keys of a merged one. Returns any other shard as it
-   * is.
+   * Returns the shard that has taken over the keys of a merged one. If the shard was not merged,
+   * returns the shard itself.
    */
   int heirOf(int shard) {
     int heir = shard;
@@ -247,12 +247,12 @@ final class ShardMap {
   }
 
   /**
-   * Learns from a node that does not lead the shard and names the leader. The map takes over the
-   * named leader if its epoch is newer, or if it has the same epoch and the map named the node that
-   * denies it.
+   * Learns from a node that does not lead the shard and names the leader. The map adopts the named
+   * leader if its epoch is newer. With the same epoch, it does so only if its current leader is
+   * {@code denied}.
    *
    * @param denied the node that does not lead the shard
-   * @param named the leader by its account; null if it knows none
+   * @param named the leader according to that node; null if it knows none
    * @return true if the map now names another leader than {@code denied}
    */
   boolean correct(int shard, Node denied, @Nullable Node named, long epoch) {

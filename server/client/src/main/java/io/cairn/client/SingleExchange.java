@@ -12,11 +12,11 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request by a gRPC call of its own.
+ * A request that is sent as a separate gRPC call.
  *
- * <p>The gRPC call has no deadline of its own, because that costs a quarter to a half of a get:
- * each side would need a timer, and the header with the deadline differs from call to call, so that
- * header compression could not work.
+ * <p>The gRPC call has no deadline of its own, because that would add 25 to 50% to the cost of a
+ * get. Each side would need a timer, and the deadline header would differ from call to call, which
+ * defeats header compression.
  *
  * <p>gRPC may report the end on another thread, or within {@code start}, before the request is sent
  * in full. Then the sending thread reports the end when it has finished sending. For the same

@@ -3,7 +3,7 @@ package io.cairn.client;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The real time, with a daemon thread that is there only while something waits for it. */
+/** A timer on the real clock. Its daemon thread exists only while tasks are scheduled. */
 final class SystemTimer implements Timer {
 
   private final ScheduledThreadPoolExecutor executor;

@@ -41,8 +41,8 @@ public final class TextChange {
   }
 
   /**
-   * Makes the same change in a map. A map that was empty when a watch with {@link
-   * WatchOptions#snapshotFirst} began is so kept equal to the store.
+   * Makes the same change in a map. This keeps the map equal to the watched keys, if it was empty
+   * when a watch with {@link WatchOptions#snapshotFirst} began.
    */
   public void applyTo(Map<String, String> copy) {
     String value = value();

@@ -75,8 +75,8 @@ public final class TextTransaction {
   }
 
   /**
-   * Writes only while the lock belongs to its holder. If somebody else has it by then, the
-   * transaction writes nothing and fails with the reason LOCK_LOST.
+   * Writes only if the lock is still held at the commit. Otherwise the transaction writes nothing
+   * and fails with the reason LOCK_LOST.
    */
   public void guardedBy(Lock lock) {
     transaction.guardedBy(lock);

@@ -81,7 +81,7 @@ public final class Transaction {
     return found.value == null ? null : found.value.value();
   }
 
-  /** If the value is no number, the node says so when the transaction ends. */
+  /** Adds to a decimal value. Throws if the value is not a whole number or the sum overflows. */
   private static byte[] sum(byte @Nullable [] stored, long delta) {
     try {
       long number = stored == null ? 0 : Long.parseLong(new String(stored, US_ASCII));
@@ -173,8 +173,8 @@ public final class Transaction {
   }
 
   /**
-   * Writes only while the lock belongs to its holder. If somebody else has it by then, the
-   * transaction writes nothing and fails with the reason LOCK_LOST.
+   * Writes only if the lock is still held at the commit. Otherwise the transaction writes nothing
+   * and fails with the reason LOCK_LOST.
    */
   public void guardedBy(Lock lock) {
     requireOpen();
@@ -188,7 +188,7 @@ public final class Transaction {
     }
   }
 
-  // The end, for Transactions
+  // Committing; used by Transactions
 
   void end() {
     ended = true;

@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs functions as transactions: reads as the function goes, and one request at its end that
- * checks what was read and writes (optimistic concurrency control). Nothing is locked meanwhile.
+ * Runs functions as transactions, with optimistic concurrency control. Reads go to the store while
+ * the function runs. At its end, one request checks the reads and applies the writes. Nothing is
+ * locked meanwhile.
  */
 final class Transactions {
   private final ClientState state;
@@ -37,7 +38,7 @@ final class Transactions {
       } catch (CairnException failed) {
         throw failed;
       } catch (RuntimeException thrown) {
-        result = // only if it has not seen half of what somebody else was changing
+        result = // rethrown only if the function's reads were consistent
             () -> {
               throw thrown;
             };
@@ -67,7 +68,10 @@ final class Transactions {
         : client.txn(transaction.request(withWrites));
   }
 
-  /** The first conflict costs no pause: mostly nobody else writes the same keys again so soon. */
+  /**
+   * Pauses before the next run, or throws if the deadline would pass. The first conflict has no
+   * pause, because the same keys are rarely written again so soon.
+   */
   private void pause(int conflicts, long beganNanos) {
     long pauseNanos = conflicts == 0 ? 0 : Backoff.delayNanos(conflicts - 1, 0, state.random());
     long spentNanos = state.timer().nanoTime() - beganNanos;
@@ -86,7 +90,7 @@ final class Transactions {
     try {
       TimeUnit.NANOSECONDS.sleep(pauseNanos);
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt(); // the next call fails with it
+      Thread.currentThread().interrupt(); // makes the next call fail
     }
   }
 }

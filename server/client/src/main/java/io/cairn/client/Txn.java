@@ -32,7 +32,7 @@ public final class Txn {
   private boolean hasEmptyKey;
   private int longestValue;
 
-  /** By shard, the offset from which on the log is searched for changes of scanned ranges. */
+  /** For each shard, the offset from which the log is searched for changes of scanned ranges. */
   private final Map<Integer, Long> unchangedSince = new TreeMap<>();
 
   /** Writes only if this holds for the key. */
@@ -90,8 +90,8 @@ public final class Txn {
   }
 
   /**
-   * Writes only while the lock belongs to its holder. So a program that was paused and has lost the
-   * lock writes nothing, even if it does not know.
+   * Writes only if the lock is still held. So a program that was paused and has lost the lock
+   * writes nothing, even if it does not know.
    */
   public Txn guardedBy(Lock lock) {
     return ifValue(lock.key(), lock.owner());

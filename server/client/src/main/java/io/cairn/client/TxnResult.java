@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param done true if all checks held and the writes are applied
  * @param failedCheck the number of the first check that did not hold, from 1 in the order in which
- *     they were added; 0 if all held, or if an earlier attempt of the same call had been decided
- *     and nobody knows any longer
+ *     they were added; 0 if all held, or if an earlier attempt of the same call had already been
+ *     decided and the number is no longer known
  * @param versions the version of each write, in their order; empty if nothing was written
  * @param found what each {@link Txn#get} found, in their order, with null for keys that did not
  *     exist

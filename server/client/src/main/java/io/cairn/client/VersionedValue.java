@@ -10,7 +10,7 @@ import java.util.Arrays;
  * @param version offset of the write in the log of the key's shard; grows with each write of the
  *     key
  * @param modifiedMillis time of the write in milliseconds since 1970, by the leader's clock
- * @param ttlMillis the key expires after about this time; 0 for never. Does not count for {@link
+ * @param ttlMillis approximate time left until the key expires; 0 for never. Ignored by {@link
  *     #equals}.
  */
 public record VersionedValue(byte[] value, long version, long modifiedMillis, long ttlMillis) {

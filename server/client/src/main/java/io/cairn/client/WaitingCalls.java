@@ -18,7 +18,7 @@ final class WaitingCalls {
   /** The pausing calls that have not found the leader of their shard, by shard. */
   private final Map<Integer, Set<Call<?, ?, ?>>> seeking = new ConcurrentHashMap<>();
 
-  /** Calls that are at a leader again which did not answer them in time before. It may hang. */
+  /** Calls that were sent to the leader again after a timeout. That leader may be hung. */
   private final Set<Call<?, ?, ?>> atSilentLeaders = ConcurrentHashMap.newKeySet();
 
   WaitingCalls(ClientState client) {
@@ -41,7 +41,7 @@ final class WaitingCalls {
     client.timer().schedule(() -> retry(call), pauseNanos);
     ShardMap map = client.cluster().mapOrNull();
     if (client.isClosed() || (map != null && route.awaitsLeader() && route.goesElsewhere(map))) {
-      retry(call); // it was added too late to be woken for that
+      retry(call); // the close or the new map came before the call was added
     }
   }
 
@@ -72,7 +72,8 @@ final class WaitingCalls {
 
   /**
    * Continues the calls whose shard has another leader in a new map. While others still wait for a
-   * leader, the map is fetched again from the next node, because this one may be cut off.
+   * leader, the map is fetched again from the next node, because the node just asked may be cut off
+   * from the cluster.
    */
   void onMap(ShardMap map) {
     Node asked = client.nodes().preferred();

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  * A watch that calls a listener. The listener gets one batch after the other, on a thread of the
  * client; it may take long, and may use the client.
  *
- * <p>If a connection breaks, the watch continues at another node by itself, where it was. It ends
- * when it or the client is closed, when the listener throws, or when it cannot continue, for
- * example because the listener was so slow that the changes have left the log. {@link #ended} tells
- * which. If nobody asks, an exception goes to the thread's uncaught exception handler, which prints
- * it by default.
+ * <p>If a connection breaks, the watch automatically resumes at another node, from the same place.
+ * It ends when it or the client is closed, when the listener throws, or when it cannot continue,
+ * for example because the listener was so slow that the changes have left the log. {@link #ended}
+ * reports the cause. If that method was never called, an exception goes to the thread's uncaught
+ * exception handler, which prints it by default.
  */
 public final class Watch implements AutoCloseable {
   private final WatchStreams streams;
@@ -27,7 +27,7 @@ public final class Watch implements AutoCloseable {
   private final CompletableFuture<Watch> begun = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
-  /** Counts the news since the last run. The thread that raises it from 0 begins the next. */
+  /** Counts notifications since the last run. The thread that raises it from 0 starts a run. */
   private final AtomicInteger news = new AtomicInteger();
 
   private volatile boolean isEndAwaited;
@@ -142,8 +142,8 @@ public final class Watch implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the watch has ended. It fails if the watch ended by
-   * itself, mostly with a {@link CairnException}.
+   * Returns a future that completes when the watch has ended. It fails if the watch ended without
+   * being closed, usually with a {@link CairnException}.
    */
   public CompletableFuture<@Nullable Void> ended() {
     isEndAwaited = true;

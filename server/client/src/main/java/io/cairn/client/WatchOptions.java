@@ -105,7 +105,8 @@ public final class WatchOptions {
   /**
    * Continues where another watch was.
    *
-   * @param newCursor of a {@link ChangeBatch}; the keys must be the same, or among them
+   * @param newCursor the cursor of a {@link ChangeBatch}; this watch must have the same keys as
+   *     that one, or a subset
    */
   public WatchOptions from(byte[] newCursor) {
     return new WatchOptions(request, newCursor.clone(), false, level, cursorKey);
@@ -118,8 +119,8 @@ public final class WatchOptions {
    *
    * <p>The cursor moves on when the program has taken the changes: when the listener has returned,
    * or when the next batch is asked for. It is written once a second. So after a crash, the changes
-   * of the last second come again. The log is not kept for it: a watch that comes back too late
-   * fails with FEED_TRIMMED. Then delete the key, and begin again.
+   * of the last second come again. The cursor does not keep the log from being trimmed: a watch
+   * that comes back too late fails with FEED_TRIMMED. Then delete the key, and begin again.
    *
    * @param newKey a key that has no other use; one program at a time should use it
    */

@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The place of a watch in each shard, after what its reader has taken. Not thread-safe.
  *
- * <p>Only the nodes know which keys a shard had there. When it was divided, they name the places in
- * both parts. A shard that was merged keeps its place until the watch has come to the merge in the
- * other one.
+ * <p>Only the nodes know which keys a shard had at a given place. If the shard was divided, they
+ * report a place for each part. A merged shard keeps its place until the watch reaches the merge in
+ * the shard that took over its keys.
  */
 final class WatchPlaces {
   private final TreeMap<Integer, FeedPlace> places = new TreeMap<>();
   private ByteString clusterId = ByteString.EMPTY;
 
-  /** The cluster's {@link ShardMap#keyChanges} when it named the places. */
+  /** The cluster's {@link ShardMap#keyChanges} at the time the places were reported. */
   private int keyChanges;
 
   /** Adopts the places of a cursor, and returns their shards. */
@@ -39,7 +39,7 @@ final class WatchPlaces {
     shards.forEach(places::remove);
   }
 
-  /** True if the places were named after a division or merge that the map lacks. */
+  /** True if the places reflect a division or merge that the map does not have yet. */
   boolean areNewerThan(ShardMap map) {
     return map.keyChanges() < keyChanges;
   }
@@ -70,7 +70,10 @@ final class WatchPlaces {
     return needed;
   }
 
-  /** Returns the shard with a place that has or had the keys of this one, or {@link Route#NONE}. */
+  /**
+   * Returns this shard if it has a place, otherwise the nearest shard with a place from which it
+   * was divided. Returns {@link Route#NONE} if there is none.
+   */
   private int placeOf(ShardMap map, int shard) {
     int known = shard;
     while (known != Route.NONE && !places.containsKey(known)) {

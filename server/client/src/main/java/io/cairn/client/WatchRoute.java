@@ -17,7 +17,7 @@ final class WatchRoute {
   private final ClientState client;
   private final WatchOptions options;
 
-  /** The nodes that have failed since a stream has begun. */
+  /** The nodes that have failed since a stream last started or the last pause. */
   private final Set<Node> avoided = new HashSet<>();
 
   /** By shard, the nodes that cannot continue the watch, although others may. */

@@ -30,16 +30,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams of one watch. Mostly it is one stream; with several leaders, each sends the changes
- * of its shards. If a stream breaks, another node continues where it was. The watch knows its place
- * in each shard, behind the last message that its reader has taken. So nothing is lost or repeated.
+ * The streams of one watch. Usually there is one stream; with several leaders, each sends the
+ * changes of its shards. If a stream breaks, another node continues where it was. The watch knows
+ * its place in each shard, after the last message that its reader has taken. So nothing is lost or
+ * repeated.
  *
- * <p>No method waits. The reader polls when it was told that there is news. Thread-safe.
+ * <p>No method blocks. The reader polls after {@code onNews} has run. Thread-safe.
  */
 final class WatchStreams implements AutoCloseable {
   private static final int MESSAGES_AHEAD = 2;
 
-  /** The node shows a sign of life each second. */
+  /** The node sends a message at least once a second. */
   private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long SILENCE_NANOS = 3 * HEARTBEAT_NANOS;
@@ -91,7 +92,7 @@ final class WatchStreams implements AutoCloseable {
   private final class Stream extends ClientCall.Listener<WatchResponse> {
     private final Node node;
 
-    /** The keys with which it begins; empty if the watch had a place in its shards. */
+    /** The key ranges of a new stream; empty if the stream resumes from a cursor. */
     private final List<KeyRange> ranges;
 
     /** The shards that the stream's newest message names. */
@@ -319,7 +320,7 @@ final class WatchStreams implements AutoCloseable {
 
   private void onEnd(Stream stream, FailureStatus failure) {
     open.remove(stream);
-    stream.call.cancel("The watch continues at another node.", null); // the node may only hang
+    stream.call.cancel("The watch continues at another node.", null); // the call may still be open
     early.removeIf(message -> message.stream == stream); // they will come again
     if (stream.begun || stream.ranges.isEmpty()) {
       missing.addAll(stream.shards);
@@ -352,7 +353,10 @@ final class WatchStreams implements AutoCloseable {
     }
   }
 
-  /** Without all shards the client cannot know which places of the cursor it needs. */
+  /**
+   * Fetches a newer map. Without all shards, the client cannot know which places of the cursor it
+   * needs.
+   */
   private void onOldMap() {
     route.onFailure(
         FailureStatus.ofRead(
@@ -461,7 +465,7 @@ final class WatchStreams implements AutoCloseable {
     return options.copies() ? request.setSnapshot(true) : request.setNow(true);
   }
 
-  /** Tries all again after a pause, unless no node can have what the watch needs. */
+  /** Tries all nodes again after a pause, unless no node can have what the watch needs. */
   private void onNoNode(ShardMap map, int shard) {
     FailureStatus failure = route.finalFailureOrNull(map, shard);
     if (failure != null) {
@@ -470,7 +474,7 @@ final class WatchStreams implements AutoCloseable {
     client.timer().schedule(onNews, route.pause());
   }
 
-  /** Leaves nodes that hang. Runs on the timer, because the reader may wait. */
+  /** Ends the streams of silent nodes. Runs on the timer, because the reader may be blocked. */
   private void watchForSilence() {
     boolean anySilent = false;
     synchronized (this) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All attempts have the same client id and sequence. While every earlier attempt was certainly
  * refused, the next one counts as the first again and carries the newest offset that the client has
- * seen. From the first doubtful attempt on, the offset stays and the attempts are counted.
+ * seen. Once an attempt may have been applied, the offset stays fixed and the attempt number grows.
  */
 final class Write {
 
@@ -37,7 +37,7 @@ final class Write {
    *
    * @param keyBytes of the longest key; 0 if one is empty
    * @param valueBytes of the longest value
-   * @param requestBytes of the whole request; 0 if no request within the other limits is too large
+   * @param requestBytes of the whole request; 0 if the other limits already keep it small enough
    */
   Write(ClientState client, int keyBytes, int valueBytes, int requestBytes) {
     this.requestBytes = requestBytes;

@@ -7,8 +7,8 @@ public sealed interface WriteOption permits ConsistencyLevel, TimeToLive {
 
   /**
    * The key expires after this time, unless it is written again before. It then looks as if
-   * somebody had deleted it, usually within half a second, and never too early. Neither a failover
-   * nor a clock that is set makes a difference.
+   * somebody had deleted it, usually within half a second, and never too early. Failovers and
+   * changes of the system clock do not affect this.
    *
    * @param ttl at least a millisecond; at most 10 years
    */

@@ -3,7 +3,7 @@ package io.cairn.client;
 import java.time.Duration;
 
 /**
- * The options of one write together.
+ * The combined options of one write.
  *
  * @param ttlMillis 0 for a key that does not expire
  */
@@ -28,7 +28,7 @@ record WriteOptions(ConsistencyLevel level, long ttlMillis) {
     return new WriteOptions(level == null ? defaultLevel : level, ttl == null ? 0 : ttl.toMillis());
   }
 
-  /** The options of a write that depends on what its key has. */
+  /** The options of a write that depends on the key's current value. */
   static WriteOptions ofStrong(WriteOption... options) {
     WriteOptions all = of(ConsistencyLevel.STRONG, options);
     if (all.level != ConsistencyLevel.STRONG) {

@@ -86,7 +86,7 @@ class CairnClientTest {
 
       fixture.client.get(KEY, ConsistencyLevel.EVENTUAL);
 
-      // 10 ms and 20 ms, less the quarter that a random number of 0.5 takes
+      // 10 ms and 20 ms, each shortened by a quarter because the random number is 0.5
       assertThat(fixture.timer.delaysNanos).containsExactly(0L, 7_500_000L, 0L, 15_000_000L);
     }
   }

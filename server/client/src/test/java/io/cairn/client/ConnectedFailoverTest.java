@@ -103,7 +103,7 @@ class ConnectedFailoverTest {
     store.put("a", "c");
 
     assertThat(Duration.ofNanos(System.nanoTime() - beganNanos))
-        .isBetween(Duration.ofMillis(900), Duration.ofMillis(2900)); // the second would take 2 s
+        .isBetween(Duration.ofMillis(900), Duration.ofMillis(2900)); // a second timeout adds 2 s
     assertThat(cluster.nodes.get(1).applied).isEqualTo(1);
     assertThat(cluster.nodes.get(1).writeIds.get(0).getAttempt()).isGreaterThan(1);
     assertThat(store.get("a", ConsistencyLevel.EVENTUAL)).isEqualTo("c");

@@ -106,12 +106,12 @@ class FailoverTest {
 
     client.put(KEY, VALUE);
 
-    assertThat(requests(1)).isZero(); // it may be dead, and a wait for it takes a second
+    assertThat(requests(1)).isZero(); // node1 may be dead, and waiting for it takes a second
     assertThat(requests(2)).isEqualTo(3);
     assertThat(fixture.timer.delaysNanos.get(1)).isPositive();
   }
 
-  /** The key belongs to a newer shard, whose leader need not lead the one that the map has. */
+  /** The key belongs to a newer shard, whose leader need not lead the shard in the client's map. */
   @Test
   void aRedirectionWithinAnotherShardDoesNotChangeTheMap() {
     client.put(KEY, VALUE);
@@ -385,7 +385,7 @@ class FailoverTest {
         .hasMessageStartingWith("The node says NOT_ENOUGH_REPLICAS. Tried ");
   }
 
-  /** The pauses grow to a second, and a leader may come in the last one. */
+  /** The pauses grow to a second, and a leader may be elected during the last pause. */
   @Test
   void aCallWithoutALeaderUsesItsWholeDeadline() {
     node(0).faults.addAll(Collections.nCopies(1000, FakeNode.refuse(Failure.NOT_SERVING)));

@@ -64,7 +64,7 @@ final class FakeCluster {
     version++;
   }
 
-  /** Changes a key and tells the change feeds; a null value deletes it. */
+  /** Changes a key and notifies the change feeds; a null value deletes it. */
   void change(ByteString key, @Nullable Value value) {
     if (value == null) {
       data.remove(key);

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change feed of a fake node. It sends one change a message. All nodes of a cluster have the
+ * The change feed of a fake node. It sends one change per message. All nodes of a cluster have the
  * same log, for all shards together.
  */
 final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
@@ -41,7 +41,7 @@ final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
   private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
   final List<WatchRequest> requests = new CopyOnWriteArrayList<>();
 
-  /** How the next subscriptions end, instead of beginning. */
+  /** The failures with which the next subscriptions are refused. */
   final Queue<FailureStatus> refusals = new ConcurrentLinkedQueue<>();
 
   FakeFeed(FakeNode node) {

@@ -195,7 +195,7 @@ final class FakeNode implements AutoCloseable {
    * The part of a range that this node serves, beginning with the first shard.
    *
    * @param notLeader null unless another node has to be asked for the first shard
-   * @param rest null unless another node has to be asked for it
+   * @param rest the range to request from another node; null for none
    */
   private record Served(
       NavigableMap<ByteString, Value> entries,
@@ -483,7 +483,7 @@ final class FakeNode implements AutoCloseable {
     return chunks;
   }
 
-  /** Sends as fast as the client takes them, as the real node does. */
+  /** Sends the chunks as fast as the client takes them, as the real node does. */
   private <A> void stream(
       List<A> chunks, @Nullable FailureStatus notLeader, ServerCallStreamObserver<A> caller) {
     if (notLeader != null) {

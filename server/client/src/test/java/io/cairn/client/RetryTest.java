@@ -161,7 +161,7 @@ class RetryTest {
           now++;
           largest = Math.max(largest, now);
           whileSending.run();
-          super.halfClose(); // the fake node answers within
+          super.halfClose(); // the fake node answers during this call
           now--;
         }
       };

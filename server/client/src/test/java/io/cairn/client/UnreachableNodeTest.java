@@ -119,7 +119,7 @@ class UnreachableNodeTest {
       down();
       assertNotApplied(client); // gRPC keeps the request while it tries to connect
       awaitThatGrpcKnows();
-      assertNotApplied(client); // gRPC does not even take it
+      assertNotApplied(client); // gRPC now rejects the request at once
     }
     assertThat(lastWriteIds()).isEmpty();
   }

@@ -57,7 +57,7 @@ public final class CairnMember implements EmbeddedNode {
 
   /**
    * The settings of a member. Their names, values and defaults are those of the configuration file.
-   * A setting given here comes before its environment variable, which comes before the file.
+   * A setting given here overrides its environment variable, which overrides the file.
    *
    * <p>Three defaults differ from those of {@code cairn start}, because the process belongs to the
    * program: {@code metrics-listen} is off, and {@code storage.block-cache} and {@code
@@ -85,7 +85,7 @@ public final class CairnMember implements EmbeddedNode {
       return set("node-id", Integer.toString(id));
     }
 
-    /** Sets {@code listen}, where clients and other members' programs call this one. */
+    /** Sets {@code listen}, the address that clients and other members' programs call. */
     public Builder listen(String address) {
       return set("listen", address);
     }
@@ -139,7 +139,7 @@ public final class CairnMember implements EmbeddedNode {
         MemoryPlan.embeddedBlockCacheBytes(MemoryPlan.machineBytes()) + "B");
   }
 
-  /** Starts a node by itself that only this process can call. */
+  /** Starts a standalone node that only this process can call. */
   static EmbeddedNode startAlone(Path dataDirectory) {
     return inProgram(
         () -> {
@@ -167,18 +167,14 @@ public final class CairnMember implements EmbeddedNode {
     }
   }
 
-  /**
-   * Makes a store that uses this member. The program closes it, at the latest by closing the
-   * member.
-   */
+  /** Creates a store that uses this member. Closing the member also closes the store. */
   public DistributedKVStore store() {
     return DistributedKVStore.over(client());
   }
 
   /**
-   * Makes a client that uses this member. The program closes it, at the latest by closing the
-   * member. For other settings of the client, use {@link
-   * io.cairn.client.CairnClientBuilder#embedded}.
+   * Creates a client that uses this member. Closing the member also closes the client. For other
+   * settings of the client, use {@link io.cairn.client.CairnClientBuilder#embedded}.
    */
   public synchronized CairnClient client() {
     CairnClient client = CairnClient.builder().embedded(this).build();

@@ -336,7 +336,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     admission.close();
     health = NodeHealth.NODE_HEALTH_STOPPING;
     healthBoard.notServing();
-    // Leaves first, because clients decide how long their calls take.
+    // Hands over the shards before waiting for calls, which clients can keep open for any time.
     cluster().leave(Math.min(HAND_OVER_MILLIS, parts.drainMillisLeft()));
     awaitAnswers(parts.drainMillisLeft());
   }

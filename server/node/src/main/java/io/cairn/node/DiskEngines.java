@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /** Logs on Chronicle Queue and stores on RocksDB, in the node's data directory. */
 final class DiskEngines implements Engines {
-  /** A quarter of a block holds a record of the default {@code log.max-record}. */
+  /** Chosen so that a record of the default {@code log.max-record} fits in a quarter block. */
   private static final int BLOCK_BYTES = 32 << 20;
 
   /** Followers and change feeds that are a little behind are served from memory. */

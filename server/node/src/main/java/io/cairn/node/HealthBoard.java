@@ -28,7 +28,7 @@ final class HealthBoard {
     NAMES.forEach(name -> manager.setStatus(name, status));
   }
 
-  /** Final: later calls of {@link #serving} have no effect. */
+  /** Reports NOT_SERVING permanently: later calls of {@link #serving} have no effect. */
   void notServing() {
     manager.enterTerminalState();
   }

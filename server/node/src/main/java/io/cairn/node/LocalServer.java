@@ -13,8 +13,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the program of the node's process without a network. It starts with the first channel,
- * because most nodes need none. Requests run on the caller's thread. Any thread.
+ * An in-process gRPC server for the program that embeds the node. It starts only when the first
+ * channel is opened, because most nodes need none. Requests run on the caller's thread. Any thread.
  */
 final class LocalServer {
   private final String name = "cairn-" + UUID.randomUUID();
@@ -24,7 +24,7 @@ final class LocalServer {
   private @Nullable Server server; // guarded by this
 
   /**
-   * @param shortcut takes the calls that need no gRPC
+   * @param shortcut intercepts the calls that can bypass gRPC
    */
   LocalServer(List<BindableService> services, ClientInterceptor shortcut, int maxMessageBytes) {
     this.services = services;

@@ -29,9 +29,9 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
   }
 
   /**
-   * Uses the configured block cache. The default is a quarter of the memory, but at most half of
-   * what the other parts leave, and at most four times the heap: a node with a small heap stays
-   * small.
+   * Divides the available memory. Unless the block cache's size is configured, it is a quarter of
+   * the memory, but at most half of what the other parts leave, and at most four times the heap: a
+   * node with a small heap stays small.
    */
   static MemoryPlan of(long available, long heap, NodeConfig.Storage storage, int shards) {
     long writeBuffers =

@@ -4,7 +4,7 @@ import io.cairn.node.request.Lanes;
 import io.grpc.BindableService;
 import java.util.List;
 
-/** For a node that only the program of its process calls. */
+/** The transport of an embedded node that opens no port: only its own process can call it. */
 final class NoNetwork implements Transport {
   private final Lanes lanes = Lanes.ofThisProcess();
 

@@ -24,7 +24,7 @@ final class OpenParts {
     this.drainTimeoutMillis = drainTimeoutMillis;
   }
 
-  /** Adds a part that was opened, by the way to close it. */
+  /** Registers the action that closes a part that has just been opened. */
   void add(Runnable close) {
     toClose.push(close);
   }

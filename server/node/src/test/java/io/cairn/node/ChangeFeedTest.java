@@ -206,7 +206,10 @@ class ChangeFeedTest {
     }
   }
 
-  /** A client that does not read costs one message, and loses its place only if others need it. */
+  /**
+   * A client that does not read holds the memory of one message. Its feed is ended only if other
+   * feeds need that memory.
+   */
   @Test
   void aClientThatDoesNotReadHoldsUpNobody() throws Exception {
     try (CairnNode node = TestNodes.start(directory, Map.of("feed.max-unsent", "1MiB"));
@@ -260,7 +263,7 @@ class ChangeFeedTest {
           .isInstanceOf(InvalidRequestException.class)
           .hasMessageContaining("limit of this node is 2");
       byte[] foreign = cursor.clone();
-      foreign[5]++; // in the id of the cluster
+      foreign[5]++; // changes the cluster id in the cursor
       assertThatThrownBy(() -> client.watch(WatchOptions.all().from(foreign)))
           .isInstanceOf(InvalidRequestException.class)
           .hasMessageContaining("another cluster");

@@ -38,7 +38,7 @@ class ClientOnNodeTest {
 
   /**
    * A program that never closes its store and still writes when the JVM ends, as Spring beans may
-   * do in their destruction.
+   * do while they are destroyed.
    */
   static final class Sample {
     public static void main(String[] args) {
@@ -191,7 +191,7 @@ class ClientOnNodeTest {
   void aScanGoesOnThatLostItsPlaceToAnotherOne() {
     try (CairnNode node = TestNodes.start(directory, Map.of("limits.max-scans", "1"));
         CairnClient client = CairnClient.connect("127.0.0.1:" + node.ports().client())) {
-      for (int i = 10; i < 60; i++) { // more than the network buffers for an idle client
+      for (int i = 10; i < 60; i++) { // more than fits in the network's buffers
         client.put(bytes("key" + i), new byte[100_000]);
       }
       List<CloseableIterator<KeyValue>> scans = new ArrayList<>();

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Writes that depend on what their key has, from the client to the disk. */
+/**
+ * Conditional writes, which depend on the current state of their key, from the client to the disk.
+ */
 class ConditionsTest {
 
   @TempDir Path directory;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Watches that continue where the last one with the same key was. */
+/** Watches that store their cursor in a key, and resume from it when they are opened again. */
 @Timeout(120)
 class KeptCursorTest {
   private static final WatchOptions CARTS = WatchOptions.prefix("cart/").cursorIn("place");
@@ -64,7 +64,7 @@ class KeptCursorTest {
     store.put("cart/1", "apples");
     try (Changes changes = store.client().watch(CARTS)) {
       assertThat(nextValues(changes)).containsExactly("apples");
-      changes.next(); // the apples are done with
+      changes.next(); // marks the batch with the apples as processed
     }
     store.put("cart/1", "pears");
     try (Changes changes = store.client().watch(CARTS)) {
@@ -109,7 +109,7 @@ class KeptCursorTest {
       assertThat(nextValues(changes)).hasSize(1);
       long before = versionOfPlace();
       for (int i = 0; i < 4; i++) {
-        assertThat(changes.next().changes()).isEmpty(); // one a second
+        assertThat(changes.next().changes()).isEmpty(); // an empty batch arrives every second
       }
       assertThat(versionOfPlace()).isEqualTo(before);
     }

@@ -91,7 +91,7 @@ class LockTest {
     try (CairnNode node = TestNodes.start(directory);
         DistributedKVStore store = connect(node);
         Lock lock = store.lock("job", SHORT)) {
-      store.delete("job"); // as if its time had passed during a pause
+      store.delete("job"); // as if the lock had expired during a pause
       lock.whenLost().join();
       assertThat(lock.isHeld()).isFalse();
     }

@@ -213,7 +213,7 @@ class NodeFailureTest {
     }
   }
 
-  /** The time of a stop does not grow with the number of shards. */
+  /** The time needed to stop does not grow with the number of shards. */
   @Test
   void allShardsShareTheTimeOfAStop() throws Exception {
     CairnNode node = start(Map.of("split-keys", "k1,k15,k2,k25,k3,k35,k4", "drain-timeout", "2s"));

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Starts and stops of a node. Alone, because the threads of other tests have the same names. */
+/**
+ * Starts and stops of a node. Runs in isolation, because the threads of other tests have the same
+ * names.
+ */
 @Isolated
 @Timeout(120)
 class NodeLifeTest {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads use bounded memory and return their share, however they end. */
+/** Reads use bounded memory and release it, however they end. */
 @Timeout(120)
 class ReadOverloadTest {
   private static final int MIB = 1 << 20;

@@ -276,7 +276,7 @@ class TransactionsTest {
                         throw new IllegalStateException(a + tx.get("b"));
                       }))
           .isInstanceOf(IllegalStateException.class)
-          .hasMessage("22"); // and not 12, which was never there
+          .hasMessage("22"); // not "12", a state that never existed
       assertThat(store.exists("c")).isFalse();
     }
   }
@@ -340,7 +340,7 @@ class TransactionsTest {
               tx.put("state", "1");
               return null;
             });
-        store.put("job", "somebody else"); // as if the time was over
+        store.put("job", "somebody else"); // as if the lock had expired
         CairnException lost =
             catchThrowableOfType(
                 CairnException.class,

@@ -33,7 +33,7 @@ final class ClientThreads {
       try {
         work.run();
       } catch (CairnException fault) {
-        // The faults of the run are the reason.
+        // Expected, because the run injects faults.
       }
     }
   }

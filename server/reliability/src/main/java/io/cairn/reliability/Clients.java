@@ -6,6 +6,6 @@ import java.util.List;
 /**
  * The clients that put a cluster under load.
  *
- * @param pace each of their threads runs it between two operations; it may wait
+ * @param pace run by each client thread between two operations; it may sleep to lower the load
  */
 record Clients(List<CairnClient> all, Runnable pace) {}

@@ -19,8 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of a cluster. Its processes follow one another, with the same data and the same
- * addresses.
+ * One node of a cluster. Each restart is a new process with the same data and the same addresses.
  */
 final class ClusterMember implements AutoCloseable {
   private static final String STARTED = "=== started at ";
@@ -70,7 +69,7 @@ final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Lets the next processes be of another version of Cairn: of one that knows other feature levels.
+   * Makes later processes act as another version of Cairn, one that knows these feature levels.
    *
    * @param levels the oldest and the newest, for example "1-2"
    */

@@ -15,8 +15,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Keys that are written once, after all others. A shard with only these is merged, and they must
- * stay as they are.
+ * Keys that are written only once and sort after all other keys. A shard with only these keys is
+ * idle, so it gets merged. The keys must survive that unchanged.
  */
 final class ColdKeys {
   static final String PREFIX = "~";

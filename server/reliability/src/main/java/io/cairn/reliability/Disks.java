@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Small file systems in image files, one for each node. Only root can create them. The images are
- * on an xfs that can copy a file at one moment by sharing its blocks. Such a copy is what the disk
- * would contain after a power cut (see {@link PowerCuts}).
+ * on an xfs that can copy a file atomically by sharing its blocks (reflink). Such a copy is what
+ * the disk would contain after a power cut (see {@link PowerCuts}).
  */
 final class Disks implements AutoCloseable {
   private static final String SIZE = "400M";

@@ -21,8 +21,8 @@ record Experiment(Path cairn, Path directory, Random random, PrintStream out) {
 
   /**
    * Small segments and frequent flushes, so that faults also happen between two segments and while
-   * the log is trimmed. So many shards that their logs are written together. The JVM uses only the
-   * compiler that starts quickly.
+   * the log is trimmed. Enough shards that their logs are synced together through the journal. The
+   * JVM uses only the compiler that starts quickly.
    */
   static final Map<String, String> ENVIRONMENT =
       Map.of(

@@ -12,7 +12,7 @@ final class Failovers {
   private final List<Long> unlocks = new ArrayList<>();
 
   /**
-   * @param unlockMillis from the first write on, until the last lock of a transaction was gone
+   * @param unlockMillis time from the first confirmed write until no transaction locked a key
    */
   synchronized void add(boolean wasController, long millis, long unlockMillis) {
     (wasController ? controllers : leaders).add(millis);

@@ -153,7 +153,9 @@ final class FaultyCluster implements AutoCloseable {
         "CAIRN_RETRY_WINDOW_BYTES", "2MiB");
   }
 
-  /** Writes a hosts file for this node: other nodes' names lead to the start of its wires. */
+  /**
+   * Writes a hosts file for this node: other nodes' names resolve to its end of the {@link Wires}.
+   */
   private Path writeHosts(int place) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("127.0.0.1 localhost " + InetAddress.getLocalHost().getHostName());
@@ -166,7 +168,7 @@ final class FaultyCluster implements AutoCloseable {
     return members;
   }
 
-  /** Returns the node that is no member yet. */
+  /** Returns the spare node, which has not joined the cluster. */
   ClusterMember spare() {
     return spare;
   }
@@ -223,7 +225,7 @@ final class FaultyCluster implements AutoCloseable {
     return newest;
   }
 
-  /** Returns all keys at which a shard was seen to begin, also if it was merged since. */
+  /** Returns the start keys of all shards seen so far, including shards that were merged since. */
   List<String> starts() {
     view();
     return List.copyOf(starts);
@@ -278,8 +280,8 @@ final class FaultyCluster implements AutoCloseable {
 
   /**
    * Slows a client's thread down while {@link #awaitInSync} waits for a node that does not know its
-   * cluster yet. All share one machine, and under the full load a JVM takes several times as long
-   * to start. Faults and the node's catching up have the full load.
+   * cluster yet. All processes share one machine, and under full load a JVM takes several times as
+   * long to start. The load stays full during faults and while the node catches up.
    */
   void yieldToStartingNode() {
     if (awaitsStart) {
@@ -345,7 +347,7 @@ final class FaultyCluster implements AutoCloseable {
         .collect(Collectors.joining("\n  ", "\n  ", ""));
   }
 
-  /** Thrown if an expected state is not reached in time, although there is no fault any longer. */
+  /** Thrown if an expected state is not reached in time, although the fault has ended. */
   static final class NotInTimeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

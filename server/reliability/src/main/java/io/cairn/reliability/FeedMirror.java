@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Keeps a copy of a round's keys by a change feed, through all faults. In the end it must be what
- * the nodes have, and no change may have come twice.
+ * Keeps a copy of a round's keys by a change feed while faults occur. In the end the copy must
+ * equal the nodes' data, and no change may have arrived twice.
  */
 final class FeedMirror implements AutoCloseable {
   private static final int MAX_COMPLAINTS = 20;
@@ -24,7 +24,7 @@ final class FeedMirror implements AutoCloseable {
   private final Watch watch;
   private final Map<String, Entry> copy = new TreeMap<>(); // guarded by this
 
-  /** The last change of each key. */
+  /** The version of each key's last change. */
   private final Map<String, Long> versions = new HashMap<>(); // guarded by this
 
   private final List<String> violations = new ArrayList<>(); // guarded by this
@@ -57,7 +57,7 @@ final class FeedMirror implements AutoCloseable {
     return copy.equals(content);
   }
 
-  /** Returns what is wrong with the copy, now that nobody writes. */
+  /** Returns what is wrong with the copy. Call it after all writes have ended. */
   List<String> check(Map<String, Entry> content, FaultyCluster cluster) {
     try {
       cluster.await("a feed that has everything", 30, () -> isEqual(content));

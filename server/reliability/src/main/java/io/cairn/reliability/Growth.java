@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Fills three machines whose disks have 2 GB. Then starts three more, without any other command,
- * and writes as much again. At the end every confirmed key must be there.
+ * and writes the same amount again. At the end every confirmed key must be there.
  */
 final class Growth {
   private static final String DISK_SIZE = "2G";
@@ -29,7 +29,7 @@ final class Growth {
     this.machines = machines;
   }
 
-  /** Returns true if the larger cluster took as much again, and nothing was lost. */
+  /** Returns true if the larger cluster accepted the same amount again, and nothing was lost. */
   static boolean run(Experiment experiment) throws Exception {
     try (Machines machines = new Machines(experiment, "")) {
       return new Growth(experiment, machines).run();

@@ -11,7 +11,7 @@ final class KillNemeses {
 
   /** Kills the leader of a shard. */
   static final class Leader implements Nemesis {
-    /** Otherwise the measured time would include the return of other nodes. */
+    /** All nodes must be in sync, or the failover time would include other nodes' recovery. */
     @Override
     public boolean needsAll() {
       return true;
@@ -59,7 +59,7 @@ final class KillNemeses {
 
   /** Kills the node that leads the metadata quorum. */
   static final class Controller implements Nemesis {
-    /** Otherwise the measured time would include the return of other nodes. */
+    /** All nodes must be in sync, or the failover time would include other nodes' recovery. */
     @Override
     public boolean needsAll() {
       return true;

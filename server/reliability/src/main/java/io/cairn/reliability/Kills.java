@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Kills a node with -9 at random moments under load, always on the same data. Every fourth kill is
- * preceded by one while the node starts.
+ * preceded by an extra kill during the node's start.
  *
  * <p>A quarter of the writers use the client, which repeats interrupted writes until the node is
  * back. Each of their writes must be acknowledged in the end, and be in the log exactly once.

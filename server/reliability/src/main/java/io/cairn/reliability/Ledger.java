@@ -13,7 +13,10 @@ final class Ledger {
   private final AtomicLongArray acknowledged;
   private final AtomicLongArray attempted;
 
-  /** Writes up to this one must never appear again, except the acknowledged one. */
+  /**
+   * By key, the last sequence sent before a crash. Of the writes up to it, only the acknowledged
+   * one may ever be read again.
+   */
   private final AtomicLongArray dead;
 
   Ledger(int keys) {

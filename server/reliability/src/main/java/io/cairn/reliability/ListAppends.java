@@ -19,13 +19,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that append numbers to lists in two shards, through all faults. Each transaction reads
+ * Threads that append numbers to lists in two shards while faults occur. Each transaction reads
  * some lists and appends its number to some of them.
  *
- * <p>A list tells the order of its own changes, so the check trusts no version and no clock of the
- * store: what was read must be a beginning of the final list, and all transactions together must be
- * strictly serializable. The idea is that of Jepsen's list-append workload (Kingsbury, Alvaro:
- * "Elle", VLDB 2020).
+ * <p>A list records the order of its own changes, so the check relies on neither the store's
+ * versions nor its clock. Every list that was read must be a prefix of the final list, and all
+ * transactions together must be strictly serializable. The idea is that of Jepsen's list-append
+ * workload (Kingsbury, Alvaro: "Elle", VLDB 2020).
  */
 final class ListAppends {
   private static final int LISTS = 5;
@@ -36,7 +36,7 @@ final class ListAppends {
   /**
    * A transaction.
    *
-   * @param returned {@link Long#MAX_VALUE} if nobody knows whether it was done
+   * @param returned {@link Long#MAX_VALUE} if the outcome is unknown
    * @param read the numbers of each list that it read
    * @param appended the lists that have its number, if it was done
    */
@@ -53,7 +53,7 @@ final class ListAppends {
   private final ClientThreads threads;
 
   /**
-   * @param name begins the names of all lists in the first shard
+   * @param name prefix of the keys of the lists in the first shard
    */
   ListAppends(Clients clients, String name, Random random) {
     for (int i = 0; i < LISTS; i++) {
@@ -95,7 +95,7 @@ final class ListAppends {
           });
       returned = System.nanoTime();
     } catch (CairnException fault) {
-      // Perhaps it was done. The lists tell.
+      // The outcome is unknown. The final lists show whether it committed.
     }
     history.add(new Append(number, invoked, returned, seen, List.copyOf(appended)));
   }

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that want the same lock, through all faults. No two may hold it at a time, each holder's
+ * Threads that compete for one lock while faults occur. No two may hold it at a time, each holder's
  * token must be larger than those before, and the lock must be free again after the faults.
  */
 final class LockUsers {
@@ -41,7 +41,7 @@ final class LockUsers {
 
   private synchronized void check(Lock lock) {
     if (!lock.isHeld()) {
-      return; // the answer came after the time to live, so another may have had the lock since
+      return; // the answer came after the TTL, so another client may have held the lock since
     }
     Lock before = last;
     if (before != null) {
@@ -55,7 +55,7 @@ final class LockUsers {
     last = lock;
   }
 
-  /** Ends the threads. Returns what was wrong, also if the lock is not free afterwards. */
+  /** Ends the threads. Returns the violations, including a lock that is not free afterwards. */
   List<String> check(CairnClient client) throws InterruptedException {
     stop();
     try (Lock lock = client.tryLock(key, TTL, PATIENCE)) {

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Machines for the nodes of one cluster, all on this computer. Each has a network with an address
- * of its own, a disk, and if wanted only a part of a processor. Needs Linux and root.
+ * Machines for the nodes of one cluster, all on this computer. Each has its own network namespace
+ * and address, its own disk, and optionally a CPU limit. Needs Linux and root.
  */
 final class Machines implements AutoCloseable {
   private static final int FOUNDERS = 3;
@@ -26,12 +26,12 @@ final class Machines implements AutoCloseable {
   private static final int PEER_PORT = 7401;
   private static final int METADATA_PORT = 7402;
 
-  /** Short, because a node with a small part of a processor must not be away for long. */
+  /** The cgroup's CPU period. It is short, so that a throttled node never pauses for long. */
   private static final int PERIOD_MICROS = 10_000;
 
   private static final Path CGROUPS = Path.of("/sys/fs/cgroup");
 
-  /** The disks are small, so that the logs and what they keep must be, too. */
+  /** Small log segments and a short retention, because the disks are small. */
   private static final Map<String, String> SETTINGS =
       Map.of(
           "CAIRN_HEAP", "384m",
@@ -48,17 +48,17 @@ final class Machines implements AutoCloseable {
   private final Map<String, String> environment = new HashMap<>(SETTINGS);
   private final List<Machine> machines = new ArrayList<>();
 
-  /** Short enough for the name of a network interface, and no other process has it. */
+  /** A name that is unique to this process and short enough for a network interface. */
   private final String name = "cairn" + Long.toString(ProcessHandle.current().pid(), 36);
 
-  /** The beginning of all addresses. RFC 2544 reserves them for measurements between machines. */
+  /** The prefix of all IP addresses. RFC 2544 reserves this range for benchmarks. */
   private final String network = "198.18." + ProcessHandle.current().pid() % 256 + ".";
 
   /** The commands that remove what was set up, in reverse order. */
   private final Deque<String[]> undo = new ArrayDeque<>();
 
   /**
-   * @param splitKeys where the new cluster divides its keys; empty for nowhere
+   * @param splitKeys where the new cluster divides its keys; empty for a single shard
    */
   Machines(Experiment experiment, String splitKeys) throws IOException {
     this.experiment = experiment;
@@ -87,7 +87,7 @@ final class Machines implements AutoCloseable {
   /**
    * Starts the next machine, and Cairn on it. The first three found the cluster.
    *
-   * @param diskSize as {@code truncate} takes it
+   * @param diskSize in the format of {@code truncate -s}, for example "2G"
    */
   Machine start(String diskSize) throws IOException {
     Machine machine = new Machine(machines.size() + 1, diskSize);

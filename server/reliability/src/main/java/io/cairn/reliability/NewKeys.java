@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes new keys, each once, and remembers which of them were confirmed. One thread writes, any
- * thread may ask.
+ * thread may read the counts.
  */
 final class NewKeys {
   private final int valueBytes;
@@ -28,7 +28,7 @@ final class NewKeys {
   private int sent;
 
   /**
-   * @param maxUnderWay the most writes that are not answered yet
+   * @param maxUnderWay the maximum number of unanswered writes
    */
   NewKeys(int valueBytes, int maxUnderWay) {
     this.valueBytes = valueBytes;
@@ -90,7 +90,7 @@ final class NewKeys {
     return lastFailure;
   }
 
-  /** The numbers are mixed, so that all shards are written. */
+  /** Returns the key with this number. Its bits are reversed to spread writes over all shards. */
   private static byte[] key(int number) {
     return hex(Integer.reverse(number)).getBytes(StandardCharsets.US_ASCII);
   }

@@ -55,7 +55,7 @@ final class NodeProcess implements AutoCloseable {
   /**
    * Starts a node at any address of this computer.
    *
-   * @param cairn the command, perhaps behind one that runs it in another place
+   * @param cairn the command, optionally after a wrapper such as {@code ip netns exec}
    */
   static NodeProcess start(
       List<String> cairn,

@@ -68,7 +68,7 @@ final class OperatorNemeses {
     }
   }
 
-  /** Divides a shard at one of the keys under test, as long as there are few. */
+  /** Divides a shard at one of the keys under test, unless there are enough shards already. */
   static final class Split implements Nemesis {
     private static final int MOST = 8;
 
@@ -95,7 +95,7 @@ final class OperatorNemeses {
     return view.getShardsList().stream().anyMatch(shard -> shard.getStart().equals(at));
   }
 
-  /** Has a shard made of the {@link ColdKeys}, and waits until the cluster has merged it again. */
+  /** Splits off a shard with the {@link ColdKeys}, and waits until the cluster merges it again. */
   static final class Merge implements Nemesis {
     private static final ByteString START = ByteString.copyFromUtf8(ColdKeys.PREFIX);
 
@@ -204,8 +204,8 @@ final class OperatorNemeses {
 
   /**
    * Upgrades the nodes one after the other to a program that knows one feature level more.
-   * Sometimes goes back first. Raises the level at the end, after which the old program must be
-   * refused.
+   * Sometimes first upgrades one node and rolls it back. Raises the level at the end, after which
+   * the old program must be refused.
    */
   static final class Upgrade implements Nemesis {
     @Override

@@ -8,10 +8,10 @@ import java.util.List;
 
 /**
  * Simulates power cuts. The node's data is on a file system in an image file. The image is on an
- * xfs that can copy a file at one moment by sharing its blocks. A copy taken at a random moment
- * under load is what the disk would contain after a power cut: everything that was synced, and of
- * the rest only what the kernel happened to have written. A second node is started on the mounted
- * copy.
+ * xfs that can copy a file atomically by sharing its blocks (reflink). A copy taken at a random
+ * moment under load is what the disk would contain after a power cut: everything that was synced,
+ * and of the rest only what the kernel happened to have written. A second node is started on the
+ * mounted copy.
  *
  * <p>Needs root, loop devices and mkfs for both file systems.
  */

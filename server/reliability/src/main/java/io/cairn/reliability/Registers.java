@@ -30,7 +30,10 @@ final class Registers {
   private static final int CALLS_PER_CLEAR = 1_500;
   private static final long PAUSE_MILLIS = 2;
 
-  /** All keys of registers lie between these, and no others. They are in all shards. */
+  /**
+   * The range from {@code FIRST} to {@code END} contains only the registers' keys, and covers part
+   * of every initial shard.
+   */
   static final String FIRST = "f";
 
   static final String END = "i";

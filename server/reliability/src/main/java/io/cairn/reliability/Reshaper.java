@@ -14,10 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has a shard divided every 10 seconds and a replica moved every minute, whatever faults there are
- * meanwhile. Changes that a fault has delayed are made later. Most divisions are among the {@link
- * ColdKeys}, which the cluster merges again, so that the shards do not become too many for one
- * machine.
+ * Requests a shard division every 10 seconds and a replica move every minute, regardless of faults.
+ * Changes that a fault has delayed are made later. Most divisions are among the {@link ColdKeys},
+ * which the cluster merges again, so that the shards do not become too many for one machine.
  */
 final class Reshaper {
   /** Its name in a list of nemeses. */
@@ -27,8 +26,8 @@ final class Reshaper {
   private static final int MOVE_SECONDS = 60;
 
   /**
-   * A nemesis may wait until no replica moves, and each division leads to further moves. So nothing
-   * new begins when it has waited this long.
+   * A nemesis may wait until no replica moves, and each division leads to further moves. So no new
+   * change is requested once a nemesis has waited this long.
    */
   private static final int YIELD_SECONDS = 20;
 
@@ -52,7 +51,7 @@ final class Reshaper {
     var unused = thread.scheduleWithFixedDelay(this::turn, 0, 1, TimeUnit.SECONDS);
   }
 
-  /** The checks after a round need a cluster that comes to rest. */
+  /** Stops requesting changes, because the checks after a round need a stable cluster. */
   void pause() throws InterruptedException {
     if (thread != null) {
       thread.shutdown();
@@ -108,7 +107,8 @@ final class Reshaper {
   }
 
   /**
-   * Returns how much has happened. The moves that the cluster has chosen itself are not counted.
+   * Returns the numbers of divisions, merges and moves. The moves that the cluster has chosen
+   * itself are not counted.
    */
   String summary() {
     DescribeResponse view = cluster.view();

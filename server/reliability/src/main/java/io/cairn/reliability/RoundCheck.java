@@ -33,7 +33,7 @@ final class RoundCheck {
   private final List<String> lost = new ArrayList<>();
   private long operations;
 
-  /** All keys at which a shard has begun. Keys between two of them have always been in one. */
+  /** The start keys of all shards so far. Keys between two of them have always shared a shard. */
   private final List<String> starts;
 
   private RoundCheck(Recorder recorder, List<String> starts) {
@@ -44,7 +44,7 @@ final class RoundCheck {
   /**
    * @param violations broken guarantees, one text each
    * @param lost confirmed STRONG writes that are gone
-   * @param operations number of STRONG operations that were put in an order
+   * @param operations number of STRONG operations that were checked for linearizability
    * @param content of the nodes
    */
   record Found(
@@ -97,7 +97,7 @@ final class RoundCheck {
     return states.getOrDefault(1, Map.of());
   }
 
-  /** Reads the first replica of each shard into the first state, and so on. */
+  /** Fills {@code states}: entry n gets the content of the n-th replica of every shard. */
   private static void readReplicas(FaultyCluster cluster, Map<Integer, Map<String, Entry>> states) {
     states.clear();
     TreeMap<String, List<Integer>> replicas = new TreeMap<>();

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Measures how much more six machines do than three. Each has a fifth of a processor, so that this
- * computer has enough for all of them and for the client.
+ * Compares the write throughput of six machines with that of three. Each has a fifth of a
+ * processor, so that this computer has enough for all of them and for the client.
  */
 final class Scaling {
   private static final int SHARDS = 24;

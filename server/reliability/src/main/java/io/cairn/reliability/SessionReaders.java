@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that write a key all of them share, and read it from any replica, through all faults. No
- * thread may miss its own write, or read an older value than before.
+ * Threads that write one shared key and read it from any replica while faults occur. No thread may
+ * miss its own write, or read an older value than before.
  */
 final class SessionReaders {
   private static final int READS_AFTER_A_WRITE = 5;

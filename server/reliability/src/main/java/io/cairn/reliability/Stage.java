@@ -46,8 +46,9 @@ record Stage(
   }
 
   /**
-   * Kills the leader of a shard, and measures the time until a STRONG write there is confirmed, and
-   * from then on until no key is locked by a transaction that the leader has left.
+   * Kills the leader of a shard, and measures two times. The first ends when a STRONG write to the
+   * shard is confirmed. The second starts then, and ends when the transactions that the leader left
+   * behind no longer lock any key.
    */
   void killLeader(int shard, int leader, boolean wasController) {
     cluster.member(leader).killMinusNine();

@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that move money between accounts by transactions, through all faults. The sum must stay,
- * and the transactions must be strictly serializable.
+ * Threads that move money between accounts in transactions while faults occur. The sum must stay
+ * the same, and the transactions must be strictly serializable.
  */
 final class Transfers {
   private static final int ACCOUNTS = 6;
@@ -49,7 +49,7 @@ final class Transfers {
   private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
 
   /**
-   * @param name begins all accounts that are in one shard
+   * @param name prefix of the keys of the accounts in the first shard
    * @param spread true to put half of the accounts into another shard
    */
   Transfers(Clients clients, String name, boolean spread, Random random) {
@@ -71,7 +71,8 @@ final class Transfers {
   }
 
   /**
-   * After a fault, nobody knows whether it was done. In both cases no money may be made or lost.
+   * Makes one random transfer. After a fault its outcome is unknown, but either way no money may be
+   * created or lost.
    */
   private void move(CairnClient client, Random random) {
     List<VersionedValue> balances = readAll(client);
@@ -201,7 +202,10 @@ final class Transfers {
     return changes;
   }
 
-  /** Knows the order of an account's versions, and who wrote those that somebody has read. */
+  /**
+   * Checks serializability across shards. Uses only the order of each account's versions, and the
+   * writers of the versions that were read.
+   */
   private @Nullable String violationOverShardsOrNull() {
     int others = transactions.size();
     Map<String, List<SeveralLogsChecker.Change>> changes = new TreeMap<>();

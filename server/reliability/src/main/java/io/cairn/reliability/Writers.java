@@ -75,7 +75,7 @@ final class Writers {
     return acknowledged.sum();
   }
 
-  /** Returns how many writes were sent after the fault began, and acknowledged all the same. */
+  /** Returns how many writes were sent after the fault began, and acknowledged anyway. */
   long acknowledgedAfterFault() {
     return acknowledgedAfterFault.sum();
   }

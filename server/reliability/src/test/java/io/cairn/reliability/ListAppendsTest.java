@@ -35,7 +35,7 @@ class ListAppendsTest {
     add(1, 0, 10, Map.of("a", List.of(), "b", List.of()), "a", "b");
     add(2, 20, 30, Map.of("a", List.of(1)), "a");
     add(3, 20, UNKNOWN, Map.of("b", List.of(1)), "b");
-    add(4, 20, UNKNOWN, Map.of("a", List.of(7)), "a"); // never done, so nobody asks what it read
+    add(4, 20, UNKNOWN, Map.of("a", List.of(7)), "a"); // never committed: reads not checked
     add(5, 40, 50, Map.of("a", List.of(1, 2), "b", List.of(1, 3)));
     assertThat(check(Map.of("a", List.of(1, 2), "b", List.of(1, 3)))).isNull();
   }

@@ -23,8 +23,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Real nodes on this machine, each in a process of its own: one by itself, or a cluster. Their data
- * is in a temporary folder. They end with this process, however it ends.
+ * Real nodes on this machine, each in a process of its own: a standalone node, or a cluster. Their
+ * data is in a temporary folder. They end with this process, however it ends.
  */
 public final class CairnCluster implements AutoCloseable {
   private static final int START_ATTEMPTS = 3;
@@ -127,14 +127,14 @@ public final class CairnCluster implements AutoCloseable {
     return nodes.stream().map(TestNode::address).collect(Collectors.joining(","));
   }
 
-  /** All nodes, also those that do not run. */
+  /** All nodes, including those that are not running. */
   public List<TestNode> nodes() {
     return List.copyOf(nodes);
   }
 
   /**
-   * Waits until there is a leader that runs, and returns it. With several shards, that of the
-   * first.
+   * Waits until there is a leader that runs, and returns it. With several shards, returns the
+   * leader of the first shard.
    */
   public TestNode leader() {
     TestNode[] found = new TestNode[1];
@@ -155,8 +155,8 @@ public final class CairnCluster implements AutoCloseable {
   }
 
   /**
-   * Resumes paused nodes and starts those that do not run, side by side. Returns when all are in
-   * sync, so that any of them may fail next.
+   * Resumes paused nodes and starts those that are not running, in parallel. Returns when all are
+   * in sync, so that any of them may fail next.
    */
   public void startAll() {
     List<TestNode> missing = nodes.stream().filter(node -> !node.isRunning()).toList();

@@ -19,7 +19,7 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * The log of a {@link TestNode}, on stderr. The logging of the user's project would say too much or
+ * The log of a {@link TestNode}, on stderr. The logging of the user's project might log too much or
  * nothing, or write to the project's files.
  */
 public final class NodeLog implements SLF4JServiceProvider, ILoggerFactory {

@@ -18,7 +18,7 @@ final class NodeMain {
   /**
    * Runs a node until SIGTERM.
    *
-   * @param args the folder to delete if the other process is gone, then settings as name=value
+   * @param args the folder to delete if the parent process is gone, then settings as name=value
    */
   public static void main(String[] args) throws InterruptedException {
     PrintStream out = System.out;
@@ -41,7 +41,7 @@ final class NodeMain {
     Runtime.getRuntime().halt(1);
   }
 
-  /** Watches the pipe from the other process, which the system closes however that one ends. */
+  /** Ends this process when stdin closes. The system closes that pipe however the parent ends. */
   private static void endWithParent(Path folder) {
     Thread thread =
         new Thread(
@@ -49,7 +49,7 @@ final class NodeMain {
               try {
                 while (System.in.read() >= 0) {}
               } catch (IOException closed) {
-                // the same
+                // also means that the parent is gone
               }
               Folder.delete(folder);
               Runtime.getRuntime().halt(1);

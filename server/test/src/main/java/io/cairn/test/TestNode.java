@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class TestNode {
-  /** Settings for small files, because several nodes share this disk and fill their logs ahead. */
+  /** Settings for small files, because several nodes share this disk and preallocate their logs. */
   static final Map<String, String> SMALL =
       Map.of(
           "log.segment-size", "16MiB",
@@ -29,8 +29,8 @@ public final class TestNode {
           "metrics-listen", "off");
 
   /**
-   * For a short life: the quick compiler and the simple collector. What a library unpacks or makes
-   * in the temporary folder is in the node's own, which is deleted.
+   * JVM options for a short-lived process: the quick compiler and the serial collector. Temporary
+   * files of libraries go to the cluster's folder, which is deleted afterwards.
    */
   private static final List<String> JVM =
       List.of(
@@ -53,7 +53,7 @@ public final class TestNode {
   private final Path log;
   private @Nullable Process process;
 
-  /** Kills the paused process if this one ends, because it could not notice that itself. */
+  /** Kills the paused node if the test's process ends, which a paused node cannot notice. */
   private @Nullable Process guard;
 
   /**
@@ -78,7 +78,7 @@ public final class TestNode {
     return address;
   }
 
-  /** The number of its process, for tools of the system. */
+  /** The process id, for operating system tools. */
   public long pid() {
     return Objects.requireNonNull(process, "the node does not run").pid();
   }
@@ -161,7 +161,7 @@ public final class TestNode {
     endGuard();
   }
 
-  /** Stops the node in order: it hands over the leadership first. Returns when it has ended. */
+  /** Stops the node gracefully: it hands over the leadership first. Returns when it has ended. */
   public void stop() {
     Process running = running();
     running.destroy();

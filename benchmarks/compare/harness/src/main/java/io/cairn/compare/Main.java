@@ -29,8 +29,8 @@ public final class Main {
   /**
    * Runs the comparison. Exit code 0: done, 1: it failed, 2: wrong command line.
    *
-   * @param arguments of {@code run}; the properties compare.home and compare.cairn are its folder
-   *     and Cairn's distribution
+   * @param arguments the arguments of the script {@code run}. The system property compare.home
+   *     names the script's folder, and compare.cairn names Cairn's distribution.
    */
   public static void main(String[] arguments) throws InterruptedException {
     Path home = Path.of(System.getProperty("compare.home", "."));

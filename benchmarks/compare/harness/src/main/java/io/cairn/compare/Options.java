@@ -11,8 +11,8 @@ import java.util.TreeSet;
 /**
  * The options of the command line.
  *
- * @param settleMillis load before each window
- * @param warmUpMillis load for each client before its first window
+ * @param settleMillis time under load before each measurement window
+ * @param warmUpMillis time under load for each client before its first window
  * @param keyCount keys in each data set
  */
 record Options(

@@ -96,7 +96,7 @@ final class Rounds {
           for (Contender contender : contenders) {
             samples.accept(sample(session, section, contender, work, round));
           }
-          // So that no variant of a client always meets the warmer server.
+          // Alternates the order, so that no client variant always gets the warmer server.
           Collections.reverse(contenders);
         }
       }

@@ -77,7 +77,7 @@ final class Session implements AutoCloseable {
   /**
    * Runs a load and measures the window at its end.
    *
-   * @param settleMillis load before the window
+   * @param settleMillis time under load before the window
    */
   Cost run(
       String variant,

@@ -37,7 +37,7 @@ public final class TestPorts {
     try {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      HELD.add(socket); // or it would be closed when it is collected
+      HELD.add(socket); // else garbage collection would close it
       return socket;
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);

@@ -33,7 +33,11 @@ final class ActiveSegment implements AutoCloseable {
   private static final int FILL_BYTES = 1 << 20;
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(FILL_BYTES).asReadOnlyBuffer();
 
-  /** One page. A smaller record shares it with the entry's header, which the library stores. */
+  /**
+   * Records of at least this size (one page) are written to the file, not through the mapping. A
+   * smaller record shares its page with the entry's header, which the library stores through the
+   * mapping anyway.
+   */
   private static final int PLAIN_WRITE_BYTES = 4 << 10;
 
   private final Disk disk;
@@ -60,16 +64,18 @@ final class ActiveSegment implements AutoCloseable {
   /** The thread that has appended last. */
   private @Nullable Thread appending;
 
-  /** All before this is on disk in this segment's file. */
+  /** Everything before this position is on disk in this segment's file. */
   private volatile long forcedEnd;
 
-  /** All before this is on disk here or in the {@link SharedJournal}. */
+  /** Everything before this position is on disk, in this file or in the {@link SharedJournal}. */
   private long durableEnd;
 
   /** End of the last entry. An index page may lie between it and the next entry. */
   private volatile long position;
 
-  /** All before this is written, with records or zeros. Advances only under this object's lock. */
+  /**
+   * Everything before this position holds records or zeros. Advances only under this object's lock.
+   */
   private volatile long filledEnd;
 
   private ActiveSegment(
@@ -135,7 +141,10 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Writes all that the library may touch at first, and gives the file its full length. */
+  /**
+   * Writes every page that the library may touch when it opens the queue, and gives the file its
+   * full length.
+   */
   private static void writeAll(
       Path directory,
       FileChannel cycle,
@@ -227,7 +236,7 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Makes sure that the next record has its space on the disk. Usually it has already. */
+  /** Allocates disk space for the next record, unless it was filled ahead, as it usually is. */
   void reserve(int recordBytes) throws IOException {
     long needed = needed(recordBytes);
     if (needed > filledEnd) {
@@ -252,7 +261,7 @@ final class ActiveSegment implements AutoCloseable {
     reserve(bytes.length);
     if (appending != Thread.currentThread()) {
       appending = Thread.currentThread();
-      appender.singleThreadedCheckReset(); // the one before has finished
+      appender.singleThreadedCheckReset(); // the previous thread has finished
     }
     try (DocumentContext entry = appender.writingDocument()) {
       boolean written = false;
@@ -280,17 +289,17 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /**
-   * Writes zeros once more into the pages that an entry is about to enter, and into the one where
-   * the next entry begins. They were filled long ago, and the kernel may have taken them out of its
-   * cache since. A store through a mapping would wait until it has read them again, in units of up
-   * to 2 MB, and each force would write a whole unit ({@link Disk#write}).
+   * Rewrites the zeros of the pages that an entry is about to use, and of the page where the next
+   * entry begins. They were filled long ago, and the kernel may have evicted them since. A write
+   * through the mapping would then wait for the kernel to read them back, in units of up to 2 MB.
+   * Each force would also write a whole unit ({@link Disk#write}).
    *
-   * @param start of the entry's contents; everything behind it is zeros
+   * @param start position of the entry's contents; everything after it is zeros
    */
   private void refresh(long start, long end) throws IOException {
     long first = pageEnd(start);
     if (end - start >= PLAIN_WRITE_BYTES) {
-      first = Math.max(first, pageEnd(end) - Disk.PAGE_BYTES); // all before is written anyway
+      first = Math.max(first, pageEnd(end) - Disk.PAGE_BYTES); // writeBytes covers earlier pages
     }
     long last = Math.min(pageEnd(end + Entry.OVERHEAD_BYTES), options.segmentBytes());
     for (long page = Math.max(first, freshEnd); page < last; page += Disk.PAGE_BYTES) {
@@ -352,7 +361,10 @@ final class ActiveSegment implements AutoCloseable {
     target.position(target.position() + length);
   }
 
-  /** The shared journal has on disk what it copied. The log thread waits meanwhile. */
+  /**
+   * Called when the shared journal has forced the bytes from {@link #copyNewTo}. The log thread
+   * does not append between the two calls.
+   */
   void onJournaled() {
     durableEnd = position;
   }
@@ -363,8 +375,8 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /**
-   * Forces this segment's own file, so that the shared journal need not keep its records. Any
-   * thread. If that fails, the log has failed.
+   * Forces this segment's own file, so that the shared journal need not keep its records. If the
+   * force fails, the log has failed. Any thread.
    *
    * @return false if the journal must keep them
    */

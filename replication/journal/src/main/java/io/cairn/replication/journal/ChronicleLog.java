@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>For threads, see {@link ReplicaLog}. The log thread must never be interrupted, because an
  * interrupt closes the file that is being forced. Every failure is final: the log refuses all later
- * calls and never repeats a force. A full disk is no failure: an append, a cut or a trim first gets
- * its space, and is refused if there is none.
+ * calls and never repeats a force. A full disk is not a failure: an append, a cut (truncation) or a
+ * trim first reserves its space, and is refused if there is none.
  *
  * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
  * process that created it. See docs/log-format.md.
@@ -30,7 +30,8 @@ public final class ChronicleLog implements ReplicaLog {
   static final String PREPARED_PREFIX = "next-";
 
   /**
-   * Without this limit, a log that gets a record every few minutes would make a segment for each.
+   * {@link #rest} seals the active segment only while the log has fewer segments than this.
+   * Otherwise a log that gets a record every few minutes would create a segment for each record.
    */
   static final int MOST_SEGMENTS_AT_REST = 16;
 
@@ -84,7 +85,7 @@ public final class ChronicleLog implements ReplicaLog {
    * Opens the log in a directory, and creates it if there is none. All records found are on disk
    * when this returns.
    *
-   * @param journal shared by the logs of a node; null for a log by itself
+   * @param journal shared by the logs of a node; null for a standalone log
    * @throws LogCorruptedException if records that had been on disk are damaged or missing
    * @throws LogFailedException if the disk fails or is full, or the log has an unknown format
    * @throws IllegalStateException if the JVM denies the library what it needs
@@ -203,8 +204,8 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   /**
-   * Forces and seals the active segment. Until the manifest is written, the next start treats it as
-   * open, and recovers it.
+   * Forces and seals the active segment. If the process stops before the manifest is written, the
+   * next start treats the segment as open and recovers it.
    */
   private void sealActive() throws IOException {
     ActiveSegment segment = active;
@@ -220,7 +221,7 @@ public final class ChronicleLog implements ReplicaLog {
     Seal seal = new Seal(endOffset(), segment.position(), lastCrc);
     contents.segments(segments.withLastSealed(seal));
     segment.close();
-    Directories.shrink(last.file(), seal.endPosition()); // on a full disk the next one needs that
+    Directories.shrink(last.file(), seal.endPosition()); // frees space for the next segment
   }
 
   /** Starts a segment for this record at the log's end and writes the manifest. */
@@ -259,7 +260,7 @@ public final class ChronicleLog implements ReplicaLog {
     }
   }
 
-  /** Runs work that the log can do without while its disk is full. */
+  /** Runs optional work, which is skipped if the disk is full. */
   private void unlessFull(LogFailure.Work work) {
     try {
       failure.guard(work);
@@ -345,7 +346,7 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   /**
-   * Continues with the segments that a cut leaves, all of them sealed. Readers learn of it before
+   * Continues with the segments that a cut leaves, all of them sealed. Readers see the cut before
    * it is durable and before files are deleted. If a write then fails, nobody can read the log
    * anyway.
    */

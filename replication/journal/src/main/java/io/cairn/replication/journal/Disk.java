@@ -25,7 +25,7 @@ interface Disk {
 
   /**
    * Writes all bytes, one page per call. The kernel caches the bytes of a call in units as large as
-   * the call (large folios: XFS since Linux 5.18, ext4 since 6.16). A store through a memory
+   * the call (large folios: XFS since Linux 5.18, ext4 since 6.16). A write through a memory
    * mapping makes its whole unit dirty, so a force after one small record would write up to 2 MB.
    */
   default void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
@@ -42,7 +42,10 @@ interface Disk {
     }
   }
 
-  /** Finds the file system of a directory. Only this needs a file descriptor, not the queries. */
+  /**
+   * Finds the file system of a directory. This call needs a file descriptor; later queries on the
+   * result do not.
+   */
   default FreeSpace freeSpace(Path directory) throws IOException {
     FileStore store = Files.getFileStore(directory);
     return store::getUsableSpace;

@@ -39,8 +39,8 @@ final class Entry {
   }
 
   /**
-   * Ties a durable mark to its record and segment. So a recovery is not misled by a damaged mark,
-   * or by a record inside the bytes of a value.
+   * Returns a checksum that ties a durable mark to its record and segment. It keeps recovery from
+   * trusting a damaged mark, or a value whose bytes look like a record.
    */
   static int check(long salt, long durableMark, int recordCrc) {
     long mixed = salt ^ durableMark * 0x9E37_79B9_7F4A_7C15L;

@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a file through a sliding buffer. The buffer may be older than the file; {@link #forget}
- * discards it.
+ * Reads a file through a sliding buffer. The buffer may be stale if the file has changed; {@link
+ * #forget} discards it.
  */
 final class FileWindow implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
@@ -67,7 +67,7 @@ final class FileWindow implements AutoCloseable {
     return buffer.getLong(index);
   }
 
-  /** Returns how many zeros begin at this position, as far as the buffer shows it. */
+  /** Returns the number of consecutive zero bytes from this position, up to the buffer's end. */
   int zerosAt(long position) throws IOException {
     int index = index(position, 1);
     int length = Math.min(filled - index, ZEROS.length);

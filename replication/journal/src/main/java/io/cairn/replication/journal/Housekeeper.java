@@ -26,7 +26,8 @@ final class Housekeeper implements AutoCloseable {
   private static final long QUIET_TURN_NANOS = 1_000_000_000;
 
   /**
-   * At rest, a caller measures the free space itself if the last measurement is older than this.
+   * While the log is {@link #resting}, a caller measures the free space itself if the last
+   * measurement is older than this.
    */
   private static final long SPACE_NANOS = 1_000_000_000;
 
@@ -37,9 +38,9 @@ final class Housekeeper implements AutoCloseable {
   private static final long REST_NANOS = 1_000_000_000;
 
   /**
-   * Limits the quiet logs of a process that work ahead at the same time. The others try again in
-   * their next turn. After a failover hundreds want to, and would take the processors from the
-   * heartbeats.
+   * Limits how many quiet logs of a process fill and prepare segments at the same time. The others
+   * try again in their next turn. After a failover, hundreds of logs would otherwise do so at once
+   * and leave no CPU for the heartbeats.
    */
   private static final Semaphore QUIET_AT_WORK = new Semaphore(2);
 
@@ -88,7 +89,7 @@ final class Housekeeper implements AutoCloseable {
     thread = new OnDemandThread(threadName(directory), this::run);
   }
 
-  /** Uses two names of the path, because the logs of all shards have the same last name. */
+  /** Uses the last two path elements, because the last alone is the same for all shards. */
   private static String threadName(Path directory) {
     Path path = directory.toAbsolutePath();
     int names = path.getNameCount();
@@ -143,7 +144,7 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Log thread, after an append. Wakes this thread if there is something to fill. */
+  /** Wakes the background thread if there is something to fill. Log thread, after an append. */
   void appended(long position) {
     if (position >= wakeAtPosition) {
       wakeAtPosition = Long.MAX_VALUE;
@@ -156,7 +157,7 @@ final class Housekeeper implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /** Runs the chore on this thread, soon, and before {@link #close} returns. */
+  /** Runs the chore on the background thread, soon, and before {@link #close} returns. */
   void later(Chore chore) {
     chores.add(chore);
     wake();
@@ -182,8 +183,9 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * Throws if an attempt to get space has failed because the disk is full. Both signs count: the
-   * error's text depends on the language, and space may have been freed since the error.
+   * Throws if an attempt to get space has failed because the disk is full. Checks both the free
+   * space and the error's text, because neither is reliable alone: the text depends on the
+   * language, and space may have been freed since the error.
    */
   void throwIfFull(IOException failed) {
     lookAtSpace();
@@ -192,7 +194,10 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** A disk can say so although it has free bytes, for example when it is out of inodes. */
+  /**
+   * True if the error reports a full disk. That can happen with free bytes, for example when the
+   * disk is out of inodes.
+   */
   private static boolean saysNoSpace(IOException failed) {
     return failed.toString().contains("No space left on device");
   }
@@ -249,8 +254,7 @@ final class Housekeeper implements AutoCloseable {
     } catch (IOException e) {
       // A full disk is temporary, and what was filled stays filled. The error's text depends on the
       // process's language, so the free space counts too. Space may have been freed since the
-      // error,
-      // so only a second error in a row counts.
+      // error, so only the second error in a row with free space fails the log.
       lookAtSpace();
       boolean hasRoom = hasRoomToFill() && !saysNoSpace(e);
       if (hasRoom && failedWithRoom) {
@@ -330,7 +334,7 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** A log with few records keeps little filled ahead. */
+  /** Returns how many bytes to fill ahead of the last record; fewer for a log with few records. */
   private long aheadBytes(ActiveSegment segment) {
     long appended = appendedBytes + segment.position();
     return Math.max(LEAST_AHEAD_BYTES, Math.min(appended, options.inFlightBytes()))
@@ -353,8 +357,8 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * The next segment is small until it is filled. So it is made even on a disk that is nearly full,
-   * where leaders change, too.
+   * Creates the next segment even on a nearly full disk, because a leader change needs a new
+   * segment. It takes little space until it is filled.
    */
   private void prepareNext() throws IOException {
     if (prepared == null && mayPrepare()) {

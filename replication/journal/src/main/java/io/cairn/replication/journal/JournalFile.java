@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   group, at a multiple of 4096:
- *      0 i64 generation     the same in all groups since the file was begun anew
+ *      0 i64 generation     the same in all groups since the file was last reused
  *      8 i32 number         0 for the first group of the generation, then 1, ...
  *     12 i32 length         bytes of all entries
  *     16 i32 CRC32C         of the 16 bytes before and of all entries
@@ -66,7 +66,10 @@ final class JournalFile implements AutoCloseable {
     channel = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
   }
 
-  /** Begins anew, with a higher generation than any before. What the file had no longer counts. */
+  /**
+   * Starts over at position 0, with a higher generation than any before. This invalidates the
+   * file's old contents.
+   */
   void begin(long newGeneration) {
     generation = newGeneration;
     groups = 0;

@@ -79,7 +79,7 @@ final class JvmAccess {
     }
   }
 
-  /** Only avoids a warning. */
+  /** Enables native access, only to avoid a warning of the JVM. */
   private static void allowNativeAccess(MethodHandles.Lookup lookup) {
     try {
       lookup
@@ -100,7 +100,7 @@ final class JvmAccess {
   private static MethodHandles.Lookup trustedLookup() throws ReflectiveOperationException {
     Constructor<MethodHandles.Lookup> hidden =
         MethodHandles.Lookup.class.getDeclaredConstructor(Class.class, Class.class, int.class);
-    // By name, because the compiler warns about this class, although the JDK supports it (JEP 260).
+    // Loaded by name to avoid a compiler warning. The JDK supports this class (JEP 260).
     Class<?> factoryType = Class.forName("sun.reflect.ReflectionFactory");
     Object factory = factoryType.getMethod("getReflectionFactory").invoke(null);
     Constructor<?> callable =

@@ -3,8 +3,8 @@ package io.cairn.replication.journal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a log between two cuts. A cut does not change them: the log continues with new
- * contents, to which the old ones link. So a reader never combines records of two different logs.
+ * The contents of a log between two cuts (truncations or resets). A cut creates a new instance and
+ * links the old one to it. So a reader never combines records of two different logs.
  *
  * <p>The log thread writes the fields, any thread reads them.
  */

@@ -42,7 +42,7 @@ final class LogFailure implements ChronicleSetup.Failable {
     become(message, cause);
   }
 
-  /** Does the same and returns the first failure, for the caller to throw. */
+  /** Like {@link #fail}, but also returns the first failure, for the caller to throw. */
   synchronized LogFailedException become(String message, @Nullable Throwable cause) {
     LogFailedException known = first;
     if (known == null) {

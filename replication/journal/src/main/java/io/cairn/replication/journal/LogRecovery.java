@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the log of an earlier process, whether that closed it or not. Afterwards every segment
- * is sealed and on disk.
+ * Recovers the log that an earlier process left, whether or not it was closed cleanly. Afterwards
+ * every segment is sealed and on disk.
  */
 final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -139,7 +139,7 @@ final class LogRecovery {
   }
 
   /**
-   * Finds the last record that continues all before it, and forces all records to disk.
+   * Finds the end of the unbroken chain of records, and forces all records to disk.
    *
    * <p>The records read here may be in memory only, and a force alone does not change that. After a
    * failed force, Linux considers the pages written, and the next force succeeds without writing.

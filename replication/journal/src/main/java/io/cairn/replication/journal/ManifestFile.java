@@ -44,7 +44,9 @@ final class ManifestFile {
     }
   }
 
-  /** Makes sure that the next {@link #write} has its space on the disk. Usually it has already. */
+  /**
+   * Allocates disk space for the next {@link #write}. Usually the last write has already done so.
+   */
   static void reserve(Path directory, Manifest current, Disk disk) throws IOException {
     Path temporary = directory.resolve(TEMPORARY);
     int bytes = current.encode().length() + GROWTH_BYTES;

@@ -5,10 +5,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread that may end when it has nothing to do, and is started again when there is. A sleeping
+ * A thread that may end when it has nothing to do, and is restarted when work arrives. A sleeping
  * thread costs a tenth of a megabyte, and a node may hold hundreds of quiet shards.
  *
- * <p>Any thread may call it, apart from {@link #rest}.
+ * <p>Any thread may call its methods, except {@link #rest}.
  */
 public final class OnDemandThread {
   private final String name;
@@ -16,12 +16,15 @@ public final class OnDemandThread {
   private final Object lock = new Object();
   private volatile boolean started;
 
-  /** Null before the start and during a rest. After the end it is the last thread that ran. */
+  /**
+   * The current thread; null before the start and during a rest. After the task has ended for good,
+   * the last thread that ran it.
+   */
   private volatile @Nullable Thread thread; // written under lock
 
   /**
    * @param name of the thread
-   * @param task runs on a new thread at the start and after each rest. To sleep it parks.
+   * @param task runs on a new thread at the start and after each rest. It must sleep by parking.
    */
   public OnDemandThread(String name, Runnable task) {
     this.name = name;
@@ -64,8 +67,8 @@ public final class OnDemandThread {
   /**
    * Begins a rest. Only the thread itself calls this, and its task returns afterwards.
    *
-   * @param isNeeded true if there is something to do after all. Work that arrived just before the
-   *     rest has started no new thread.
+   * @param isNeeded true if there is work after all; then a new thread starts at once. This catches
+   *     work that arrived just before the rest, when {@link #wake} did not start a thread.
    */
   public void rest(BooleanSupplier isNeeded) {
     synchronized (lock) {
@@ -82,7 +85,7 @@ public final class OnDemandThread {
    */
   public void join() {
     Thread joined = null;
-    while (started && joined != thread) { // after a rest another thread ends in its place
+    while (started && joined != thread) { // if it only rested, join its successor too
       joined = startIfAway();
       if (joined == Thread.currentThread()) {
         return;

@@ -22,9 +22,9 @@ final class SegmentCursor {
   private static final int RECORD_LENGTH_POSITION = 4;
 
   /**
-   * The search ends after this number of zeros. No record is that long, so they cannot be the value
-   * of a damaged one. They are the hole at the end of the file, which takes as long to read as
-   * data.
+   * The search ends after this many zero bytes in a row. No record is that long, so they cannot be
+   * the value of a damaged record. They are the unwritten end of the file, which takes as long to
+   * read as data.
    */
   private static final int MOST_ZEROS = LogRecord.MAX_BYTES + Entry.OVERHEAD_BYTES;
 
@@ -91,13 +91,13 @@ final class SegmentCursor {
 
   /**
    * The largest durable end offset in any intact entry so far, 0 if none. After the last record,
-   * this includes entries behind damage.
+   * this includes entries that lie after damaged data.
    */
   long durableMark() {
     return durableMark;
   }
 
-  /** Number of intact records behind the damage at which the cursor ended. */
+  /** Number of intact records after the damage at which the cursor ended. */
   int recordsBeyond() {
     return recordsBeyond;
   }
@@ -149,7 +149,7 @@ final class SegmentCursor {
     long zerosFrom = endPosition;
     for (long at = endPosition; at <= last && at - zerosFrom <= MOST_ZEROS; at += 4) {
       if (window.longAt(at + Entry.OVERHEAD_BYTES) == 0) {
-        // Files that were filled ahead are mostly zeros, and no record begins with one. The loop
+        // Files that were filled ahead are mostly zeros, and no record begins with a zero. The loop
         // adds 4.
         at += (window.zerosAt(at + Entry.OVERHEAD_BYTES) & -4) - 4;
         continue;

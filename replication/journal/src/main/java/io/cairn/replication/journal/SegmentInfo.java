@@ -31,8 +31,9 @@ record SegmentInfo(
   record Seal(long endOffset, long endPosition, int lastCrc) {}
 
   /**
-   * Name of its directory. The number alone makes it unique: after a cut, a segment with the same
-   * epoch and base offset may still await deletion. The rest is for people.
+   * Name of its directory. The number makes it unique; the epoch and base offset are only for
+   * people. They are not enough, because after a cut a segment with the same two values may still
+   * await deletion.
    */
   String name() {
     return NAME_PREFIX + number + "-" + epoch + "-" + baseOffset;

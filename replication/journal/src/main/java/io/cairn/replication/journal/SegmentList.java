@@ -52,7 +52,7 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
     return segments.isEmpty() ? null : last().info().sealOrNull();
   }
 
-  /** Epoch of the last record. The last segment must have one. */
+  /** Epoch of the last record. The last segment must not be empty. */
   long lastEpoch() {
     return segments.isEmpty() ? start.previousEpoch() : last().info().epoch();
   }
@@ -108,7 +108,7 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
   }
 
   /**
-   * Returns the list without the first segments that have no records from this offset on. Keeps the
+   * Returns the list without the oldest segments that lie entirely below this offset. Keeps the
    * last segment, and at least {@code retentionBytes}.
    */
   SegmentList trim(long beforeOffset, long retentionBytes) {

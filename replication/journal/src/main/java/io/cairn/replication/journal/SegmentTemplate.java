@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of a segment's files before its first record. The library writes them through memory
- * mappings, where a full disk ends the process (SIGBUS). So it creates them only once. The files of
- * all segments are written from this copy, where a full disk is an {@link IOException}.
+ * mappings, where a full disk ends the process (SIGBUS). So the library creates them only once. All
+ * segments are then copied from this template with plain writes, where a full disk is an {@link
+ * IOException}.
  */
 final class SegmentTemplate {
   private static final String DIRECTORY = ChronicleLog.PREPARED_PREFIX + "template";
 
-  /** More than the library writes. */
+  /** Free space required to create the template; more than the library writes. */
   private static final int ROOM_BYTES = ActiveSegment.OWN_BYTES + (256 << 10);
 
   private static final long MAGIC = 0x474553_4E52494143L; // "CAIRNSEG"
@@ -81,7 +82,9 @@ final class SegmentTemplate {
     }
   }
 
-  /** Fails if there is too little space. It writes, because only that detects quotas. */
+  /**
+   * Fails if there is too little space. Writes a test file, because only a write detects quotas.
+   */
   private static void needRoom(Path directory, Disk disk) throws IOException {
     Path room = directory.resolve("room");
     try (FileChannel file =
@@ -92,7 +95,7 @@ final class SegmentTemplate {
   }
 
   /**
-   * @return the end of the title
+   * @return the position after the title, which is the entry that holds {@link #MAGIC}
    */
   private static int letLibraryMake(Path directory, JournalOptions options) {
     try (SingleChronicleQueue queue = ChronicleSetup.queue(directory, options);

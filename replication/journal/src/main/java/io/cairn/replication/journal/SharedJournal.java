@@ -41,8 +41,8 @@ public final class SharedJournal implements AutoCloseable {
   private final long fileBytes;
 
   /**
-   * The files of an earlier process. They stay until a log is forced: then the node has accepted
-   * all of its logs, and recovered them.
+   * The files of an earlier process. They are kept until the first force of a log, because by then
+   * the node has accepted and recovered all of its logs.
    */
   private volatile List<Path> old;
 
@@ -70,7 +70,7 @@ public final class SharedJournal implements AutoCloseable {
 
   /**
    * Opens the journal of a node. Call it before any of its logs is opened: after a power cut, it
-   * gives them the records that only the journal has.
+   * restores to the logs the records that only the journal has.
    *
    * @param directory created when it is needed
    * @param logs directories of all logs that use this journal
@@ -91,7 +91,7 @@ public final class SharedJournal implements AutoCloseable {
     return new SharedJournal(directory, fileBytes, disk, old);
   }
 
-  /** Writes what the journal has of each open segment into its file. */
+  /** Copies the journal's entries for each open segment into that segment's file. */
   private static void complete(List<Path> logs, Path directory, Disk disk) throws IOException {
     record Target(Path path, FileChannel channel) {}
     Map<Long, Target> targets = new HashMap<>();
@@ -129,7 +129,10 @@ public final class SharedJournal implements AutoCloseable {
     return seal == null ? last : null;
   }
 
-  /** A log is forced, so what an earlier process has left is no longer needed. Any thread. */
+  /**
+   * Called when a log is forced. Deletes the {@link #old} files, which are no longer needed. Any
+   * thread.
+   */
   void onForce() throws IOException {
     if (!old.isEmpty()) {
       deleteOld();
@@ -147,8 +150,8 @@ public final class SharedJournal implements AutoCloseable {
    * Makes the newest records of several logs durable together. Call {@link ReplicaLog#force} for
    * each of them afterwards: it forces what could not be written here, and nothing else.
    *
-   * <p>The calling thread must be the only one that appends to these logs, until that is done. One
-   * thread at a time.
+   * <p>The calling thread must be the only one that appends to these logs, until those forces are
+   * done. One thread at a time.
    *
    * @param logs opened with this journal
    */
@@ -182,7 +185,7 @@ public final class SharedJournal implements AutoCloseable {
       segment.copyNewTo(target);
       group.add(segment);
     } catch (IOException unreadable) {
-      target.position(start); // the force of its own file decides if it has failed
+      target.position(start); // the log forces its own file, which shows any real failure
       LOG.warn("The newest records of a log cannot be read: {}", unreadable.toString());
     }
   }
@@ -219,7 +222,7 @@ public final class SharedJournal implements AutoCloseable {
       return true;
     } catch (IOException failure) {
       LOG.warn("The journal in {} is no longer used: {}", directory, failure.toString());
-      fail(); // nobody knows what the file has
+      fail(); // the file's contents are now unknown
       return false;
     }
   }

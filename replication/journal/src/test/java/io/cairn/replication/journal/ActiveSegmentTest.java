@@ -69,7 +69,7 @@ final class ActiveSegmentTest {
     assertThat(lengths).containsExactly(Entry.PREFIX_BYTES + small.lengthBytes());
   }
 
-  /** A store into a page without disk space is lost if the disk is full. */
+  /** A memory-mapped write to a page without allocated disk space is lost if the disk is full. */
   @Test
   void aRecordLiesInZerosThatWereWrittenBefore() throws IOException {
     LogRecord record = record(2_000);
@@ -135,7 +135,9 @@ final class ActiveSegmentTest {
     }
   }
 
-  /** A force writes all pages that are dirty to the kernel, perhaps far more than was stored. */
+  /**
+   * A force writes every page that the kernel considers dirty, perhaps far more than the record.
+   */
   @Test
   void aSmallRecordMakesFewPagesDirty() throws IOException {
     assumeTrue(Files.isReadable(OWN_IO), "only Linux tells");

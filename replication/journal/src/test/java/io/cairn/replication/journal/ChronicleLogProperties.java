@@ -17,7 +17,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 
-/** Compares random lives of a log, with kills, power cuts and failed forces, with a list. */
+/**
+ * Runs random histories with kills, power cuts and failed forces, and compares the log to a list.
+ */
 final class ChronicleLogProperties {
 
   @Property(tries = 60, shrinking = ShrinkingMode.OFF)

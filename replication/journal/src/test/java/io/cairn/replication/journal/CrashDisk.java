@@ -30,7 +30,9 @@ final class CrashDisk implements Disk, AutoCloseable {
   private final Map<Object, byte[]> forcedFiles = new HashMap<>();
   private final Map<Object, Map<String, Object>> forcedDirectories = new HashMap<>();
 
-  /** Includes directories that were deleted before anything in them was forced. */
+  /**
+   * All known directories, including those that were deleted before anything in them was forced.
+   */
   private final Set<Object> directories = new HashSet<>();
 
   /** Open files, so that no file number is reused and deleted files can still be read. */

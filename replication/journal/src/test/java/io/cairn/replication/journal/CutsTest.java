@@ -54,7 +54,10 @@ final class CutsTest {
     assertThat(names).hasSize(15).allMatch(name -> name.matches("seg-[0-9]+-1-0"));
   }
 
-  /** A power cut leaves this between the naming of a segment and the write of the manifest. */
+  /**
+   * A power cut after a segment is renamed but before the manifest is written leaves such a
+   * segment.
+   */
   @Test
   void aSegmentThatTheManifestDoesNotNameIsInNobodysWay() throws IOException {
     try (ChronicleLog log = open()) {
@@ -146,7 +149,7 @@ final class CutsTest {
     log.close();
   }
 
-  /** A life of a log that ends with a power cut, and what may exist afterwards. */
+  /** One run of a log that ends with a power cut, and the records that may exist afterwards. */
   private static final class Life {
     private final ChronicleLog log;
     private final Random random;
@@ -217,7 +220,7 @@ final class CutsTest {
     void of(Life life);
   }
 
-  /** Repeats the deeds, each time with the power cut at the log's next use of the disk. */
+  /** Repeats the actions, each time cutting the power one disk operation later. */
   private void cutPowerEverywhere(int atLeast, Deeds deeds) throws IOException {
     int uses = 0;
     for (boolean died = true; died; uses++) {

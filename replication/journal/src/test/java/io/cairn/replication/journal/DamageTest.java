@@ -166,7 +166,7 @@ final class DamageTest {
     }
   }
 
-  /** Such a value looks like the hole at the end of the file. */
+  /** A long value of zeros looks like the unwritten end of the file. */
   @Test
   void aLostStartOfALongValueOfZerosIsCorruption() throws IOException {
     Path directory = root.resolve("zeros");

@@ -230,7 +230,7 @@ final class FailureTest {
 
   @Test
   void beforeTheFirstAcknowledgementEverythingThatMakesItFindableIsForced() {
-    disk.usableBytes(0); // so that this thread makes the segment: others' forces are not listed
+    disk.usableBytes(0); // this thread must create the segment, or its forces are not listed
     try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
       TestLogs.append(log, 100);
       assertThat(disk.forces)

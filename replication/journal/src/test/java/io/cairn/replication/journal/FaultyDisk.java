@@ -99,7 +99,7 @@ final class FaultyDisk implements Disk {
     return spaceAsked.get();
   }
 
-  /** Makes it fail to fill the space for the next manifest. */
+  /** Makes the write fail that reserves space for the next manifest. */
   void failSpare() {
     spareFails = true;
   }

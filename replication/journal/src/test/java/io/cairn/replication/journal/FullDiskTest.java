@@ -118,7 +118,7 @@ final class FullDiskTest {
     }
   }
 
-  /** Leaders change on a full disk, too, and others write what the log gives back. */
+  /** Leaders also change on a full disk, where other programs take any space that the log frees. */
   @Test
   void twoNewEpochsFitOnADiskThatIsFull() throws Exception {
     try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, Disk.SYSTEM)) {

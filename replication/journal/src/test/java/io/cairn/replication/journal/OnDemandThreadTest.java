@@ -42,7 +42,7 @@ class OnDemandThreadTest {
     for (int i = 0; i < 5_000; i++) {
       brought.incrementAndGet();
       thread.wake();
-      awaitDone(); // for ever, if nobody does it
+      awaitDone(); // hangs if no thread picks up the work
     }
     while (!thread.isAway()) {
       LockSupport.parkNanos(1);

@@ -31,7 +31,10 @@ final class ReadersUnderCutsTest {
   private volatile boolean over;
   private final AtomicLong recordsRead = new AtomicLong();
 
-  /** The earliest round from which the record at an offset may be. A record's time is its round. */
+  /**
+   * For each offset, the earliest round that may have written its record. A record's timestamp is
+   * its round.
+   */
   private final AtomicLongArray leastRounds = new AtomicLongArray(MAX_OFFSETS);
 
   @Test

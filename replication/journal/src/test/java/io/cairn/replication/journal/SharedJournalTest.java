@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SharedJournalTest {
   private static final int LOGS = 5;
 
-  /** So small that its files are used again and again. */
+  /** Small, so that the journal's files are reused often. */
   private static final long FILE_BYTES = 64 << 10;
 
   @TempDir Path root;
@@ -217,7 +217,7 @@ class SharedJournalTest {
     assertThat(root.resolve("journal")).isEmptyDirectory();
   }
 
-  /** Each log then forces its own file, as if there were no journal. */
+  /** If the journal fails, each log forces its own file, as if there were no journal. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aJournalThatFailsCostsNothing(boolean whenForced) throws Exception {
@@ -265,8 +265,8 @@ class SharedJournalTest {
   }
 
   /**
-   * After a failed force, nobody knows what a file has. Nothing may be written behind it, because a
-   * start reads only up to the gap.
+   * After a failed force, a file's contents are unknown. Nothing more may be appended to it,
+   * because a start reads only up to the gap.
    */
   @Test
   void nothingIsWrittenBehindAForceThatFailed() throws Exception {

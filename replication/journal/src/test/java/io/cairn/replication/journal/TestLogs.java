@@ -17,7 +17,7 @@ final class TestLogs {
   static final JournalOptions SMALL =
       new JournalOptions(256 << 10, 64 << 10, 0, 512 << 10, 128 << 10, 64 << 10);
 
-  /** The same without records in memory, so that readers use the files. */
+  /** Like {@link #SMALL}, but keeps no records in memory, so that readers use the files. */
   static final JournalOptions FILES_ONLY =
       new JournalOptions(256 << 10, 64 << 10, 0, 512 << 10, 128 << 10, 0);
 
@@ -45,7 +45,7 @@ final class TestLogs {
     return nextOf(log, epoch, operation(log.endOffset(), valueBytes));
   }
 
-  /** Returns the same with the caller's value. */
+  /** Like {@link #next(ReplicaLog, int)}, but with the given value. */
   static LogRecord nextWith(ReplicaLog log, byte[] value) {
     return nextOf(log, lastEpoch(log), operation(log.endOffset(), value));
   }

@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest metadata known to this node, and its listeners. Because of the lock, listeners hear
+ * The newest metadata known to this node, and its listeners. Because of the lock, listeners receive
  * the versions in order and from one thread at a time.
  */
 final class Announcer {
@@ -33,7 +33,7 @@ final class Announcer {
     }
   }
 
-  /** Ignores older versions and the current one. */
+  /** Passes a newer version to the listeners. Ignores the current version and older ones. */
   synchronized void announce(ClusterMetadata metadata) {
     if (!closed && metadata.version() > current.version()) {
       current = metadata;

@@ -10,7 +10,7 @@ final class FullDisk {
   private FullDisk() {}
 
   /**
-   * True if a full disk is all that stopped a member.
+   * True if a member stopped only because its disk is full.
    *
    * @param cause null if Ratis did not report one
    * @param needed a disk with this many free bytes is not full
@@ -29,8 +29,8 @@ final class FullDisk {
   }
 
   /**
-   * True for a failed force. It leaves the disk in an unknown state, and reading does not help: the
-   * page cache may show what the disk does not have (PostgreSQL's "fsyncgate").
+   * True if an fsync failed. That leaves the disk in an unknown state, and reading does not help:
+   * the page cache may show what the disk does not have (PostgreSQL's "fsyncgate").
    */
   private static boolean failedToForce(Throwable failure) {
     for (StackTraceElement frame : failure.getStackTrace()) {

@@ -24,7 +24,7 @@ public final class LearnedMetadata implements MetadataQuorum {
   private volatile List<Integer> memberIds = List.of();
 
   /**
-   * @param forward lets a member propose a change; must give up after a limit of its own
+   * @param forward asks a member to propose a change; must enforce its own timeout
    */
   public LearnedMetadata(Function<MetadataChange, CompletableFuture<ChangeResult>> forward) {
     this.forward = forward;

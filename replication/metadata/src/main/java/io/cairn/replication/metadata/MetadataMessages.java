@@ -76,7 +76,7 @@ final class MetadataMessages {
   }
 
   private static ClusterSettings settings(Metadata message) {
-    // The longest lease first: then a shorter one leaves it as it is.
+    // Sets the longest lease first, so it stays on record when the shorter, current one is set.
     ClusterSettings settings =
         ClusterSettings.DEFAULTS
             .with(ClusterSetting.READ_LEASE, message.getLongestReadLeaseMillis())

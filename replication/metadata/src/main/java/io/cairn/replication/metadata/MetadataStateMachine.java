@@ -88,7 +88,7 @@ final class MetadataStateMachine extends BaseStateMachine {
             () -> {
               SingleFileSnapshotInfo snapshot = storage.loadLatestSnapshot();
               if (snapshot != null) {
-                // Ratis does not force the snapshot that the leader sent, but then forgets the log.
+                // Ratis does not force the snapshot that the leader sent, yet it discards the log.
                 MetadataFile.force(snapshot.getFile().getPath());
               }
               load(snapshot);
@@ -144,7 +144,7 @@ final class MetadataStateMachine extends BaseStateMachine {
       return CompletableFuture.completedFuture(
           Message.valueOf(ByteString.copyFrom(MetadataCodec.encode(result))));
     } catch (RuntimeException | Error e) {
-      // A change unknown to this node, or a violation. Skipping it would break the agreement.
+      // An unknown change or a violated invariant. Skipping it would make this member diverge.
       owner.onStopped(e);
       throw e;
     }

@@ -16,7 +16,7 @@ final class PendingProposals {
   private final AtomicLong count = new AtomicLong();
   private volatile boolean closed;
 
-  /** Adds a proposal. Its result has already failed if there are too many or this is closed. */
+  /** Adds a proposal. Returns a failed future if too many are waiting, or after {@link #close}. */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   CompletableFuture<ChangeResult> begin() {
     CompletableFuture<ChangeResult> result = new CompletableFuture<>();

@@ -22,15 +22,18 @@ import org.jspecify.annotations.Nullable;
  * This member's proposals that wait for an answer. Each is sent to the known leader, and again if
  * the leader changes or an attempt fails, until an answer comes or the time limit expires.
  *
- * <p>All attempts of a proposal have the same call id. Every member remembers the calls of the log
- * that it applies, for longer than a proposal lasts. So a leader that has applied the call, even
- * under an earlier leader, repeats the answer and does not apply the call again. Only a leader that
- * knows the call from a snapshot alone applies it twice. The rules tolerate that: a change that
- * compares with what its proposer had seen is refused the second time (AlterIsr by the version,
- * Transfer and ForceLeader by the epoch), most others are already done, and an outdated Ready or
- * Failed is a guess that the next one corrects. One case remains: an operator's change (CancelAdd,
- * RemoveReplica, ChangeSetting) is repeated after another operator has done the opposite within the
- * same seconds. So a refusal may refer to the proposer's own change.
+ * <p>All attempts of a proposal have the same call id. Every member remembers the call ids that it
+ * has applied, for longer than a proposal lasts. So a leader that has applied the call, even as a
+ * follower, repeats the answer and does not apply the call again.
+ *
+ * <p>Only a leader that received the call as part of a snapshot applies it twice. The rules
+ * tolerate that. A conditional change is refused the second time: AlterIsr because of its version,
+ * Transfer and ForceLeader because of their epoch. So a refusal may be caused by the proposer's own
+ * change. Most other changes have no effect the second time, and an outdated Ready or Failed is
+ * corrected by the next one.
+ *
+ * <p>One case remains: an operator's change (CancelAdd, RemoveReplica, ChangeSetting) is repeated
+ * after another operator has done the opposite within those few seconds.
  */
 final class Proposals {
 
@@ -43,7 +46,7 @@ final class Proposals {
 
   private static final long AGAIN_MILLIS = 20;
 
-  /** Pause after the leader could not be reached. A new leader is reported anyway. */
+  /** Pause after the leader could not be reached. A change of leader triggers a retry at once. */
   private static final long UNREACHED_AGAIN_MILLIS = 100;
 
   private final Route route;

@@ -53,10 +53,12 @@ final class RatisMember implements AutoCloseable {
   private final RaftServer.Division division;
   private final RaftClientRpc rpc;
 
-  /** Addresses used by this run, by node id. Members without one here have the agreed address. */
+  /** Addresses used by this run, by node id. For other members, Raft's configuration applies. */
   private final Map<Integer, Peer> places = new ConcurrentHashMap<>();
 
-  /** Runs tasks that wait for the network or the disk. One thread for each, so mostly none. */
+  /**
+   * Runs tasks that wait for the network or the disk. One thread per task; usually there is none.
+   */
   private final ExecutorService aside =
       Executors.newCachedThreadPool(
           task -> {
@@ -73,7 +75,8 @@ final class RatisMember implements AutoCloseable {
 
   /**
    * @param known addresses of the members, which override those on disk
-   * @param callIds the client's ascending ids, because members remember those that they have seen
+   * @param callIds source of ascending call ids, shared by all runs because members remember the
+   *     ids that they have seen
    */
   RatisMember(
       RatisOptions options,
@@ -104,7 +107,8 @@ final class RatisMember implements AutoCloseable {
     }
     rpc = new GrpcFactory(parameters).newRaftClientRpc(clientId, properties);
     known.forEach(peer -> places.put(peer.nodeId(), peer));
-    // Before the server reads its disk, because only the first address of a member counts.
+    // Must happen before the server reads its disk, because Ratis keeps the first address that it
+    // learns for a member.
     server.getServerRpc().addRaftPeers(RatisSettings.peers(List.copyOf(known)));
   }
 
@@ -116,8 +120,8 @@ final class RatisMember implements AutoCloseable {
   }
 
   /**
-   * Reconnects if there has been no leader for two checks. Ratis could not ask a returning member
-   * for its vote, because gRPC pauses up to two minutes before it connects again.
+   * Reconnects if there has been no leader for two checks. Otherwise Ratis could not ask a
+   * returning member for its vote, because gRPC pauses up to two minutes before it connects again.
    */
   private void maybeReconnect() {
     boolean hasLeader = division.getInfo().getLeaderId() != null;
@@ -150,9 +154,9 @@ final class RatisMember implements AutoCloseable {
   }
 
   /**
-   * Starts an election at once, as if the known leader had asked for it to hand over (TimeoutNow;
-   * Ongaro, Consensus: Bridging Theory and Practice, 3.10). The server first stores its vote, so
-   * this uses a thread of its own.
+   * Starts an election at once, as if the known leader were handing over to this member
+   * (TimeoutNow; Ongaro, Consensus: Bridging Theory and Practice, 3.10). The server first stores
+   * its vote, so this runs on a separate thread.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void campaign() {
@@ -191,7 +195,10 @@ final class RatisMember implements AutoCloseable {
     return division.getRaftConf().getCurrentPeers().stream().map(this::located).toList();
   }
 
-  /** True if this run calls the member at that address. Learns the address if the member is new. */
+  /**
+   * True if this run uses the given address for the member. Learns the address if the member is
+   * new.
+   */
   boolean calls(Peer found) {
     RaftPeerId peerId = RatisSettings.peerId(found.nodeId());
     if (peerId.equals(server.getId())) {
@@ -292,8 +299,8 @@ final class RatisMember implements AutoCloseable {
   }
 
   /**
-   * Runs a task that waits. Not in the JVM's common pool, where Ratis appends to its log, perhaps
-   * with a single thread.
+   * Runs a blocking task. Avoids the JVM's common pool, which Ratis uses to append to its log and
+   * which may have only one thread.
    */
   private CompletableFuture<Void> aside(Runnable waits) {
     try {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A member of the metadata quorum: this node's part of a Raft group, run by Apache Ratis. Members
  * use a separate port.
  *
- * <p>Ratis logs much at INFO, and its transport warns about each attempt while a member is away.
+ * <p>Ratis logs a lot at INFO, and its transport warns about each attempt while a member is away.
  * Set the logger {@code org.apache.ratis} to WARN and {@code org.apache.ratis.grpc} to ERROR.
  */
 public final class RatisMetadata implements MetadataQuorum {
@@ -48,7 +48,7 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
-   * @param stoppedByFullDisk true if a full disk is all that stopped the member
+   * @param stoppedByFullDisk true if the member stopped only because its disk is full
    */
   static RatisMetadata waiting(
       RatisOptions options, Predicate<@Nullable Throwable> stoppedByFullDisk) {
@@ -89,19 +89,19 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
-   * Sets what is called, instead of starting, if the disk has this member's part of the quorum but
-   * no longer its term and vote. Ratis empties their file if the disk is full. Such a member must
-   * not vote. It must be removed from the quorum, {@link #discard} its data and join again. Called
-   * when the disk has free space again.
+   * Sets the listener for a lost vote: the disk has this member's quorum data, but no longer its
+   * term and vote. Ratis empties their file if the disk is full. The member then does not start,
+   * and the listener is called once the disk has free space. Such a member must not vote. It must
+   * be removed from the quorum, {@link #discard} its data and join again.
    */
   public void whenVoteIsLost(Runnable listener) {
     supervisor.whenVoteIsLost(listener);
   }
 
   /**
-   * Sets what is called, instead of stopping, if the controller has removed this member or the
-   * library has ended it without a reason. The listener must find out whether the member may {@link
-   * #discard} its data and join again.
+   * Sets the listener that is called if the controller has removed this member, or Ratis has ended
+   * it without giving a reason. {@link #stopped} does not complete in that case. The listener must
+   * find out whether the member may {@link #discard} its data and join again.
    */
   public void whenRemoved(Runnable listener) {
     supervisor.whenRemoved(listener);
@@ -126,15 +126,16 @@ public final class RatisMetadata implements MetadataQuorum {
 
   /**
    * Accepts the address at which a member was found. Ratis uses the first address of a member for
-   * as long as it runs. So if this is another one, Ratis is restarted.
+   * as long as it runs. So Ratis is restarted if the address has changed.
    */
   public void onFound(Peer found) {
     supervisor.onFound(found);
   }
 
   /**
-   * A member's process was restarted. The old one may have ended without closing its connections,
-   * for example in a power cut. Messages to it would wait until the system gives up.
+   * Reconnects to a member whose process was restarted. The old process may have ended without
+   * closing its connections, for example in a power cut. Messages to it would wait until the
+   * operating system times out.
    */
   public void onRestarted(int nodeId) {
     RatisMember running = supervisor.memberOrNull();

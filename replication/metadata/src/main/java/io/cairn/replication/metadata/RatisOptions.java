@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     in it. Empty for a node that joins an existing quorum, which waits until it is added. Ignored
  *     if the directory already has the quorum's data.
  *     <p>A founder that has lost its disk must not start as a founder again, because it would vote
- *     without knowing its promises. It must be removed, join ({@link RatisMetadata#join}), and be
- *     added.
+ *     without remembering its earlier votes. It must be removed, join ({@link RatisMetadata#join}),
+ *     and be added.
  * @param cluster name or id of the cluster; members of different clusters refuse each other
  * @param directory only for the quorum's files, on a durable disk
  * @param listenHost address to listen on, null for the host of {@code self}
@@ -91,8 +91,8 @@ public record RatisOptions(
   }
 
   /**
-   * @param electionMin shortest time without news of the leader after which a member starts an
-   *     election; the leader sends two heartbeats in it
+   * @param electionMin shortest time without a message from the leader after which a member starts
+   *     an election; the leader sends two heartbeats in that time
    * @param electionMax longest such time; a member chooses a random one in between
    * @param proposalLimit time after which a proposal without an answer fails
    */

@@ -44,13 +44,14 @@ final class RatisSettings {
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(remembered));
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(options.timing().electionMin()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(options.timing().electionMax()));
-    // The leader's thread for a member that is down spins until the member counts as slow.
-    // By default that takes a minute, and a whole processor just after a failover.
+    // The leader's thread for a member that is down spins until the member counts as slow. By
+    // default that takes a minute, and it occupies a whole processor just after a failover.
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, time(options.timing().electionMin()));
     // Nobody leads a quorum that has just started, so waiting longer gains nothing.
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, FIRST_ELECTION_MIN);
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, FIRST_ELECTION_MAX);
-    // For one attempt. A proposal makes several, because the leader may have been replaced.
+    // The timeout of one attempt. A proposal makes several, because the leader may have been
+    // replaced.
     RaftClientConfigKeys.Rpc.setRequestTimeout(properties, time(options.timing().electionMax()));
     return properties;
   }

@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps Ratis running on this node. Starts it, and starts it again when a full disk has free space
- * or another member has moved. Each run is a {@link RatisMember}.
+ * again, or when another member has moved. Each run is a {@link RatisMember}.
  *
- * <p>Its owner hears the events of all runs. {@code onStopped} reaches the owner only if the member
- * cannot run again by itself.
+ * <p>Its owner receives the events of all runs. {@code onStopped} reaches the owner only if the
+ * member cannot run again by itself.
  */
 final class RatisSupervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisSupervisor.class);
@@ -57,7 +57,7 @@ final class RatisSupervisor implements AutoCloseable {
   private @Nullable Run run; // of the member; guarded by this
 
   /**
-   * @param stoppedByFullDisk true if a full disk is all that stopped the member
+   * @param stoppedByFullDisk true if the member stopped only because its disk is full
    * @param callIds ascending ids of this node's calls, the same for all runs
    */
   RatisSupervisor(
@@ -82,12 +82,12 @@ final class RatisSupervisor implements AutoCloseable {
         });
   }
 
-  /** Sets what is called, instead of starting, if the disk has lost the member's term and vote. */
+  /** Sets the listener for a lost term and vote. The member does not start in that case. */
   void whenVoteIsLost(Runnable listener) {
     voteLostListener = listener;
   }
 
-  /** Sets what is called, instead of the owner, if the member has ended without a reason. */
+  /** Sets the listener for a member that ends without a cause. The owner is then not notified. */
   void whenRemoved(Runnable listener) {
     removedListener = listener;
   }
@@ -198,7 +198,7 @@ final class RatisSupervisor implements AutoCloseable {
 
   /** Restarts Ratis if another member has moved, because Ratis keeps the first address. */
   void onFound(Peer found) {
-    later(() -> maybeRestart(found), 0); // a restart takes time, which the caller may not have
+    later(() -> maybeRestart(found), 0); // a restart is slow and must not block the caller
   }
 
   private synchronized void maybeRestart(Peer found) {
@@ -275,7 +275,7 @@ final class RatisSupervisor implements AutoCloseable {
     }
   }
 
-  /** Passes on the events of one run, which ends only once. */
+  /** Forwards the events of one run. Reports the end of the run at most once. */
   private final class Run implements MetadataStateMachine.Owner {
     private final AtomicBoolean ended = new AtomicBoolean();
 

@@ -14,8 +14,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses messages to another member whose address this one now has. Ratis does not check this: a
- * leader would take this member's disk for the other one's, and so count one disk as two.
+ * Refuses messages meant for another member that used to have this member's address. Ratis does not
+ * check this: a leader would mistake this member for the other, and count one disk as two.
  */
 final class RecipientCheck implements ServerInterceptor {
   private final RaftPeerId self;

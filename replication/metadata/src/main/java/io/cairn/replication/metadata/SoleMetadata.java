@@ -36,7 +36,7 @@ public final class SoleMetadata implements MetadataQuorum {
             return thread;
           });
 
-  /** Only for the thread. */
+  /** The failure that stopped all writing. Only {@code thread} uses it. */
   private @Nullable Throwable failure;
 
   private SoleMetadata(int nodeId, Path file, ClusterMetadata metadata) {
@@ -87,7 +87,7 @@ public final class SoleMetadata implements MetadataQuorum {
           "the cluster metadata cannot be written to " + file + ": check the disk, then restart",
           e);
     } catch (Throwable e) {
-      // A violation: the change will never be applied, and its proposer must know.
+      // A violated invariant: the change will never be applied, and its proposer must know.
       failure = e;
       result.completeExceptionally(e);
       throw e;

@@ -1,6 +1,6 @@
 /**
  * Orders and persists the changes of the cluster metadata: in a quorum that agrees through Apache
- * Ratis, or on a node by itself. Other nodes only learn the result. The rules are in {@code
+ * Ratis, or on a standalone node. Other nodes only learn the result. The rules are in {@code
  * replication/core}.
  */
 @NullMarked

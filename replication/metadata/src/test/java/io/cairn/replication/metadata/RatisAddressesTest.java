@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Members at other addresses than the quorum has agreed. */
+/** Members whose addresses differ from those in the quorum's configuration. */
 @Tag("cluster")
 @Execution(ExecutionMode.CONCURRENT)
 class RatisAddressesTest {

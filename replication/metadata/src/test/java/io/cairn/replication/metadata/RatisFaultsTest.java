@@ -81,7 +81,7 @@ class RatisFaultsTest {
     }
   }
 
-  /** Without being told, the quorum keeps a controller that works. */
+  /** The quorum would otherwise keep its working controller, so only campaign() can replace it. */
   @Test
   void aMemberThatIsToldToStandsForElectionAtOnce() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {
@@ -204,7 +204,7 @@ class RatisFaultsTest {
     }
   }
 
-  /** It would have to keep promises that it no longer knows, so it starts like a new member. */
+  /** A wiped member no longer remembers its votes, so it must start like a new member. */
   @Test
   void aMemberWhoseDiskWasWipedIsRemovedJoinsAndIsAddedAgain() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {
@@ -229,7 +229,7 @@ class RatisFaultsTest {
     }
   }
 
-  /** With a full disk it cannot start another log file, which it must do under a new leader. */
+  /** Under a new leader a member must start another log file, which fails on a full disk. */
   @Test
   void aMemberWhoseDiskIsFullGoesOnWhenThereIsRoomAgain() throws Exception {
     try (RatisCluster cluster = new RatisCluster(3, 3, directory, options -> options)) {
@@ -275,7 +275,7 @@ class RatisFaultsTest {
         .toList();
   }
 
-  /** Ratis leaves this state if the disk is full while it votes. */
+  /** Ratis leaves an empty raft-meta file if the disk is full while it votes. */
   @Test
   void aMemberWhoseVoteIsLostDoesNotBeginAndCanJoinAnew() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {
@@ -303,7 +303,7 @@ class RatisFaultsTest {
     }
   }
 
-  /** Only then can the member record that it joins. */
+  /** The member needs free disk space to record that it joins again. */
   @Test
   void aLostVoteIsToldWhenTheDiskHasRoomAgain() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Alone, because the threads of other tests are those of the same process. */
+/** Runs in isolation, because it would otherwise see the threads of other tests. */
 @Tag("cluster")
 @Isolated
 class RatisThreadsTest {
@@ -43,7 +43,7 @@ class RatisThreadsTest {
                     .isEmpty());
   }
 
-  /** A thread that spins allocates about 80 MB between two looks. */
+  /** A thread that spins allocates about 80 MB between two samples. */
   @Test
   void theControllerDoesNotSpinWhileAMemberIsDown() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {

@@ -27,10 +27,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Nodes of two versions apply the same changes, and must always come to the same metadata. So every
- * later version must judge the changes of this recording as the first one did: a rule that changes
- * has to ask for the cluster's feature level.
+ * later version must give the recorded changes the same results as the first version did. A rule
+ * that changes must depend on the cluster's feature level.
  *
- * <p>{@code -Dcairn.record=true} records anew. Only allowed while no release has the old rules.
+ * <p>{@code -Dcairn.record=true} makes a new recording. Only allowed while no release has the old
+ * rules.
  */
 class RecordedChangesTest {
   private static final int CHANGES = 10_000;

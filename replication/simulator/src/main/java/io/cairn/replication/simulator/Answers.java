@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the answers of a replica. Every proposal and every read barrier must get exactly one,
- * unless the process crashes first. A refused write must not be in the log. Clients alone would not
- * notice a mistake, because they ask again.
+ * unless the process crashes first. A refused write must not be in the log. Clients would not
+ * notice a lost answer, because they retry.
  */
 final class Answers {
 
   /** A proposal without an answer. */
   private static final class Attempt {
-    /** Null for a write of the node itself. */
+    /** The client's write; null if the node itself made the proposal. */
     final @Nullable PendingWrite write;
 
     /** The operations; several for a transaction, none for one that only reads. */
@@ -39,12 +39,15 @@ final class Answers {
 
     Attempt(Proposal proposal) {
       write = proposal.context() instanceof PendingWrite request ? request : null;
-      // The leader marks them as joined.
+      // Copies, because the leader sets the joined flag in the originals.
       operations =
           proposal.operations().stream().map(byte[]::clone).map(DiskTruth::operation).toList();
     }
 
-    /** Returns 0 for the end of a transaction, which is never refused. */
+    /**
+     * Returns the bytes that count against the limit. The end of a transaction counts as 0, because
+     * it is never refused.
+     */
     long memoryBytes() {
       if (!operations.isEmpty() && Operation.isSystemDelete(operations.get(0).array())) {
         return 0;
@@ -58,14 +61,15 @@ final class Answers {
   private final CutOffTruth cutOff;
   private final DiskTruth disk;
 
-  /** By their contexts, which are all different. */
+  /** Unanswered attempts, by the context of their proposal. Each context is unique. */
   private final IdentityHashMap<Object, Attempt> writes = new IdentityHashMap<>();
 
   private final Set<Object> reads = Collections.newSetFromMap(new IdentityHashMap<>());
 
   /**
-   * Attempts that have gathered or wait for an earlier one, by their first operation. They are in
-   * the order in which they came. If several are equal, the first one is appended.
+   * Attempts that are not in the log yet, by their first operation and in order of arrival. They
+   * wait for the next record or for an earlier attempt. Of several equal attempts, the first is
+   * appended.
    */
   private final Map<Key, ArrayDeque<Attempt>> notAppended = new HashMap<>();
 
@@ -129,8 +133,8 @@ final class Answers {
   }
 
   /**
-   * Returns the first attempt of which the record has all operations. Another one that begins with
-   * the same may still wait for a locked key. Checks T3: a transaction is in one record.
+   * Returns the first attempt whose operations are all in the record. Another attempt with the same
+   * first operation may still wait for a locked key. Checks T3: a transaction is in one record.
    */
   private static Attempt wholeOf(ArrayDeque<Attempt> attempts, List<Key> appended, long offset) {
     for (Attempt attempt : attempts) {
@@ -157,8 +161,8 @@ final class Answers {
   void onWriteAnswered(Proposal proposal, WriteResult result) {
     Attempt attempt =
         Invariant.checkPresent(writes.remove(proposal.context()), "a write was answered twice");
-    // An earlier attempt that was cut off may have been offered while this one waited. Then the
-    // record at its offset is the earlier one.
+    // An earlier attempt that was cut off may have been offered while this attempt waited. The log
+    // then holds the earlier attempt at the offset noted for this one.
     boolean ofAnOffer =
         !attempt.operations.isEmpty() && cutOff.wasCutOff(attempt.operations.get(0));
     if (result instanceof WriteResult.Refused
@@ -205,7 +209,7 @@ final class Answers {
     return reads.isEmpty() ? null : "a read was never answered (" + reads.size() + " wait)";
   }
 
-  /** The process has ended, and nobody can answer its requests any longer. */
+  /** Forgets all open requests, because the process has ended and cannot answer them. */
   void onEndOfLife() {
     writes.clear();
     reads.clear();
@@ -218,7 +222,7 @@ final class Answers {
     return reads.size();
   }
 
-  /** Returns the number of gathered writes, and of attempts that wait for an earlier one. */
+  /** Returns the number of writes that wait for the next record or for an earlier attempt. */
   int notAppended() {
     return notAppendedCount;
   }

@@ -46,7 +46,7 @@ final class Applier {
     return !busy && reports.isEmpty();
   }
 
-  /** For a replica that recovers, and serves nobody yet. */
+  /** Applies the whole queue without delay. Used during recovery, before the replica serves. */
   void applyAllAtOnce() {
     while (!queue.isEmpty()) {
       store.apply(queue.remove());

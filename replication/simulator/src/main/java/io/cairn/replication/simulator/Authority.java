@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The metadata quorum with its controller, as one simulated place. It orders and persists changes,
- * tells the nodes, and decides who has failed. While the controller is away it does nothing.
+ * The metadata quorum and its controller, simulated as one network endpoint. It orders and persists
+ * changes, notifies the nodes, and decides which nodes have failed. While the controller is away it
+ * does nothing.
  */
 final class Authority {
   private static final int TICK_MICROS = 50_000;
@@ -43,7 +44,7 @@ final class Authority {
     simulation.schedule(simulation.chance.between(1, TICK_MICROS), this::tick);
   }
 
-  /** There is no controller for this time. */
+  /** Makes the controller unavailable for the given time. */
   void goAway(long micros) {
     away = true;
     awayUntilMicros = Math.max(awayUntilMicros, simulation.nowMicros() + micros);

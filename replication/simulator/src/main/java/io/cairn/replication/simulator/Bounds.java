@@ -9,8 +9,8 @@ import java.util.ArrayDeque;
 
 /**
  * Checks I8, that every queue of a replica is bounded. It counts the inputs and effects, and does
- * not trust the replica's own numbers. A new leader may exceed its limits by what it has from its
- * time as a follower.
+ * not trust the replica's own numbers. A new leader may exceed its limits by the backlog that it
+ * built up as a follower.
  */
 final class Bounds {
   private final ReplicaOptions limits;
@@ -26,8 +26,8 @@ final class Bounds {
   private int inheritedRanges;
 
   /**
-   * @param largestOfferBytes the most that another replica offers at once. A leader at rest takes
-   *     an offer as a whole, also from a node with larger limits.
+   * @param largestOfferBytes the most that another replica offers at once. An idle leader accepts a
+   *     whole offer, even from a node with larger limits.
    */
   Bounds(ReplicaOptions limits, long largestOfferBytes) {
     this.limits = limits;
@@ -67,7 +67,10 @@ final class Bounds {
     unappliedBytes -= bytes(record);
   }
 
-  /** Returns the memory of a record without ends of transactions, which are never refused. */
+  /**
+   * Returns the memory size of a record. Ends of transactions do not count, because they are never
+   * refused.
+   */
   private static long bytes(LogRecord record) {
     long granted = 0;
     boolean end = false;
@@ -96,7 +99,7 @@ final class Bounds {
   }
 
   /**
-   * @param ledEpochNow the epoch in which it leads; 0 if it does not
+   * @param ledEpochNow the epoch in which the replica leads; 0 if it does not lead
    * @param ranges the number of pending range deletes
    */
   void check(long ledEpochNow, Answers answers, int ranges) {

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
-/** The only source of chance in a run. */
+/** The only source of randomness in a run. */
 public final class Chance {
   private final SplittableRandom random;
 
@@ -12,12 +12,12 @@ public final class Chance {
     random = new SplittableRandom(seed);
   }
 
-  /** Returns true so often in a thousand calls. */
+  /** Returns true with a probability of {@code rate} in 1,000. */
   public boolean perMille(int rate) {
     return rate > 0 && random.nextInt(1000) < rate;
   }
 
-  /** Returns true so often in a hundred thousand calls. */
+  /** Returns true with a probability of {@code rate} in 100,000. */
   public boolean perHundredThousand(int rate) {
     return rate > 0 && random.nextInt(100_000) < rate;
   }

@@ -154,7 +154,7 @@ final class ClientHistory {
           see(each.key, each.action.valueAfter());
           Answer written = Answer.done().from(answer.disk(), answer.epoch(), offset++);
           simulation.history.complete(each.operation, simulation.nowMicros(), written);
-        } else if (values == null) { // an earlier attempt has done it
+        } else if (values == null) { // an earlier attempt ran the transaction
           simulation.history.complete(each.operation, simulation.nowMicros(), Answer.unknown());
         } else {
           complete(
@@ -171,7 +171,7 @@ final class ClientHistory {
             && values != null
             && terms.keys().contains(each.key)) {
           complete(each, answer, values.get(each.key));
-        } else { // an earlier attempt may have been cut off after somebody has seen it
+        } else { // an earlier attempt may have been seen by a reader and then cut off
           simulation.history.complete(each.operation, simulation.nowMicros(), Answer.unknown());
         }
       }

@@ -38,7 +38,7 @@ final class ClusterTruth {
   private CommittedState state = new CommittedState();
   private final Map<Id, Long> committedWrites = new HashMap<>();
 
-  /** Writes of which a client has heard that their conditions were not met. */
+  /** Writes whose client was told that the condition was not met. */
   private final Set<Id> notMet = new HashSet<>();
 
   private final Map<Place, Integer> everAppended = new HashMap<>();
@@ -51,7 +51,7 @@ final class ClusterTruth {
   /** Proposals that were sent and can still be accepted. */
   private final List<AlterIsr> proposals = new ArrayList<>();
 
-  /** The place of the last division; null if there was none. */
+  /** The log position of the last division; null if there was none. */
   private ShardKeys.@Nullable Origin divided;
 
   private boolean isrChecked = true;
@@ -118,7 +118,10 @@ final class ClusterTruth {
     isrChecked = false;
   }
 
-  /** Both parts begin with the same log, so nothing may be missing in it or come later. */
+  /**
+   * Fails unless the shard was divided exactly at the end of the committed log, because both parts
+   * begin with that log.
+   */
   private void onDivided(ShardKeys.Origin origin) {
     Integer crc = committed.crcBeforeOrNull(origin.endOffset());
     Failure.require(
@@ -161,8 +164,8 @@ final class ClusterTruth {
    * An operator has forced this leader. From now on the committed log is the one on its disk. The
    * rest is given up.
    *
-   * @throws Undecidable if it brings back, in a snapshot, what was given up when another leader was
-   *     forced
+   * @throws Undecidable if the leader's snapshot brings back records that were given up when an
+   *     earlier leader was forced
    */
   void onForced(DiskTruth leader) {
     gaveUp = true;
@@ -173,7 +176,7 @@ final class ClusterTruth {
     if (committed.endOffset() < leader.told.startOffset()) {
       throw new Undecidable();
     }
-    // It may bring back what was given up when an earlier leader was forced.
+    // The leader's log may bring back records that were given up when an earlier leader was forced.
     while (committed.endOffset() < leader.highestWatermark()
         && committed.endOffset() < leader.forcedEndOffset()) {
       committed.add(leader.told.at(committed.endOffset()));
@@ -230,8 +233,8 @@ final class ClusterTruth {
   }
 
   /**
-   * Checks I5: no replica that may lead cuts off committed records. One that is out of sync may do
-   * so, if it follows a leader that was deposed.
+   * Checks I5: no replica that may lead cuts off committed records. A replica that is out of sync
+   * may cut them off, if it follows a leader that was deposed.
    */
   void onCut(DiskTruth disk, long endOffset) {
     if (endOffset < committed.endOffset()
@@ -322,7 +325,8 @@ final class ClusterTruth {
   /**
    * Checks I4: every replica that may lead next has all that is committed on its disk.
    *
-   * @throws Undecidable if one was forced to lead while it copied a store with what is given up
+   * @throws Undecidable if a replica was forced to lead while it copied a store that contains
+   *     records that were given up
    */
   void checkAlways() {
     if (isrChecked) {

@@ -22,7 +22,7 @@ final class CommittedState {
   private final Map<String, Long> lastChanges = new HashMap<>();
   private final Map<Long, Put> puts = new HashMap<>();
 
-  /** Up to which offset everything was committed, by the time in microseconds. */
+  /** The end offset of the committed log, by the time of the commit in microseconds. */
   private final NavigableMap<Long, Long> endOffsets = new TreeMap<>();
 
   /** The offsets at which each key was changed, and whether it existed afterwards. */
@@ -76,7 +76,7 @@ final class CommittedState {
               + found);
     }
     if (seen.maxStalenessMicros() > 0) {
-      // The clocks of the nodes differ by less than 2 %.
+      // The clock of each node deviates from real time by less than 2 %.
       long since = nowMicros - seen.maxStalenessMicros() * 51 / 50;
       Map.Entry<Long, Long> then = endOffsets.floorEntry(since);
       if (then != null && !isAsNewAs(key, found, then.getValue())) {
@@ -112,7 +112,8 @@ final class CommittedState {
   }
 
   /**
-   * Returns what a STRONG read must see if it looks now. It is checked when the read is answered.
+   * Returns the oldest state of the key that a STRONG read may see if it starts now. The read is
+   * checked against it when it is answered.
    */
   Sight sight(String key) {
     return new Sight(key, entries.get(key), lastChanges.getOrDefault(key, NEVER));

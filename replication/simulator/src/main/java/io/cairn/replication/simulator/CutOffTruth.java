@@ -40,8 +40,8 @@ final class CutOffTruth {
   }
 
   /**
-   * Fails if the write is not in the committed log, or if something before it has changed its key
-   * since the logs parted.
+   * Fails if the offered write is not in the committed log. Also fails if another operation changed
+   * its key between the cut offset and the write.
    */
   void onOfferPlaced(OfferedWrite write, long cutOffset) {
     Key operation = DiskTruth.operation(write.operation());

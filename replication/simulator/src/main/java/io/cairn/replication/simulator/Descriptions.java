@@ -12,9 +12,7 @@ import io.cairn.replication.core.replica.Proposal;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/**
- * Describes inputs and effects in a transcript. Equal ones have equal descriptions, in every run.
- */
+/** Describes inputs and effects in a transcript. Equal values get the same text in every run. */
 final class Descriptions {
 
   private Descriptions() {}

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Knows what the log and the store of one disk must contain, and checks them. It does not trust the
- * replica's own status. It knows the records that the log was given and those that the replica has
- * made, which are ahead of the log.
+ * replica's own status. It tracks both the records that the replica has created and those that have
+ * reached the log, which lags behind.
  */
 final class DiskTruth {
   private final ClusterTruth cluster;
 
-  /** The records that the log was given. At a start, those that were lost are removed. */
+  /** The records that the log was given. At a restart, those lost in the crash are removed. */
   final Records told = new Records();
 
   /** The records that the replica has appended. Some may not have reached the log yet. */
@@ -33,12 +33,10 @@ final class DiskTruth {
   /** Everything below was forced to this disk. */
   private long forcedEndOffset;
 
-  /** The highest one of all processes on this disk. */
+  /** The largest high watermark that any process on this disk has had. */
   private long highestWatermark;
 
-  /**
-   * True if the disk may have records that were committed, and given up when a leader was forced.
-   */
+  /** True if the disk may hold committed records that were given up when a leader was forced. */
   private boolean givenUp;
 
   /** True if the disk is an old copy that may lack committed records. */
@@ -46,7 +44,7 @@ final class DiskTruth {
 
   /**
    * False for an old copy until a process on it has reported its log. Until then a leader may
-   * commit with what the disk before it had acknowledged.
+   * commit records based on acknowledgements from the disk that the copy replaced.
    */
   private boolean reported;
 
@@ -81,18 +79,21 @@ final class DiskTruth {
     successor = copy;
   }
 
-  /** The disk is used again after a time in which the others have continued without it. */
+  /** Marks the disk as possibly outdated, because the other replicas have continued without it. */
   void mayBeOld() {
     old = true;
     reported = false;
   }
 
-  /** A process on the disk has acknowledged what it has, or leads. */
+  /** A process on this disk has sent an acknowledgement or has become the leader. */
   void onReported() {
     reported = true;
   }
 
-  /** True as long as the disk is an old copy that lacks committed records, or soon may. */
+  /**
+   * True as long as the disk is an old copy that lacks committed records, or has not reported its
+   * log yet.
+   */
   boolean isOld() {
     if (old) {
       Records committed = cluster.committed();
@@ -105,8 +106,7 @@ final class DiskTruth {
   // The log and the store
 
   /**
-   * Fails if the log after a restart is not a beginning of the log before, or lacks what was
-   * forced.
+   * Fails if the log after a restart is not a prefix of the log before it, or lacks forced records.
    */
   void onOpened(ReplicaLog log) {
     long end = log.endOffset();
@@ -184,7 +184,7 @@ final class DiskTruth {
         told.endOffset());
   }
 
-  /** A leader was forced. Committed records that it lacks are given up. */
+  /** A leader was forced. Committed records that this leader lacks are given up. */
   void onForced(boolean leads) {
     givenUp = !leads && (givenUp || !cluster.agrees(this, highestWatermark));
     expectedInStore.clear();
@@ -192,7 +192,7 @@ final class DiskTruth {
   }
 
   /**
-   * @param agrees true if all that its replica takes for committed is committed
+   * @param agrees true if everything that the disk's replica considers committed really is
    */
   void onAgrees(boolean agrees) {
     givenUp = !agrees;
@@ -217,7 +217,8 @@ final class DiskTruth {
   void onInstalled(Snapshot snapshot) {
     told.reset(snapshot.offset(), snapshot.previousCrc());
     Integer committedCrc = cluster.committed().crcBeforeOrNull(snapshot.offset());
-    // The snapshot may be from before a leader was forced, or from a replica that does not know it.
+    // The snapshot may be from before a leader was forced, or from a replica unaware of that
+    // leader.
     givenUp =
         cluster.forcedEpoch() > 0
             && (committedCrc == null || committedCrc != snapshot.previousCrc());
@@ -259,8 +260,8 @@ final class DiskTruth {
   }
 
   /**
-   * Checks T1: nothing in the log changes a key between the state on which a write was judged and
-   * the write.
+   * Checks T1: the keys that a write depends on do not change between the state on which it was
+   * judged and its offset in the log.
    *
    * @param offset of the write
    */
@@ -287,7 +288,7 @@ final class DiskTruth {
     }
   }
 
-  /** Returns what a key had before the operation at this offset. */
+  /** Returns the value that a key had before the operation at this offset. */
   @Nullable Versioned before(String key, long offset) {
     for (int i = made.indexOf(offset); i >= 0; i--) {
       OperationCursor cursor = new OperationCursor().wrap(made.get(i));
@@ -331,7 +332,7 @@ final class DiskTruth {
     }
   }
 
-  /** Fails if another operation than the proposed one is at the offset. */
+  /** Fails unless the proposed operation is at the offset. */
   void checkIsThere(Proposal proposal, long offset) {
     OperationCursor cursor = new OperationCursor().wrap(made.at(offset));
     while (cursor.next() && cursor.offset() < offset) {}
@@ -344,7 +345,9 @@ final class DiskTruth {
   /** Bit 4 of the flags of an encoded operation: the next one belongs to the same transaction. */
   private static final int JOINED = 16;
 
-  /** Returns the operation without what the leader sets: its expiry, and whether it is joined. */
+  /**
+   * Returns the operation without the fields that the leader sets: the expiry and the joined flag.
+   */
   static Key operation(byte[] proposed) {
     if (!Operation.isExpiring(proposed) && !Operation.isJoined(proposed)) {
       return Key.of(proposed);
@@ -357,7 +360,7 @@ final class DiskTruth {
     return Key.of(operation);
   }
 
-  /** Returns the operation without what the leader sets. */
+  /** Returns the cursor's operation without the fields that the leader sets. */
   static Key operation(OperationCursor cursor) {
     if (cursor.expiryMillis() != 0 || cursor.isJoined()) {
       return operation(cursor.operation());

@@ -15,7 +15,7 @@ import java.util.Map;
  * deleted the key.
  */
 final class ExpiryTruth {
-  /** The client of all expiries. */
+  /** The client id under which expiries are recorded in the history. */
   private static final long NOBODY = -1;
 
   private record Place(long epoch, long offset) {}
@@ -24,7 +24,7 @@ final class ExpiryTruth {
 
   private final Simulation simulation;
 
-  /** By value, because each is written only once. */
+  /** The send time and TTL of each expiring put, by its value. Each value is written only once. */
   private final Map<String, Life> lives = new HashMap<>();
 
   /** Expiries in the log of a leader that are not committed. */
@@ -58,7 +58,10 @@ final class ExpiryTruth {
     }
   }
 
-  /** The clocks of the nodes differ by up to a thirtieth, and time may have passed on each. */
+  /**
+   * Fails if the key expired too early. Tolerates a thirtieth of the run's time, because the clocks
+   * of the nodes drift apart by up to that much.
+   */
   private void checkTime(String key, Versioned expired) {
     Life life = lives.get(expired.value());
     long now = simulation.nowMicros();

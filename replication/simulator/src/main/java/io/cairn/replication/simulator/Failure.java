@@ -9,7 +9,7 @@ public final class Failure extends AssertionError {
   }
 
   /**
-   * @param problem a sentence with a {@code {}} for each value; values without one stand at its end
+   * @param problem a sentence with a {@code {}} for each value; extra values are appended
    */
   public static void require(boolean holds, String problem, long... values) {
     if (!holds) {

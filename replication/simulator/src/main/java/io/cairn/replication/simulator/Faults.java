@@ -14,7 +14,7 @@ package io.cairn.replication.simulator;
  * @param lateReport late reports to the replica, from log, applier or flush
  * @param stall stalls of a force, the applier, or a hand-off between threads
  * @param spaceChange changes of the free space on the log's disk
- * @param flush flushes of the store; no fault
+ * @param flush flushes of the store (not a fault)
  */
 record Faults(
     int crash,

@@ -24,7 +24,7 @@ final class FeedHost {
   /**
    * A message of a feed to its subscriber.
    *
-   * @param changes each changes the subscriber's copy
+   * @param changes the changes to apply to the subscriber's copy
    * @param place the position after the changes
    * @param version of the metadata that the node knows
    * @param obstacle why the feed has ended; null if it has not
@@ -163,7 +163,7 @@ final class FeedHost {
       sentMicros = simulation.nowMicros();
     }
 
-    /** It was parked, and there is more for it. */
+    /** Resumes the parked feed, because more records are committed. */
     void wake() {
       isParked = false;
       askForTurn();
@@ -195,7 +195,7 @@ final class FeedHost {
         return;
       }
       if (replica.machine().status().feedRefusalOrNull(process.nodeId()) != null) {
-        end(); // the subscriber notices that it hears nothing
+        end(); // the subscriber notices the silence
         return;
       }
       if (!isParked) {

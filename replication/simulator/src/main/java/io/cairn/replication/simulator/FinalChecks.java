@@ -37,7 +37,7 @@ final class FinalChecks {
 
   /**
    * Returns why the run may not end yet, or null. At the end there is a leader, all replicas are in
-   * sync and hold the same, and nothing is under way.
+   * sync and hold the same data, and nothing is under way.
    */
   @Nullable String whatIsMissingOrNull() {
     ShardMetadata shard = simulation.shardOrNull();
@@ -141,7 +141,10 @@ final class FinalChecks {
     }
   }
 
-  /** Checks all STRONG requests together, each of which is a transaction too. */
+  /**
+   * Checks that all STRONG requests are serializable. A single read or write counts as a
+   * transaction too.
+   */
   private void checkTransactions(List<OperationRecord> history) {
     SerializabilityChecker.Changes changes = new SerializabilityChecker.Changes();
     OperationCursor cursor = new OperationCursor();
@@ -175,7 +178,10 @@ final class FinalChecks {
     }
   }
 
-  /** Adds what the client knows of a STRONG request, if it knows the whole. */
+  /**
+   * Adds a STRONG request as a transaction, with those reads and writes whose offset the client has
+   * learned. Adds nothing if there are none.
+   */
   private static void addTransaction(
       List<OperationRecord> operations, List<SerializabilityChecker.Transaction> to) {
     long invokeTime = Long.MIN_VALUE;

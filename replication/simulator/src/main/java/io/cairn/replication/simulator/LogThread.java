@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the log of a process, and reads it for followers that are behind. The two run
- * independently, so a read may come before a cut that was asked for earlier.
+ * Writes the log of a process, and reads it for followers that are behind. Writing and reading run
+ * independently, so a read may overtake a cut that was requested earlier.
  */
 final class LogThread implements Effect.LogHandler {
   private final SimulatedProcess process;
@@ -113,7 +113,10 @@ final class LogThread implements Effect.LogHandler {
     reportDurable();
   }
 
-  /** Does nothing: a node tells its operator, and the checks here know it already. */
+  /**
+   * Does nothing. A real node reports the outcome to its operator; the simulator's checks have
+   * already seen it.
+   */
   @Override
   public void onOfferSettled(Effect.OfferSettled settled) {}
 
@@ -160,7 +163,7 @@ final class LogThread implements Effect.LogHandler {
 
   // Reads
 
-  /** The read may come before the records and cuts that are still in the queue. */
+  /** Schedules a read. It may overtake the appends and cuts that are still in the queue. */
   void read(Effect.ReadLog read) {
     boolean late = process.stalls();
     schedule(
@@ -170,7 +173,7 @@ final class LogThread implements Effect.LogHandler {
   private void readNow(Effect.ReadLog read) {
     Role role = replica.machine().status().role();
     if (role != Role.LEADER && role != Role.OPENING_EPOCH) {
-      return; // nobody waits for it
+      return; // only a leader needs the result
     }
     List<LogRecord> records = new ArrayList<>();
     long from = read.fromOffset();
@@ -188,7 +191,7 @@ final class LogThread implements Effect.LogHandler {
         bytes += record.lengthBytes();
       }
       if (records.get(0).baseOffset() != from) {
-        read(read); // the log is still to be cut there
+        read(read); // a queued cut has not reached the log yet
         return;
       }
     }

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The replica under test: a {@link Replica}, or one with a planted bug around it. */
+/** The replica under test: a {@link Replica}, or a wrapper that plants a bug in it. */
 public interface Machine {
   void step(Input input, Consumer<Effect> effects);
 
@@ -41,13 +41,13 @@ public interface Machine {
   /**
    * See {@link ReadRule#mayAnswer}.
    *
-   * @param barrier the read waits for it if it may not answer yet
+   * @param barrier the barrier for which the read waits if it cannot be answered yet
    */
   boolean mayAnswer(ReadBarrier barrier, boolean ledAlone, LongSupplier clock);
 
   long recoverFromOffset();
 
-  /** The replica claims that everything below is committed. */
+  /** Returns the offset below which the replica claims that everything is committed. */
   long highWatermark();
 
   /** Returns the offset that clients get as their seen offset. */

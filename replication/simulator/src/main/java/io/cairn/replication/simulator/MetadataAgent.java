@@ -36,7 +36,7 @@ final class MetadataAgent {
     process.schedule(process.chance.between(100, 5_000), this::register);
   }
 
-  /** Tries again until the metadata shows that it has succeeded. */
+  /** Registers the process, and retries until the metadata shows the registration. */
   private void register() {
     if (isRegistered()) {
       return;
@@ -92,7 +92,7 @@ final class MetadataAgent {
     return false;
   }
 
-  /** Only after the process has registered. */
+  /** Returns the newest known metadata. Call it only after the process has registered. */
   ClusterMetadata known() {
     return Invariant.checkPresent(known, "metadata");
   }

@@ -6,7 +6,10 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Causes large faults. Each run has some kinds of them, and one strikes now and then. */
+/**
+ * Causes large faults. Each run uses a subset of the kinds, and injects one of them at random
+ * intervals.
+ */
 final class Nemesis {
 
   /** The kinds of large faults. */
@@ -130,13 +133,19 @@ final class Nemesis {
     return true;
   }
 
-  /** Two old copies among three replicas could outvote the newest log. */
+  /**
+   * True if no other node has an old copy as its disk. Two old copies among three replicas could
+   * outvote the newest log.
+   */
   boolean nobodyElseIsOld(SimulatedNode node) {
     return simulation.nodes().stream()
         .allMatch(other -> other == node || !other.disk().truth.isOld());
   }
 
-  /** Returns the ISR after the pending change. It may be agreed while the disk is being lost. */
+  /**
+   * Returns the ISR after the pending change. The change may be agreed at the moment the disk is
+   * lost.
+   */
   private List<IsrMember> onceReplaced(List<IsrMember> isr, PendingMembership pending) {
     List<IsrMember> after = new ArrayList<>(isr);
     after.removeIf(member -> member.nodeId() == pending.removing());
@@ -190,8 +199,8 @@ final class Nemesis {
   }
 
   /**
-   * Cuts the leader and some other nodes off from the rest. The leader also loses the controller,
-   * and its companions mostly do.
+   * Cuts the leader and some other nodes off from the rest. The leader is also cut off from the
+   * controller, and usually so are the nodes on its side.
    */
   private void splitAroundLeader() {
     int micros = chance.between(500_000, 4_000_000);
@@ -231,7 +240,7 @@ final class Nemesis {
     }
   }
 
-  /** The node continues to run, but the controller takes it to have failed. */
+  /** The node continues to run, but the controller considers it failed. */
   void cutOffFromController(int node, int micros) {
     simulation.network.block(node, Network.AUTHORITY, micros);
     simulation.network.block(Network.AUTHORITY, node, micros);

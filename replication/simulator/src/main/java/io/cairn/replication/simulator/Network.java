@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The links between nodes, the {@link Authority} and clients. Each direction of a link between
  * nodes can be blocked separately. A message may get lost, arrive twice, or be overtaken.
  *
- * <p>Nodes send messages over connections. Two nodes have at most one, and it belongs to one
- * process at each end.
+ * <p>Nodes send messages over connections. Two nodes have at most one connection between them,
+ * which belongs to one process at each end.
  */
 final class Network {
   static final int AUTHORITY = 0;
@@ -38,7 +38,7 @@ final class Network {
   private final TreeMap<Pair, Connection> connections = new TreeMap<>();
 
   /**
-   * @param places machines are at places 1 to this
+   * @param places the number of network positions for machines, which are numbered from 1
    */
   Network(Simulation simulation, int places) {
     this.simulation = simulation;
@@ -127,7 +127,7 @@ final class Network {
     process.schedule(simulation.chance.between(100, maxMicros), () -> process.hear(input.get()));
   }
 
-  /** Each end notices it at its own time. */
+  /** Breaks the connection between two nodes. Each end notices after its own delay. */
   void breakConnection(int a, int b) {
     Connection connection = connections.remove(Pair.of(a, b));
     if (connection != null) {

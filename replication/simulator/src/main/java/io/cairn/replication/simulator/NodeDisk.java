@@ -6,7 +6,7 @@ import java.util.UUID;
 
 /** The disk of a node, with all that outlives a process. */
 final class NodeDisk {
-  /** Every disk of a run has another number. */
+  /** Unique among the disks of a run. */
   final int number;
 
   final UUID storeId;
@@ -17,7 +17,7 @@ final class NodeDisk {
   /** The incarnations of all processes that ran on it. */
   final Set<Long> starts = new HashSet<>();
 
-  /** The new shards that the node has made of this one, when it was divided. */
+  /** The new shards that the node has created on this disk when the simulated shard was divided. */
   final Set<Integer> parts = new HashSet<>();
 
   /** True if it is a copy that has taken the place of the original. */
@@ -60,7 +60,7 @@ final class NodeDisk {
     return emptied;
   }
 
-  /** Returns a copy as the disk is now, which may take its place later. */
+  /** Returns a copy of the disk's current state. The copy may replace the disk later. */
   NodeDisk copy(int newNumber, SimulatedStore emptyStore) {
     NodeDisk copy = new NodeDisk(newNumber, storeId, log.copy(), emptyStore, truth.oldCopy(), true);
     store.copyTo(copy.store);

@@ -79,8 +79,8 @@ final class Operator {
   }
 
   /**
-   * Has the shard divided, at a key after all that clients write. So this one keeps its keys, and
-   * the run can continue with it.
+   * Requests a division at a key above all keys that clients write. The simulated shard therefore
+   * keeps all data, and the run can continue with it.
    */
   private void divide(int times) {
     Key at = Key.of(new byte[] {(byte) ('m' + times)});
@@ -96,7 +96,7 @@ final class Operator {
     simulation.schedule(chance.between(1, 2 * world.faultsMicros()), this::maybeMerge);
   }
 
-  /** One of the new shards, which are empty, is merged again, mostly into this one. */
+  /** Merges one of the new, empty shards into its left neighbour, usually the simulated shard. */
   private void maybeMerge() {
     List<ShardMetadata> inOrder = simulation.authority.metadata().shardsByKey();
     int place = chance.between(1, 3);
@@ -151,7 +151,7 @@ final class Operator {
     return new AddReplica(shard.shard(), any, removing);
   }
 
-  /** Takes back only the changes that could keep the run from coming to an end. */
+  /** Reverts only the changes that could keep the run from finishing. */
   void endFaults() {
     ShardMetadata shard = simulation.shardOrNull();
     simulation.authority.apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 0));

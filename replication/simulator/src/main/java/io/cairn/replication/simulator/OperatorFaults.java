@@ -88,9 +88,9 @@ final class OperatorFaults {
   }
 
   /**
-   * True if a copy would take the place of the only disk that has everything. No rule can notice
-   * that, and Cairn promises nothing then. Also true for a copy that has given up, and whose
-   * message comes late.
+   * True if a copy would take the place of the only disk that has everything. No rule can detect
+   * that, so Cairn promises nothing in this case. Also true for a late registration from a copy
+   * that has already shut down.
    */
   boolean isHarmfulCopy(Register register) {
     SimulatedNode node = simulation.node(register.nodeId());
@@ -103,8 +103,8 @@ final class OperatorFaults {
   }
 
   /**
-   * The cluster has registered a process. If it is that of the copy, the copy is the node from now
-   * on, and the original has to end.
+   * The cluster has registered a process. If the process runs on the copy, the copy is the node
+   * from now on, and the original must shut down.
    */
   void onRegistered(Register register, @Nullable NodeMetadata before) {
     SimulatedNode successor = second;

@@ -3,7 +3,7 @@ package io.cairn.replication.simulator;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.function.Consumer;
 
-/** The context of a request that a process makes itself, and no client. */
+/** The context of a request that comes from the process itself, not from a client. */
 sealed interface OwnCall {
   record Write(Consumer<WriteResult> answer) implements OwnCall {}
 

@@ -64,12 +64,14 @@ public class Parts {
     return source;
   }
 
-  /** Returns the place from which a node continues a feed that was at this one. */
+  /**
+   * Returns the position from which a node resumes a feed, given the subscriber's saved position.
+   */
   FeedPosition feedStart(FeedPosition saved, FeedSource source) {
     return saved;
   }
 
-  /** Returns the position that a node sends with a message that ends at this one. */
+  /** Returns the position that a node sends with a message, given where the message really ends. */
   FeedPosition feedPlace(FeedPosition position, FeedSource source) {
     return position;
   }

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that a process has received. It is the context of its proposal, and judges what the write
- * depends on.
+ * A write that a process has received. It is the context of its proposal, and evaluates the write's
+ * conditions.
  */
 final class PendingWrite implements Guard.Judge {
   private final Request request;
@@ -24,23 +24,23 @@ final class PendingWrite implements Guard.Judge {
   private final boolean ledAlone;
   private final List<CommittedState.Sight> sights;
 
-  /** The offset of what the look found for each key, a delete too. */
+  /** For each key, the offset of the entry that the look found, which may be a delete. */
   private final Map<String, Long> looked = new TreeMap<>();
 
   private List<byte[]> operations = List.of();
   private boolean judged;
   private final Map<String, Versioned> found = new TreeMap<>();
 
-  /** A write that depends on nothing. */
+  /** Creates a write without conditions. */
   PendingWrite(Request request) {
     this(request, false, List.of());
   }
 
   /**
-   * A write that will look now.
+   * Creates a write with conditions, just before it looks up its keys.
    *
    * @param ledAlone {@link ReplicaStatus#leadsAlone}
-   * @param sights what is committed
+   * @param sights the committed state of its keys at this moment
    */
   PendingWrite(Request request, boolean ledAlone, List<CommittedState.Sight> sights) {
     this.request = request;
@@ -93,7 +93,10 @@ final class PendingWrite implements Guard.Judge {
         this);
   }
 
-  /** The leader sets the expiry, and the client may send the write again. */
+  /**
+   * Copies an expiring operation, because the leader sets the expiry in place and the client may
+   * resend the original.
+   */
   private static byte[] copy(byte[] operation) {
     return Operation.isExpiring(operation) ? operation.clone() : operation;
   }
@@ -116,14 +119,14 @@ final class PendingWrite implements Guard.Judge {
     return judged;
   }
 
-  /** Returns what the keys had when the write was judged, without those that were absent. */
+  /** Returns the values of the keys when the write was judged. Absent keys are left out. */
   Map<String, Versioned> found() {
     return found;
   }
 
   /**
-   * Returns the offset of what decided for each key, a delete too; -1 if there was nothing. What is
-   * pending is newer than all that is in the store.
+   * Returns, for each key, the offset of the put or delete on which the write was judged; -1 if
+   * there was none. Pending operations are newer than everything in the store.
    */
   Map<String, Long> foundOffsets(WriteResult.NotMet notMet) {
     Map<String, Long> offsets = new TreeMap<>();

@@ -25,7 +25,9 @@ final class ReplicaChecks {
   private final Machine machine;
   private final ProcessId self;
 
-  /** True if nobody else could lead when it started. Then all of its log is committed. */
+  /**
+   * True if no other node could lead when the replica started. Then all of its log is committed.
+   */
   private final boolean wasOnlyReplica;
 
   private final Answers answers;
@@ -81,8 +83,8 @@ final class ReplicaChecks {
   }
 
   /**
-   * Returns false if a leader was forced and the replica does not know it yet, or still has what
-   * was given up.
+   * Returns false if a leader was forced and the replica does not know it yet, or still holds
+   * records that were given up.
    */
   boolean isOfTheCluster() {
     return machine.status().epoch() >= cluster.forcedEpoch() && !truth.isGivenUp();
@@ -165,7 +167,10 @@ final class ReplicaChecks {
     }
   }
 
-  /** Each attempt of a transaction over several shards has another id. */
+  /**
+   * Fails unless the write is in the log at the offset. Skips retries of transactions over several
+   * shards, because each attempt has a different transaction id.
+   */
   private void checkIsThere(Proposal proposal, long offset, boolean duplicate) {
     if (!duplicate || !(proposal.context() instanceof OwnCall)) {
       truth.checkIsThere(proposal, offset);

@@ -98,7 +98,7 @@ record Request(
    * @param disk the number of the node's disk
    * @param epoch the epoch of the node's replica
    * @param values the values that a read found, or those on which a write was judged; null if there
-   *     are none to tell
+   *     are none to report
    * @param scannedTo for a read of all keys, the offset up to which it has seen the log
    */
   record Answer(

@@ -31,8 +31,8 @@ final class RequestHandler {
    * A read that waits for its barrier, or a write whose condition is not met.
    *
    * @param verdict null for a read
-   * @param saw the answer
-   * @param sawOffsets the offset of what was seen of each key, a delete too; -1 for nothing
+   * @param saw the values to answer with
+   * @param sawOffsets for each key, the offset of the put or delete that was seen; -1 for none
    * @param endOffset for a read of all keys: the store must have everything below it
    * @param sights what was committed when the read looked, for each key
    */
@@ -122,8 +122,8 @@ final class RequestHandler {
   // Writes with a condition
 
   /**
-   * Finds what the key has, first in the pending tail and then in the store, so that the replica
-   * decides without reading. Much may happen between these steps.
+   * Looks up the write's keys, first in the pending tail and then in the store, so that the replica
+   * can decide without reading. Other events may run between these steps.
    */
   private void look(Request request) {
     ReplicaStatus status = machine.status();
@@ -162,7 +162,7 @@ final class RequestHandler {
     later(request, () -> propose(write.proposal(look)));
   }
 
-  /** Writes that have looked at nearly the same time go to the replica together. */
+  /** Writes that finish their lookup at nearly the same time go to the replica together. */
   private void propose(Proposal proposal) {
     looked.add(proposal);
     if (looked.size() == 1) {
@@ -183,7 +183,10 @@ final class RequestHandler {
     }
   }
 
-  /** Answers like a STRONG read: what decided may not be committed, or another node may lead. */
+  /**
+   * Answers "not met" by the rules of a STRONG read, because the values that failed the condition
+   * may be uncommitted, or another node may lead.
+   */
   private void onNotMet(PendingWrite write, WriteResult.NotMet notMet) {
     PendingRead verdict =
         new PendingRead(
@@ -192,7 +195,7 @@ final class RequestHandler {
             write.found(),
             write.isJudged() ? write.foundOffsets(notMet) : Map.of("", notMet.offset()),
             0,
-            write.isJudged() ? write.sights() : List.of()); // an earlier attempt was judged then
+            write.isJudged() ? write.sights() : List.of()); // else an earlier attempt was judged
     answerOrWait(
         verdict, ReadBarrier.committed(notMet.epoch(), notMet.offset(), verdict), write.ledAlone());
   }
@@ -204,7 +207,8 @@ final class RequestHandler {
   }
 
   /**
-   * @param waited true if it has waited for the transactions that may have written the key
+   * @param waited true if the read has already waited for the transactions that may have written
+   *     the key
    */
   private void read(Request request, boolean waited) {
     ReplicaStatus status = machine.status();
@@ -324,7 +328,10 @@ final class RequestHandler {
         whole ? new TreeMap<>(process.disk().store.entries()) : known(read));
   }
 
-  /** Returns null for a write that an earlier attempt had decided, so that nobody looked. */
+  /**
+   * Returns the values to answer with. Null for a write whose outcome an earlier attempt decided,
+   * because this attempt was not judged.
+   */
   private static @Nullable Map<String, Versioned> known(PendingRead read) {
     return read.verdict != null && read.sights.isEmpty() ? null : read.saw;
   }

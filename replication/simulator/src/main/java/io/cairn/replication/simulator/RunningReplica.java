@@ -29,7 +29,7 @@ final class RunningReplica implements Effect.Handler {
   private final SimulatedExpiry expiry;
   private final FeedHost feeds;
 
-  /** Null in a cluster by itself. */
+  /** Null unless the cluster is part of a run with several shards. */
   private final @Nullable TransactionHost transactions;
 
   private final List<Effect> effects = new ArrayList<>();

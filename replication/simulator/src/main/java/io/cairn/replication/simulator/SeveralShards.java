@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run with transactions over several shards. Each shard is a simulated cluster of its own, with
- * its clients, its faults and all its checks, because for the transactions it does not matter on
- * which machines the shards are.
+ * its clients, its faults and all its checks. For transactions it does not matter which machines
+ * hold the shards.
  */
 public final class SeveralShards {
 
@@ -26,8 +26,8 @@ public final class SeveralShards {
    * The numbers of a run.
    *
    * @param done transactions that were confirmed
-   * @param overSeveral those of them that were over more than one shard
-   * @param notMet transactions of which a condition was not met
+   * @param overSeveral confirmed transactions that spanned more than one shard
+   * @param notMet transactions with a condition that was not met
    * @param refused transactions that gave up, mostly because somebody else had locked a key
    * @param unknown transactions whose clients got no answer
    */
@@ -52,14 +52,14 @@ public final class SeveralShards {
     }
   }
 
-  /** Returns the name of a key among those of all shards. */
+  /** Returns a name for the key that is unique across all shards. */
   static String place(int shard, String key) {
     return shard + "/" + key;
   }
 
   int numberOf(Simulation shard) {
     int number = shards.indexOf(shard);
-    return number < 0 ? shards.size() : number; // it is being made
+    return number < 0 ? shards.size() : number; // the shard is still being constructed
   }
 
   List<Simulation> shards() {

@@ -7,8 +7,8 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 
 /**
- * Stops a process in order. It refuses new requests, hands over its leadership, finishes what is
- * under way, and closes its files.
+ * Stops a process gracefully. The process refuses new requests, hands over its leadership, finishes
+ * what is under way, and closes its files.
  */
 final class Shutdown {
   private static final int MAX_TRIES = 40;

@@ -21,14 +21,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that does one operation after the other. It sends them to the node that it takes for the
- * leader, and EVENTUAL reads to any node. It repeats a write with an id until the answer is
+ * A client that does one operation after the other. It sends them to the node that it believes to
+ * be the leader, and EVENTUAL reads to any node. It repeats a write with an id until the answer is
  * certain, with the same id and the same seen offset.
  */
 final class SimulatedClient {
   static final String[] KEYS = {"a", "b", "c", "d", "e", "f"};
 
-  /** Behind all of them. */
+  /** A key that sorts after all {@link #KEYS}. */
   private static final String END = "g";
 
   private final Simulation simulation;
@@ -140,8 +140,9 @@ final class SimulatedClient {
   }
 
   /**
-   * Returns a put if the key is absent, or a put or delete if it has a value: mostly what the
-   * client last saw, else what is likely to fail.
+   * Returns a conditional write: a put that expects the key to be absent, or a put or delete that
+   * expects a value. The condition is usually what the client last saw; otherwise it is likely to
+   * fail.
    */
   private byte[] conditional(long clientId) {
     String key = key();
@@ -210,12 +211,15 @@ final class SimulatedClient {
                 Request.key(start), Request.key(bounded(chance.coin() ? "" : key())))));
   }
 
-  /** If shards are divided, no range may reach into the next one. */
+  /**
+   * Limits an open-ended range in runs with divisions, so that it does not reach into the next
+   * shard.
+   */
   private String bounded(String end) {
     return end.isEmpty() && simulation.world.divisions() > 0 ? END : end;
   }
 
-  /** In some runs, part of the keys expire. */
+  /** Returns a put. In some runs, some puts have a TTL. */
   private byte[] put(String key, String value, long clientId) {
     int expiring = simulation.world.expiringPerMille();
     int ttlMillis = expiring > 0 && chance.perMille(expiring) ? chance.between(1, 2_000) : 0;
@@ -311,7 +315,7 @@ final class SimulatedClient {
     seenEpoch = Math.max(seenEpoch, answer.epoch());
     if (answer.result() instanceof WriteResult.Refused refused
         && refused.reason() == WriteResult.Refusal.SEEN_OFFSET_TOO_OLD) {
-      seenOffset = answer.seenOffset(); // a forced leader may have a lower one
+      seenOffset = answer.seenOffset(); // a forced leader may have a lower offset
     }
     Request asked = request;
     if (asked == null || asked.number() != answer.number()) {

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * The disk under a log: the bytes of its records, and how many of them were forced. A crash keeps
- * the forced ones and some of the next. The last one of these may be torn.
+ * the forced records and a prefix of the others. The last record of that prefix may be torn.
  */
 public final class SimulatedDisk {
   final List<byte[]> records = new ArrayList<>();
@@ -46,7 +46,7 @@ public final class SimulatedDisk {
     }
   }
 
-  /** Returns the record without its end, or with zeros in it. Pages reach a disk in any order. */
+  /** Returns the record truncated, or with a part of it zeroed. Pages reach a disk in any order. */
   private static byte[] torn(byte[] record, Chance chance) {
     int from = chance.between(0, record.length - 1);
     if (chance.coin()) {

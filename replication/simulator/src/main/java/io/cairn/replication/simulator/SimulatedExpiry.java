@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the keys of a running replica expire, by the sweep of the product. */
+/** Expires the keys of a running replica, using the product's {@link ExpirySweep}. */
 final class SimulatedExpiry implements ExpirySweep.Node {
   private static final int PERIOD_MICROS = 100_000;
   private static final int BATCH_KEYS = 2;
@@ -49,7 +49,7 @@ final class SimulatedExpiry implements ExpirySweep.Node {
     later(PERIOD_MICROS, this::turn);
   }
 
-  /** Makes the proposals of a turn, some time after their looks. */
+  /** Submits the sweep's proposals to the replica, some time after their keys were looked up. */
   private void step() {
     if (!proposals.isEmpty()) {
       List<Proposal> now = proposals;

@@ -15,11 +15,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscriber that keeps a copy of its keys by a change feed. It changes nodes when it hears
- * nothing, saves its place now and then, and sometimes crashes and continues from there.
+ * A subscriber that keeps a copy of its keys by a change feed. It switches to another node after a
+ * silence, and saves its position now and then. Sometimes it crashes and resumes from the saved
+ * position.
  *
- * <p>After each message its copy must be the committed state at its place, and no change may come
- * twice.
+ * <p>After each message its copy must be the committed state at its position, and no change may
+ * come twice.
  */
 final class SimulatedFeed {
   private static final int SILENCE_MICROS = 600_000;
@@ -28,7 +29,7 @@ final class SimulatedFeed {
   private record Saved(
       FeedPosition place, long version, NavigableMap<String, Versioned> copy, long lastChange) {}
 
-  /** It has nothing yet, and copies the store first. */
+  /** The position of a subscriber that has nothing yet and must copy the store first. */
   private static final FeedPosition NOWHERE = new FeedPosition(0, 0, Key.EMPTY);
 
   private final Simulation simulation;
@@ -38,7 +39,10 @@ final class SimulatedFeed {
   private NavigableMap<String, Versioned> copy = FeedHost.noEntries();
   private FeedPosition place = NOWHERE;
 
-  /** The metadata that belongs to the place. Only a node that has it knows which keys are meant. */
+  /**
+   * The metadata version that belongs to the position. A node needs at least this version to know
+   * which keys the position covers.
+   */
   private long version;
 
   private long lastChange = -1;
@@ -47,7 +51,10 @@ final class SimulatedFeed {
   private @Nullable FeedHost host;
   private long heardMicros;
 
-  /** The state after so many records of the committed log, the last of which is this. */
+  /**
+   * Cached state after the first {@link #applied} committed records, the last of which is {@link
+   * #lastApplied}.
+   */
   private final NavigableMap<String, Versioned> state = new TreeMap<>();
 
   private int applied;
@@ -164,13 +171,16 @@ final class SimulatedFeed {
     connect();
   }
 
-  /** Another node may still have what is trimmed here. After some attempts it begins again. */
+  /**
+   * Reconnects after a node has ended the feed. If the log was trimmed, another node may still have
+   * the records, so the subscriber only sometimes starts over.
+   */
   private void onEnd(Obstacle obstacle) {
     simulation.log(() -> this + " ends: " + obstacle);
     if (obstacle == Obstacle.DIVIDED) {
       place = place.behindDivision();
     } else if (obstacle == Obstacle.MERGED) {
-      // The merged shard was empty. So the feed has everything of it, and goes on behind the merge.
+      // The merged shard was empty. So the feed misses nothing, and continues after the merge.
       LogRecord first = simulation.truth.committed().at(place.offset());
       place = new FeedPosition(first.epoch(), first.endOffset(), place.copyFrom());
     } else if (obstacle == Obstacle.DIVERGED) {
@@ -199,7 +209,7 @@ final class SimulatedFeed {
     boolean agrees =
         known && (place.offset() == 0 || committed.at(place.offset() - 1).epoch() == place.epoch());
     if (!agrees) {
-      // What it has was given up when a leader was forced.
+      // The subscriber's changes were given up when a leader was forced.
       Failure.require(
           simulation.counts.forced > 0,
           "a feed has what is not committed",
@@ -246,7 +256,7 @@ final class SimulatedFeed {
     return SimulatedStore.keysOf(there);
   }
 
-  /** Returns what it still lacks, or null if it has everything below the offset. */
+  /** Returns what the subscriber still lacks, or null if it has everything below the offset. */
   @Nullable String whatIsMissingOrNull(long endOffset) {
     return place.offset() == endOffset && place.copyFrom() == null
         ? null

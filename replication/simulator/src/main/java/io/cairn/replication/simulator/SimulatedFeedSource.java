@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The log and the store of a replica, as its change feeds see them. A bug may change it. */
+/**
+ * The log and the store of a replica, as its change feeds see them. A planted bug may override its
+ * methods.
+ */
 public class SimulatedFeedSource implements FeedSource {
   private final Machine machine;
   private final SimulatedLog log;

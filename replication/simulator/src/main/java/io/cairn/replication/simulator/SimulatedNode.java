@@ -8,7 +8,7 @@ import io.cairn.replication.core.metadata.Registration;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with a disk and a clock. One process after the other runs on it. */
+/** A machine with a disk and a clock. It runs one process at a time. */
 final class SimulatedNode {
   private final Simulation simulation;
   private final Parts parts;
@@ -16,7 +16,7 @@ final class SimulatedNode {
   private final int place;
   private NodeDisk disk;
 
-  /** The disk that is not mounted now, so that an empty one is in its place; null for none. */
+  /** The real disk while it is unmounted and an empty one takes its place; otherwise null. */
   private @Nullable NodeDisk unmounted;
 
   /** True if the folder of the shard will be missing at the next start. */
@@ -27,7 +27,7 @@ final class SimulatedNode {
 
   private @Nullable SimulatedProcess process;
 
-  /** The length of its ticks, in thousandths of the right one. */
+  /** The length of its ticks, in thousandths of the nominal length. */
   private int clockRate;
 
   private long pausedUntilMicros;
@@ -108,7 +108,7 @@ final class SimulatedNode {
     return micros * clockRate / 1000;
   }
 
-  /** Returns the clock for leases, which starts anywhere and is a little too fast or too slow. */
+  /** Returns the clock for leases, which has an arbitrary origin and runs slightly fast or slow. */
   long nanos() {
     long nanosPerMicro = 985L + 7 * place % 31;
     return simulation.nowMicros() * nanosPerMicro + (place - 2) * 3_000_000_000L;
@@ -205,9 +205,9 @@ final class SimulatedNode {
   }
 
   /**
-   * The cluster believes that another process runs as this node. A copied machine then ends for
-   * good. The node itself tries again: it had another address before, where the cluster still
-   * expects it.
+   * The cluster believes that another process runs as this node. A copied machine then shuts down
+   * for good. The real node restarts and tries again; it was refused because the cluster still
+   * expects it at its previous address.
    */
   void onRefused() {
     if (simulation.node(id) == this) {

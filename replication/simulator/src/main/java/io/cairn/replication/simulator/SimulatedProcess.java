@@ -40,7 +40,7 @@ final class SimulatedProcess {
   private final Shutdown shutdown;
   private boolean up = true;
 
-  // If the replica is rebuilt, another one follows it
+  // Replaced by a new instance when the replica is rebuilt
   private @Nullable RunningReplica replica;
 
   /** How often it has opened a replica. */
@@ -165,7 +165,7 @@ final class SimulatedProcess {
     node.crash();
   }
 
-  /** Ends the process in order, with everything on disk. */
+  /** Ends the process gracefully, with everything on disk. */
   void close() {
     log(() -> "stop");
     log.close();
@@ -226,8 +226,9 @@ final class SimulatedProcess {
   }
 
   /**
-   * Passes the newest metadata to the replica. If the shard was divided, the node first makes the
-   * new shard of this one's log and store. Until then the replica must not hear of it.
+   * Passes the newest metadata to the replica. If the shard was divided, the node first creates the
+   * new shard from the old shard's log and store. Until then the replica must not see the new
+   * metadata.
    */
   void tellMetadata() {
     for (ShardMetadata part : agent.known().dividedFrom(Simulation.SHARD)) {
@@ -251,7 +252,10 @@ final class SimulatedProcess {
     }
   }
 
-  /** Returns false if replica and store have yet to reach the place of the division. */
+  /**
+   * Creates the new shard of a division. Returns false if the replica or the store has not reached
+   * the offset of the division yet.
+   */
   private boolean maybeMake(ShardMetadata part) {
     ShardKeys.Origin origin = part.keys().originOrThrow();
     if (origin.isEndOf(log)) {
@@ -312,8 +316,8 @@ final class SimulatedProcess {
   }
 
   /**
-   * Deletes log and store, because other nodes hold the shard now. Newer metadata may say otherwise
-   * meanwhile.
+   * Deletes log and store, because other nodes hold the shard now. Newer metadata may assign the
+   * shard to this node again before the deletion runs.
    */
   void deleteReplica() {
     schedule(
@@ -357,7 +361,7 @@ final class SimulatedProcess {
     }
   }
 
-  /** Returns null if the process does not serve now, or runs in a cluster by itself. */
+  /** Returns null if the process does not serve now, or if the run has only one shard. */
   @Nullable TransactionHost transactionsOrNull() {
     return isReady() ? replica().transactionsOrNull() : null;
   }

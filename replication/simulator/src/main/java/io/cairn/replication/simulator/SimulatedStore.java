@@ -52,7 +52,10 @@ public class SimulatedStore {
       Comparator.comparingLong(ExpirySweep.Deadline::millis)
           .thenComparing(ExpirySweep.Deadline::key);
 
-  /** The prefix of the entries of the shard's own space. They sort after all keys. */
+  /**
+   * The prefix of the shard's system entries, which hold its open transactions. They sort after all
+   * keys.
+   */
   private static final String SYSTEM = "\uffff";
 
   private final NavigableMap<String, Versioned> entries = new TreeMap<>();
@@ -115,7 +118,7 @@ public class SimulatedStore {
     return new String(array, position, length, ISO_8859_1);
   }
 
-  /** Returns the entries of the shard's own space. */
+  /** Returns the shard's system entries. */
   List<OpenTransactions.Entry> transactions() {
     return entries.tailMap(SYSTEM, true).entrySet().stream()
         .map(
@@ -126,7 +129,7 @@ public class SimulatedStore {
         .toList();
   }
 
-  /** Returns the entries without those of the shard's own space. */
+  /** Returns the entries without the shard's system entries. */
   static NavigableMap<String, Versioned> keysOf(NavigableMap<String, Versioned> entries) {
     return entries.headMap(SYSTEM, false);
   }

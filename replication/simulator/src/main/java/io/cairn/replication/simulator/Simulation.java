@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a simulated cluster. Clients write and read while there are faults of many kinds. Then
- * the faults end, and the run continues until all clients are done and all nodes hold the same. The
- * checks run after every step of a replica.
+ * the faults end, and the run continues until all clients are done and all nodes hold the same
+ * data. The checks run after every step of a replica.
  */
 public final class Simulation {
   static final int SHARD = 0;
@@ -43,7 +43,7 @@ public final class Simulation {
   private Faults faults = Faults.none();
   private boolean liveness;
 
-  /** Null for a cluster by itself. */
+  /** The run with several shards that this cluster belongs to; null for a standalone cluster. */
   final @Nullable SeveralShards around;
 
   public Simulation(long seed, Parts parts, Transcript transcript) {
@@ -51,7 +51,7 @@ public final class Simulation {
   }
 
   /**
-   * @param around shares the timeline with other clusters
+   * @param around the run whose clusters share the timeline; null for a standalone cluster
    */
   Simulation(
       long seed,
@@ -184,7 +184,7 @@ public final class Simulation {
     return nodes.get(id - 1);
   }
 
-  /** Makes another machine the node with its id. Returns the old one. */
+  /** Makes this machine the node with its id, and returns the machine that it replaces. */
   SimulatedNode replace(SimulatedNode machine) {
     return nodes.set(machine.id() - 1, machine);
   }

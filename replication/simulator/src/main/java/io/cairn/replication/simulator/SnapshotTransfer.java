@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets a snapshot from another in-sync replica, piece by piece. If the source has ended, it starts
- * again with another one. Then it replaces the log, and after that the store. A crash between the
- * two means that it starts again.
+ * Gets a snapshot from another in-sync replica, piece by piece. If the source process ends, the
+ * transfer restarts with another source. The snapshot then replaces first the log and then the
+ * store. After a crash between these two steps, the transfer restarts.
  */
 final class SnapshotTransfer {
   private final SimulatedProcess process;

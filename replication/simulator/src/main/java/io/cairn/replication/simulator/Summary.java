@@ -5,8 +5,8 @@ package io.cairn.replication.simulator;
  *
  * @param micros the simulated time
  * @param operations the operations of all clients
- * @param confirmedWrites those that were confirmed writes
- * @param conditionsMet those of them that had a condition
+ * @param confirmedWrites writes that were confirmed
+ * @param conditionsMet confirmed writes that had a condition
  * @param conditionsNotMet writes that did not happen because of their condition
  * @param transactionsDone transactions that have written or read
  * @param transactionsNotDone transactions that did nothing, because of a check
@@ -26,15 +26,17 @@ package io.cairn.replication.simulator;
  * @param overloads writes and reads that were refused because of a limit
  * @param leaseReads STRONG reads that a leader answered by its lease
  * @param sessionReads reads that a replica answered because it had what the client had seen
- * @param freshReads those of them whose data had to be new enough
+ * @param freshReads session reads with a limit on staleness
  * @param forced leaders that were forced, with loss of data
- * @param divisions new shards that nodes have made of their replicas of this one
+ * @param divisions replicas of new shards that nodes created from their replica of the simulated
+ *     shard
  * @param merges new shards that were merged again
  * @param deletions replicas that nodes have deleted, because other nodes held the shard
  * @param feedMessages messages of change feeds, each of which was checked
  * @param feedRestarts crashes of subscribers, which then continued from a saved place
  * @param feedsTrimmed feeds that had to begin again, because the log was trimmed
- * @param undecided histories that took too long to check, or in which nobody can tell what is right
+ * @param undecided histories that took too long to check, or whose correct outcome cannot be
+ *     determined
  */
 public record Summary(
     long events,

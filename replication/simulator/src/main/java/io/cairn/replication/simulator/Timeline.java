@@ -11,7 +11,10 @@ public final class Timeline {
   /** Everything must be done within this time after the faults. */
   private static final long LIVENESS_MICROS = 60_000_000;
 
-  /** No stall, report or message takes longer. What is open after this time stays open. */
+  /**
+   * How long the cluster must stay settled before a run ends. No stall or message takes longer, so
+   * a request that is still open then stays open.
+   */
   private static final long REST_MICROS = 1_000_000;
 
   /** An action at some time. Events of the same time are in the order of their numbers. */
@@ -55,7 +58,7 @@ public final class Timeline {
    * Lets time pass until everything is done and at rest.
    *
    * @param step handles an event
-   * @param missing returns what is not done; asked now and then
+   * @param missing describes what is not done yet, or returns null; polled periodically
    * @throws Failure if it takes too long
    */
   public void runToRest(Runnable step, Supplier<@Nullable String> missing) {

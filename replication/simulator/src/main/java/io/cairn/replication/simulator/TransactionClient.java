@@ -36,7 +36,10 @@ final class TransactionClient {
   record Done(
       Kind kind, int shards, List<String> values, SeveralLogsChecker.Transaction transaction) {
 
-    /** Fails if only a part was written, or if the client has heard something else. */
+    /**
+     * Fails if only some of the writes are in the logs, or if the logs contradict the client's
+     * answer.
+     */
     void checkIsWhole(Map<String, Integer> written) {
       int count = values.stream().mapToInt(value -> written.getOrDefault(value, 0)).sum();
       boolean all = count == values.size();
@@ -146,7 +149,9 @@ final class TransactionClient {
     return new Request.Terms(true, expected, reads, null, 0, writes);
   }
 
-  /** Records the part in the history of its shard, whose other clients see what it writes. */
+  /**
+   * Records the part in the history of its shard, because the shard's other clients see its writes.
+   */
   private void begin(int shard, Request.Terms part) {
     part.keys().forEach(key -> begin(shard, key, Action.read()));
     for (byte[] write : part.operations()) {

@@ -119,7 +119,7 @@ final class TransactionHost implements CommitNode {
 
   // Parts
 
-  /** Finds what the keys have, first in the pending tail and later in the store. */
+  /** Looks up the keys, first in the pending tail and later in the store. */
   private void look(List<String> keys, Consumer<Look> then) {
     Look look = replica.machine().look(keys.stream().map(Request::key).toArray(Key[]::new));
     later(
@@ -156,7 +156,7 @@ final class TransactionHost implements CommitNode {
   }
 
   /**
-   * @param answer gets the vote and what the keys had
+   * @param answer gets the vote and the values of the keys
    */
   private void prepare(
       TransactionId id,
@@ -166,7 +166,7 @@ final class TransactionHost implements CommitNode {
       answer.accept(Vote.REFUSED, new TreeMap<>());
       return;
     }
-    // In every third transaction the keys are ranges, as if it had scanned them.
+    // Every third transaction declares its keys as ranges, as if it had scanned them.
     boolean scanned = id.number() % 3 == 0;
     TransactionPart part =
         new TransactionPart(

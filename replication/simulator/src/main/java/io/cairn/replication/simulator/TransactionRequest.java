@@ -39,8 +39,8 @@ record TransactionRequest(
    * The node's answer.
    *
    * @param refusal why it was refused; null if it was not, or if another shard has refused
-   * @param found what its keys had, by {@link SeveralShards#place}; null if an earlier attempt has
-   *     done it
+   * @param found the values of its keys, by {@link SeveralShards#place}; null if an earlier attempt
+   *     ran the transaction
    * @param seenOffset the new seen offset for the client
    */
   record Answer(

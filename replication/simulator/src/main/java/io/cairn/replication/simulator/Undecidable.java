@@ -1,8 +1,8 @@
 package io.cairn.replication.simulator;
 
 /**
- * Ends a run: an operator has forced leaders in such an order that nobody can tell any longer what
- * is right.
+ * Ends a run: an operator has forced leaders in such an order that the checks can no longer
+ * determine the correct state.
  */
 final class Undecidable extends RuntimeException {
   private static final long serialVersionUID = 1L;

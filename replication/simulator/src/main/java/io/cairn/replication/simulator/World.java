@@ -5,9 +5,10 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * The settings of one run, drawn from its seed.
+ * The settings of one run, drawn from its seed. Settings marked "not drawn" are derived from other
+ * settings and use no random number, so that older seeds still give the same runs.
  *
- * @param replicas nodes 1 to this are the first replicas of the shard
+ * @param replicas the number of initial replicas; they are on the nodes with the lowest ids
  * @param spares further nodes, which may become replicas
  * @param operations the approximate number of operations of all clients
  * @param faultsMicros how long there are faults
@@ -17,7 +18,7 @@ import java.util.Set;
  * @param givesUp true if so many disks may be lost that the operator has to force a leader, with
  *     loss of committed writes. Then histories are not checked.
  * @param timeoutTicks a silent node counts as failed after this time
- * @param hintTicks the same after a hint that it may have failed
+ * @param hintTicks the timeout for a node after a hint that it may have failed
  * @param options the smallest limits of a process
  */
 record World(
@@ -83,7 +84,7 @@ record World(
 
   /**
    * Returns the read lease; 0 in two thirds of the runs. In half of the others it is so long that
-   * several leaders come and go meanwhile. It is not drawn, so that older seeds give the same runs.
+   * several leaders come and go meanwhile. Not drawn.
    */
   int readLeaseMillis() {
     return switch (operations % 6) {
@@ -93,12 +94,12 @@ record World(
     };
   }
 
-  /** Returns how many writes have a condition; 0 in most runs. Not drawn, for the same reason. */
+  /** Returns the share of writes with a condition; 0 in most runs. Not drawn. */
   int conditionsPerMille() {
     return operations % 11 > 7 ? 500 : 0;
   }
 
-  /** Returns how many requests are transactions; 0 in most runs. Not drawn, for the same reason. */
+  /** Returns the share of writes that are transactions; 0 in most runs. Not drawn. */
   int transactionsPerMille() {
     return operations % 13 > 9 ? 400 : 0;
   }
@@ -113,22 +114,22 @@ record World(
     return operations % 2 == 0 ? 0 : 100_000 + operations % 5 * 200_000;
   }
 
-  /** Returns how many puts expire; 0 in most runs. Not drawn, for the same reason. */
+  /** Returns the share of puts that expire; 0 in most runs. Not drawn. */
   int expiringPerMille() {
     return operations % 7 == 4 ? 500 : 0;
   }
 
-  /** Returns how often the shard is divided; 0 in most runs. Not drawn, for the same reason. */
+  /** Returns how often the shard is divided; 0 in most runs. Not drawn. */
   int divisions() {
     return operations % 9 == 5 && !givesUp ? 1 + operations % 3 : 0;
   }
 
-  /** True in a fifth of the runs. Not drawn, for the same reason. */
+  /** True in a fifth of the runs. Not drawn. */
   boolean restoresOldCopies() {
     return replicas > 1 && !givesUp && operations % 5 == 1;
   }
 
-  /** True in a fifth of the runs. Not drawn, for the same reason. */
+  /** True in a fifth of the runs. Not drawn. */
   boolean hasOperatorFaults() {
     return !givesUp && operations % 5 == 2;
   }
@@ -155,7 +156,7 @@ record World(
     return (hasOperatorFaults() ? MOST_TIMES_LARGER : 1) * options.maxRecordBytes();
   }
 
-  /** Returns the limit of the process that takes the most into memory. */
+  /** Returns the largest limit on unapplied bytes that any process may have. */
   long largestUnappliedBytes() {
     return (hasOperatorFaults() ? MOST_TIMES_LARGER : 1) * options.maxUnappliedBytes();
   }
@@ -179,7 +180,7 @@ record World(
             chance.between(2, 20),
             chance.between(100, 5_000),
             chance.between(1, 3_000),
-            // Not drawn, so that older seeds give the same runs. The others hardly ever rest.
+            // Not drawn. With 100 ticks, the shard is hardly ever at rest.
             maxRecordBytes % 3 == 0 ? 1 + maxRecordBytes % 20 : 100));
   }
 }

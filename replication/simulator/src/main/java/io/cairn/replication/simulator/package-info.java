@@ -5,8 +5,8 @@
  *
  * <p>{@code Simulation} runs the events. A {@code SimulatedNode} has a {@code NodeDisk} and one
  * {@code SimulatedProcess} after the other, which runs the product's replica. {@code Nemesis},
- * {@code OldCopies} and {@code OperatorFaults} do harm. {@code ReplicaChecks}, {@code DiskTruth}
- * and {@code ClusterTruth} check what comes of it.
+ * {@code OldCopies} and {@code OperatorFaults} inject faults. {@code ReplicaChecks}, {@code
+ * DiskTruth} and {@code ClusterTruth} check the results.
  */
 @NullMarked
 package io.cairn.replication.simulator;

@@ -141,7 +141,7 @@ enum AnswerBug implements PlantedBug {
                   super.step(input, effects);
                 }
               })),
-  /** The answer to a retry does not say that it is one. */
+  /** The answer to a retry is not marked as a duplicate. */
   DUPLICATE_NOT_TOLD(
       10,
       "a write was confirmed as the first attempt",

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 
 /** Bugs in the in-sync replicas, in the rules of the metadata, and in snapshots. */
 enum ClusterBug implements PlantedBug {
-  /** Trap 6: only the proposed ISR counts for a commit, before it is agreed. */
+  /** Trap 6: the leader commits with the proposed ISR alone, before that ISR is agreed. */
   WATERMARK_OF_THE_PROPOSED(
       20,
       "I4: node ",

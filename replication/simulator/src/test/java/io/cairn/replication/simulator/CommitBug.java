@@ -26,7 +26,7 @@ enum CommitBug implements PlantedBug {
           return new TransactionPart(List.of(), part.unchanged(), part.writes());
         }
       }),
-  /** A reader sees the old value after somebody has heard that the transaction is committed. */
+  /** A reader sees the old value after a client was told that the transaction is committed. */
   READERS_IGNORE_LOCKS(
       "key ",
       new Parts() {

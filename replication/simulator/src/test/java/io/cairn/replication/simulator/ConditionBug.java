@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs in the decision on writes that have a condition. */
 enum ConditionBug implements PlantedBug {
-  /** The pending tail is not asked, neither by the look nor by the replica. */
+  /** Neither the look nor the replica consults the pending tail. */
   JUDGED_ON_THE_STORE_ALONE(
       20,
       "T1: a write of ",
@@ -50,7 +50,10 @@ enum ConditionBug implements PlantedBug {
               super.step(judgedOn(input, (look, i) -> newestInLog(real, look, i)), effects);
             }
           }),
-  /** Something has changed the key since the look, and is in the store by now. */
+  /**
+   * A write that changed the key after the look is missed, because it has already left the pending
+   * tail.
+   */
   RECORDS_THAT_LEFT_THE_TAIL_NOT_NOTICED(
       1000,
       "T1: a write of ",
@@ -66,7 +69,7 @@ enum ConditionBug implements PlantedBug {
               return new Look(look.epoch(), Long.MAX_VALUE, keys, found);
             }
           }),
-  /** "Not met" is answered although what decided may still be lost. */
+  /** "Not met" is answered although the value that failed the condition may still be lost. */
   NOT_MET_BEFORE_COMMITTED(
       100,
       "a read saw what is not committed",
@@ -96,8 +99,8 @@ enum ConditionBug implements PlantedBug {
             }
           }),
   /**
-   * A retry whose condition is not met does not exclude the first attempt, which comes late and
-   * finds it met.
+   * A retry whose condition is not met does not block the first attempt, which arrives late and
+   * finds the condition met.
    */
   NOT_MET_IS_NOT_FINAL(
       1_000,

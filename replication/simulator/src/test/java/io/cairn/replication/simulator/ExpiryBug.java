@@ -14,7 +14,7 @@ import java.util.function.UnaryOperator;
 
 /** Bugs in the expiry of keys. */
 enum ExpiryBug implements PlantedBug {
-  /** The key is deleted without a look at what it has by now. */
+  /** The key is deleted without checking whether it has a newer value. */
   NEWER_VALUE_EXPIRED(
       500,
       "E1: ",
@@ -33,7 +33,7 @@ enum ExpiryBug implements PlantedBug {
                   each.operation(), each.consistency(), 0, 0, 0, true, each.context());
             }
           }),
-  /** The log says that all has expired up to a time that is yet to come. */
+  /** The sweep writes a mark that claims all keys have expired up to a time in the future. */
   MARK_AHEAD_OF_THE_SWEEP(
       100,
       "E2: ",
@@ -54,7 +54,7 @@ enum ExpiryBug implements PlantedBug {
               return new Proposal(guard, 0, 0, 0, true, each.context());
             }
           }),
-  /** A new leader begins with a time that is ahead of the one before. */
+  /** A new leader begins with a clock that is ahead of the previous leader's. */
   CLOCK_RUNS_AHEAD_AFTER_A_FAILOVER(
       100,
       "a key expired too early",

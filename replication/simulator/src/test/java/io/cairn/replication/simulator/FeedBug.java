@@ -19,7 +19,7 @@ enum FeedBug implements PlantedBug {
           return position.copyFrom() == null ? now(source) : position;
         }
       }),
-  /** Trap 28: a position that was trimmed silently becomes the first one kept. */
+  /** Trap 28: a feed whose position was trimmed silently skips to the start of the log. */
   TRIMMED_CHANGES_SKIPPED(
       100,
       "the copy of feed",
@@ -49,7 +49,10 @@ enum FeedBug implements PlantedBug {
           };
         }
       }),
-  /** After the copy a feed follows from the present, and not from the snapshot. */
+  /**
+   * After copying the store, a feed continues at the high watermark instead of the snapshot's
+   * offset.
+   */
   GAP_BEHIND_THE_COPY(
       200,
       "the copy of feed",
@@ -66,7 +69,9 @@ enum FeedBug implements PlantedBug {
           };
         }
       }),
-  /** A feed continues although a forced leader has replaced what it has. */
+  /**
+   * A feed continues although a forced leader has replaced records that it has already delivered.
+   */
   REPLACED_HISTORY_CONTINUED(
       1000,
       "the copy of feed",
@@ -79,7 +84,7 @@ enum FeedBug implements PlantedBug {
         }
       });
 
-  /** A source that a bug changes. */
+  /** The base class of feed sources with a planted bug. */
   private static class OtherSource extends SimulatedFeedSource {
     OtherSource(SimulatedFeedSource real) {
       super(real);

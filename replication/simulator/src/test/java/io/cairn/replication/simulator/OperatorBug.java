@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs in the protection against mistakes of operators. */
 enum OperatorBug implements PlantedBug {
-  /** The last process that registers gets the node's place, even from one that runs. */
+  /** The last process that registers gets the node's place, even if another one still runs. */
   RUNNING_NODE_REPLACED(
       100,
       "a copy has taken the place of node",

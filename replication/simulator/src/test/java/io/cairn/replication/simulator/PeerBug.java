@@ -64,7 +64,7 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** Trap 4, the other way: a follower cuts nothing, and continues its log. */
+  /** Trap 4, reversed: a follower cuts nothing, and continues its log. */
   CUT_NOTHING(
       60,
       "I6",

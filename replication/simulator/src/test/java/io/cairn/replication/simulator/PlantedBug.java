@@ -7,7 +7,10 @@ public interface PlantedBug {
   /** Returns the beginning of the check's message. */
   String expected();
 
-  /** Returns the number of seeds within which the check must find it, from a recorded one on. */
+  /**
+   * Returns the number of seeds within which the check must find the bug, counted from the recorded
+   * seed.
+   */
   int seeds();
 
   Parts parts();

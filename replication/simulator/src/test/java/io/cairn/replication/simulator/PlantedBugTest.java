@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Each planted bug must be found within its number of seeds, and by the check that is meant for it.
- * The search begins with the seed that found it last. {@code -Dcairn.record=true} writes down the
- * seeds anew, for when many have changed and the search takes long.
+ * The search begins with the seed that found it last. {@code -Dcairn.record=true} records the seeds
+ * again. Use it when many have changed and the search takes long.
  */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that can show its replica other metadata than the agreed one. */
+/** A machine that can show its replica metadata that differs from the agreed version. */
 class ProposingMachine extends MutantMachine {
   private final ProcessId self;
   @Nullable ClusterMetadata metadata;
@@ -51,7 +51,7 @@ class ProposingMachine extends MutantMachine {
     return metadata == null ? null : metadata.shards().get(Simulation.SHARD);
   }
 
-  /** Proposes the agreed ISR with another member. */
+  /** Proposes the agreed ISR plus one more member. */
   void proposeAlso(ProcessId added, Consumer<Effect> effects) {
     ShardMetadata shard = shardOrNull();
     if (shard == null || metadata == null || shard.epoch() != status().epoch()) {

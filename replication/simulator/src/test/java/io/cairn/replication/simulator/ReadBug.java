@@ -39,8 +39,8 @@ enum ReadBug implements PlantedBug {
             }
           }),
   /**
-   * A leader answers reads once a majority has confirmed that it leads. Another replica may lead
-   * then. About one seed in 5,000 finds it.
+   * A leader answers reads once a majority has confirmed that it leads. That is not enough: another
+   * replica may already lead. About one seed in 5,000 finds the bug.
    */
   READ_CONFIRMED_BY_A_MAJORITY(
       1_000,
@@ -199,8 +199,8 @@ enum ReadBug implements PlantedBug {
             }
           }),
   /**
-   * A replica trusts the last message of its leader for the age of its data, although the leader
-   * may be deposed.
+   * A replica judges the age of its data by the last message of its leader, although the leader may
+   * be deposed.
    */
   FRESH_WITHOUT_A_ROUND(
       500,

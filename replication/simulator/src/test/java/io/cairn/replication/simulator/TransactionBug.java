@@ -27,7 +27,7 @@ enum TransactionBug implements PlantedBug {
         Look looked = copy(guard.look(), guard.look(), 0);
         return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
       }),
-  /** The log is compared with the range up to the look, but not what has come since. */
+  /** A scanned range is checked for changes up to the look, but not for later ones. */
   RANGE_IS_COMPARED_UP_TO_THE_LOOK(
       2_000,
       "T1: a write rests on a scan",
@@ -78,7 +78,9 @@ enum TransactionBug implements PlantedBug {
         proposal.context());
   }
 
-  /** Returns operations that forget that they belong together. */
+  /**
+   * Returns a view that hands out copies of the operations, so that their joined flags are lost.
+   */
   private static @Nullable List<byte[]> parted(@Nullable List<byte[]> operations) {
     if (operations == null) {
       return null;

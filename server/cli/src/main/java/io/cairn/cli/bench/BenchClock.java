@@ -2,7 +2,7 @@ package io.cairn.cli.bench;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** The clock of the one thread that sends operations, and its waits. */
+/** The time source of a benchmark, which also parks and wakes the single sending thread. */
 interface BenchClock {
 
   /** As {@link System#nanoTime}. Any thread. */
@@ -14,7 +14,7 @@ interface BenchClock {
    */
   void parkUntil(long nanos);
 
-  /** Ends the wait of the sending thread, or its next one. Any thread. */
+  /** Wakes the sending thread. If it is not waiting, its next wait returns at once. Any thread. */
   void wake();
 
   /** Returns the real clock, for the calling thread. */

@@ -41,7 +41,7 @@ final class BenchInterruption {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException shuttingDown) {
-      // The hook already runs, and continues now.
+      // The hook is already running, and the countdown above has released it.
     }
   }
 }

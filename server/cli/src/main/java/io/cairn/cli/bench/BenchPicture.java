@@ -15,7 +15,10 @@ final class BenchPicture {
   private static final int LEFT = 100;
   private static final int RIGHT = WIDTH - 30;
 
-  /** More points could not be distinguished. Also limits the memory for a long run. */
+  /**
+   * The most points in a throughput line; more could not be told apart. Also limits the memory for
+   * a long run.
+   */
   private static final int MAX_POINTS = 400;
 
   private static final int POINTS_IN_A_DECADE = 40;

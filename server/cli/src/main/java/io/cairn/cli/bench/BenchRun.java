@@ -91,7 +91,7 @@ final class BenchRun {
         return true;
       }
       waiting.set(true);
-      if (!hasRoom(request)) { // an answer before the flag was set did not wake it
+      if (!hasRoom(request)) { // an answer may have come before the flag was set
         clock.parkUntil(endNanos);
       }
       waiting.set(false);

@@ -28,7 +28,7 @@ final class ClientTarget implements Target, AutoCloseable {
   private int turn;
 
   /**
-   * @param clients stay open when this is closed
+   * @param clients the clients to use in turn; {@link #close} does not close them
    * @param scanLength entries that a scan reads
    */
   ClientTarget(List<CairnClient> clients, KeySpace keys, int scanLength) {

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The keys of a benchmark, which touches no others. Each consists of a prefix and a number with
- * leading zeros, so keys are ordered by number. Immutable.
+ * The keys that a benchmark uses; it touches no others. Each key consists of a prefix and a number
+ * with leading zeros, so keys are ordered by number. Immutable.
  */
 final class KeySpace {
 

@@ -26,13 +26,13 @@ final class Latencies {
     return histogram.getTotalCount();
   }
 
-  /** 0 when there is none. */
+  /** Returns the mean; 0 if nothing was recorded. */
   long meanNanos() {
     return count() == 0 ? 0 : Math.round(histogram.getMean());
   }
 
   /**
-   * Returns a percentile; 0 when there is none.
+   * Returns a percentile; 0 if nothing was recorded.
    *
    * @param percent from 0 to 100
    */
@@ -40,7 +40,7 @@ final class Latencies {
     return count() == 0 ? 0 : histogram.getValueAtPercentile(percent);
   }
 
-  /** 0 when there is none. */
+  /** Returns the maximum; 0 if nothing was recorded. */
   long maxNanos() {
     return count() == 0 ? 0 : histogram.getMaxValue();
   }

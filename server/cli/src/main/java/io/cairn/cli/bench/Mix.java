@@ -26,7 +26,7 @@ record Mix(List<Share> shares) {
    */
   record Share(OperationKind kind, ConsistencyLevel level, int percent) {
 
-    /** "get strong". */
+    /** Returns the kind and the level, for example "get strong". */
     String name() {
       return kind.word() + " " + levelWord();
     }

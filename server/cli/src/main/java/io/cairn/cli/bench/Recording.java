@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts answers. Operations sent during the warm-up count for the progress only. The time of
- * sending decides, not the time when an operation was due: if the rate is too high, everything sent
- * in the window may have been due before it. Thread-safe.
+ * Counts answers. Operations sent during the warm-up count for the progress only. An operation
+ * belongs to the measured window if it was sent in it, no matter when it was due. If the rate is
+ * too high, all of them may have been due during the warm-up. Thread-safe.
  */
 final class Recording {
 

@@ -10,7 +10,7 @@ sealed interface Schedule {
    *
    * @param index the operation's number, from 0
    * @param startNanos the start of the run
-   * @param nowNanos the time when the limit in flight allows the operation
+   * @param nowNanos the current time, at which the in-flight limit allows one more operation
    */
   long dueNanos(long index, long startNanos, long nowNanos);
 

@@ -44,7 +44,7 @@ final class Tally {
     return share;
   }
 
-  /** Returns the latencies of answered operations. The others have none. */
+  /** Returns the latencies of answered operations. Failed operations are not included. */
   Latencies latencies() {
     return latencies;
   }

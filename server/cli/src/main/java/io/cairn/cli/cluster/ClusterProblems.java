@@ -30,7 +30,7 @@ final class ClusterProblems {
   static List<String> of(ClusterView view) {
     ClusterProblems found = new ClusterProblems(view);
     found.lookAtAll();
-    // Last, because these often follow from the others.
+    // The nodes' own problems come last, because they often follow from the cluster's.
     view.statuses()
         .forEach(
             (nodeId, status) ->
@@ -150,7 +150,7 @@ final class ClusterProblems {
     }
   }
 
-  /** Checks the nodes that agree on the metadata. */
+  /** Checks the members of the metadata quorum. */
   private void lookAtMembers() {
     List<Integer> members = agreed.getMetadataMembersList();
     if (agreed.getController() == 0) {

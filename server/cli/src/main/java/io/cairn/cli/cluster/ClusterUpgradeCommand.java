@@ -75,7 +75,7 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
     shell().out().println(state(cluster));
   }
 
-  /** Says at which level the cluster is, and what has to happen before the next one. */
+  /** Describes the cluster's feature level, and what must happen before it can rise. */
   static String state(DescribeResponse cluster) {
     int level = cluster.getLevel();
     String is = "The cluster is at feature level " + level + ". ";

@@ -58,7 +58,7 @@ public record ClusterView(
     return Math.max(0, leader.getLogEndOffset() - follower.getAckedOffset());
   }
 
-  /** Returns for example "120 operations, 40 ms"; "-" if the follower has all. */
+  /** Returns for example "120 operations, 40 ms"; "-" if the follower has caught up. */
   static String lag(ShardStatus leader, FollowerStatus follower) {
     long operations = behind(leader, follower);
     return operations == 0
@@ -155,14 +155,14 @@ public record ClusterView(
     return inSync.contains(shard.getRemoving()) && inSync.size() < shard.getNeededInSync();
   }
 
-  /** "1, 2, 3", or "-" for none. */
+  /** Formats node ids as "1, 2, 3", or "-" for an empty list. */
   public static String list(List<Integer> nodeIds) {
     return nodeIds.isEmpty()
         ? "-"
         : nodeIds.stream().map(String::valueOf).collect(Collectors.joining(", "));
   }
 
-  /** "-" for none. */
+  /** Formats a node id, or "-" for 0 (no node). */
   public static String nodeOrDash(int nodeId) {
     return nodeId == 0 ? "-" : Integer.toString(nodeId);
   }

@@ -19,7 +19,7 @@ final class Copying {
   private static final long POLL_MILLIS = 250;
   private static final String ERASE_LINE = "\r\033[K";
 
-  /** The interval between lines of progress if stderr is no terminal. */
+  /** The interval between lines of progress if stderr is not a terminal. */
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
 
   private final Shell shell;

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Computes which shards need a new leader so that all nodes lead about equally many. Afterwards no
- * node leads two shards more than another that could lead one of them. Between equal nodes the
- * controller gets fewer: if it fails, its shards must first wait for a new controller.
+ * Computes which shards need a new leader so that all nodes lead about the same number. Afterwards
+ * no shard has an in-sync replica that leads at least two shards fewer than its leader. In a tie
+ * the controller gets fewer shards: if it fails, its shards must first wait for a new controller.
  */
 final class LeaderBalance {
 

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that make a write depend on what the key has. */
+/** The options that make a write depend on the key's current state. */
 final class ConditionOptions {
 
   @Option(
@@ -34,7 +34,7 @@ final class ConditionOptions {
   @Option(names = "--if-present", order = 63, description = "Only if the key exists.")
   boolean present;
 
-  /** Refuses several conditions, and those that would rest on data that may be lost. */
+  /** Refuses more than one condition, and a condition with EVENTUAL, whose data may be lost. */
   void check(ConsistencyLevel level) {
     long given = Stream.of(version != null, value != null, absent, present).filter(g -> g).count();
     if (given > 1) {

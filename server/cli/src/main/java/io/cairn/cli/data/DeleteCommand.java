@@ -47,7 +47,7 @@ public final class DeleteCommand extends ClientCommand {
       shell().out().println(PutCommand.versionLine(result.version(), format));
       return ExitCode.OK;
     }
-    // A separate request, because a delete does not read. So it costs no more than a put.
+    // Existence needs a separate request: a delete does not read, so that it is as cheap as a put.
     boolean existed = client.exists(keyBytes, consistency.level);
     long version = client.delete(keyBytes, consistency.level);
     shell()

@@ -127,7 +127,9 @@ public final class ExportCommand extends ClientCommand {
     return ExitCode.OK;
   }
 
-  /** Writes to a pipe or device directly; a file must not take its place. */
+  /**
+   * Replaces a regular file, but writes directly to a pipe or device, which must not be replaced.
+   */
   private Totals writeFile(CairnClient client, Path named, Progress progress) throws IOException {
     if (Files.isDirectory(named)) {
       throw CliException.failed(named + " is a folder, not a file.");

@@ -56,7 +56,7 @@ public final class ImportCommand extends ClientCommand {
 
   /**
    * The longest line that export can write for the largest key and value that a node can be
-   * configured to accept. A byte becomes at most six, for a control character in JSON.
+   * configured to accept. Escaping turns one byte into at most six (a control character in JSON).
    */
   static final int MAX_LINE_BYTES =
       Math.toIntExact(6 * (Settings.MAX_KEY.max() + Settings.MAX_VALUE.max()) + 1024);

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends many puts at the same time, limited in number and bytes, but never two of the same key. If
- * rows have the same key, the last one in the file wins. Rows of a key that is under way wait for
- * its answer. Then only the last of them is sent, and the others count as confirmed with it. One
- * thread puts; other threads receive the answers.
+ * rows have the same key, the last one in the file wins. While a put of a key is in flight, later
+ * rows of that key wait. Then only the last of them is sent, and its confirmation counts for the
+ * others too. One thread puts; other threads receive the answers.
  */
 public final class PutPipeline {
 
@@ -39,7 +39,7 @@ public final class PutPipeline {
   private final FailureListener listener;
 
   // Guarded by this.
-  /** The keys under way, each with its waiting rows, the last row first. */
+  /** The keys with a put in flight, each with its waiting rows, the last row first. */
   private final Map<ByteBuffer, Deque<Numbered>> waiting = new HashMap<>();
 
   private int rowsUnderWay;
@@ -61,7 +61,7 @@ public final class PutPipeline {
     this.listener = listener;
   }
 
-  /** Accepts a row; waits while too many rows or bytes are under way. */
+  /** Accepts a row; waits while too many rows or bytes are in flight. */
   public void put(Row row, long lineNumber) throws InterruptedException {
     Numbered numbered = new Numbered(row, lineNumber);
     ByteBuffer key = ByteBuffer.wrap(row.key());

@@ -26,7 +26,7 @@ final class ScanSelection {
   @Mixin BytesOption bytes;
   @Mixin ReadLevelOption consistency;
 
-  /** Refuses options that make no scan, before any node is asked. */
+  /** Refuses invalid options, before any node is asked. */
   void check() {
     bytes.check();
     consistency.check();

@@ -157,11 +157,11 @@ public final class WatchCommand extends ClientCommand {
       printed += some.size();
       out.flush();
       if (isLast && printed > limit) {
-        return; // the place is behind what was not printed
+        return; // the batch's cursor would skip the changes that were not printed
       }
       writeCursor(batch.cursor());
       if (isLast) {
-        changes.next(Duration.ZERO); // so that the key for the cursor has these, too
+        changes.next(Duration.ZERO); // saves this batch's cursor in --cursor-key
         return;
       }
     }
@@ -204,7 +204,7 @@ public final class WatchCommand extends ClientCommand {
         });
   }
 
-  // The file with the place
+  // The cursor file
 
   private byte @Nullable [] readCursorOrNull() throws IOException {
     Path file = cursorFile;
@@ -218,7 +218,10 @@ public final class WatchCommand extends ClientCommand {
     }
   }
 
-  /** The file has the old place or the new one, also after a crash. */
+  /**
+   * Replaces the cursor file atomically: if the process crashes, it holds the old or the new
+   * cursor.
+   */
   private void writeCursor(byte[] cursor) throws IOException {
     Path file = cursorFile;
     if (file != null) {

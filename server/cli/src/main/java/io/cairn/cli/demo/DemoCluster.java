@@ -132,7 +132,7 @@ public final class DemoCluster {
     return node;
   }
 
-  /** Starts another node, which is not one of those that agree on the metadata. */
+  /** Starts another node, which is not a member of the metadata quorum. */
   DemoNode add(int nodeId) throws IOException {
     List<Integer> ports = freePorts(2);
     Map<String, String> flags = new LinkedHashMap<>(settingsOf(1));

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The story of a cluster that grows while it is written: shards are divided, two nodes join and get
+ * The story of a cluster that grows under write load: shards are divided, two nodes join and get
  * their share, and one node is lost for good and replaced.
  */
 final class DemoGrowth {
@@ -82,7 +82,7 @@ final class DemoGrowth {
     load.stop();
     story.tell("Writes have ended. The last replicas move.");
     await("three replicas of each shard in sync", DemoGrowth::isWhole);
-    // Nothing must move while the replicas are compared. What has begun comes to its end first.
+    // No replica may move during the comparison. Moves in progress finish first.
     set("placement-hold", "on");
     set("split-size", "0");
     await("the end of the last move", DemoGrowth::isWhole);
@@ -102,7 +102,7 @@ final class DemoGrowth {
     show();
   }
 
-  /** Kills the node that holds the most, and is not the controller. */
+  /** Kills the node with the most replicas, other than the controller. */
   private void lose() throws InterruptedException {
     DescribeResponse now = observer.describe();
     int lost =
@@ -188,7 +188,7 @@ final class DemoGrowth {
 
   /**
    * Reads each shard from each of its replicas. Returns true if no confirmed write is missing, and
-   * the replicas of a shard hold the same.
+   * the replicas of a shard hold the same data.
    */
   boolean check() {
     BitSet left = load.confirmed();

@@ -26,7 +26,7 @@ final class DemoStory {
     out.flush();
   }
 
-  /** "1.23 s". */
+  /** Formats a duration, for example "1.23 s". */
   static String seconds(long nanos) {
     return String.format(Locale.ROOT, "%.2f s", Duration.ofNanos(nanos).toMillis() / 1000.0);
   }

@@ -64,8 +64,9 @@ public final class StartCommand extends BaseCommand {
   }
 
   /**
-   * Lets the node follow a name that gets a new address, for example of a replaced machine. By
-   * default the JVM and gRPC would each keep the old address for 30 s.
+   * Shortens DNS caching, so that the node notices when a host name gets a new address, for example
+   * after a machine is replaced. By default the JVM and gRPC would each keep the old address for 30
+   * s.
    */
   private static void followNames() {
     if (System.getProperty(NAME_SECONDS) == null) {
@@ -76,7 +77,7 @@ public final class StartCommand extends BaseCommand {
 
   /**
    * Ends connections to the metrics server on which a request, or the reading of its answer, never
-   * completes. The JDK has no other way than these properties, which are those of the process.
+   * completes. The JDK offers only these process-wide system properties for that.
    */
   private static void limitHttp(String property) {
     if (System.getProperty(property) == null) {

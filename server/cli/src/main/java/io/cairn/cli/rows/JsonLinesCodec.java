@@ -72,7 +72,7 @@ public final class JsonLinesCodec implements RowCodec {
         return millis;
       }
     } catch (NumberFormatException e) {
-      // as if it were out of range
+      // Reported below, like a number that is out of range.
     }
     throw new BadRowException("\"ttl_millis\" is not a whole number above 0");
   }
@@ -122,7 +122,7 @@ public final class JsonLinesCodec implements RowCodec {
     }
   }
 
-  /** Writes a field as text, or under its base64 name when the bytes are no text. */
+  /** Writes a field as text, or under its base64 name when the bytes are not valid UTF-8. */
   public static void writeBytes(JsonWriter json, String name, byte[] bytes) throws IOException {
     String text = Text.decodeOrNull(bytes);
     if (text != null) {

@@ -11,7 +11,7 @@ public interface RowCodec {
    *
    * @param line without its line feed
    * @param number of the line in its file, from 1
-   * @throws BadRowException when the line is no row
+   * @throws BadRowException when the line is not a valid row
    */
   Row decode(byte[] line, long number) throws BadRowException;
 

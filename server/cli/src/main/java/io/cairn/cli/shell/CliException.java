@@ -33,7 +33,7 @@ public final class CliException extends RuntimeException {
     return exitCode;
   }
 
-  /** The sentence. */
+  /** The message for the user. */
   public String sentence() {
     return String.valueOf(getMessage());
   }

@@ -59,8 +59,9 @@ public abstract class ClientCommand extends BaseCommand {
   }
 
   /**
-   * Returns true if the command needs the fastest network that there is. All others use a thread
-   * that ends with them, because the JVM's end would wait 0.3 s for one that does not.
+   * Returns true if the command needs the highest network throughput. Other commands use a private
+   * network thread that ends with the client, because a shared thread delays the JVM's exit by 0.3
+   * s.
    */
   protected boolean sendsMuch() {
     return false;
@@ -103,8 +104,8 @@ public abstract class ClientCommand extends BaseCommand {
   /**
    * Returns a client of one node that never retries, to ask for the node's present state.
    *
-   * @param address the node's address in the cluster's metadata. Empty for a single node that does
-   *     not know its own: then {@link #endpoints} is used.
+   * @param address the node's address in the cluster's metadata. Empty for a standalone node that
+   *     does not know its own address: then {@link #endpoints} is used.
    */
   protected final CairnClient connectOnce(String address) {
     return build(address.isEmpty() ? endpoints() : address, 1);

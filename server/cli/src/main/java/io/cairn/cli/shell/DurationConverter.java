@@ -19,7 +19,7 @@ public final class DurationConverter implements ITypeConverter<Duration> {
     }
   }
 
-  /** Accepts the same durations, and {@code 0} or {@code 0s} for none. */
+  /** Like {@link DurationConverter}, but also accepts {@code 0} or {@code 0s} for none. */
   public static final class OrZero implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options for connections to nodes with TLS. The environment variables contain CLIENT, because
- * without it they are the node's settings tls.certificate and tls.key.
+ * The options for connections to nodes with TLS. The names of the environment variables contain
+ * CLIENT, to distinguish them from the node's settings tls.certificate and tls.key.
  */
 final class TlsOptions {
 

@@ -11,12 +11,12 @@ public final class Units {
 
   private Units() {}
 
-  /** "12,345". */
+  /** Formats a count, for example "12,345". */
   public static String count(long number) {
     return String.format(Locale.ROOT, "%,d", number);
   }
 
-  /** "1.5 MiB"; whole numbers of a unit without a fraction. */
+  /** Formats a size, for example "1.5 MiB". A whole number has no decimals: "2 MiB". */
   public static String bytes(long bytes) {
     double number = bytes;
     int unit = 0;
@@ -30,7 +30,7 @@ public final class Units {
         + BYTE_UNITS[unit];
   }
 
-  /** "3d 4h", "3h 12m", "3m 12s", "12.3 s". */
+  /** Formats a duration, for example "3d 4h", "3h 12m", "3m 12s" or "12.3 s". */
   public static String duration(Duration duration) {
     long seconds = duration.toSeconds();
     if (seconds < 60) {

@@ -57,7 +57,7 @@ class BenchRunTest {
     assertThat(result.sendDelays().maxNanos()).isGreaterThan(900 * MILLI);
   }
 
-  /** With the same node, a closed loop sends nothing while the node stalls. */
+  /** Unlike an open loop, a closed loop sends nothing while the node stalls. */
   @Test
   void inTheClosedLoopOnlyWhatIsUnderWayWaits() {
     FakeNode node = stallingNode();

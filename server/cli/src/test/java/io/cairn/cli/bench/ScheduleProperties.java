@@ -27,7 +27,7 @@ class ScheduleProperties {
         .isEqualTo(TimeUnit.SECONDS.toNanos(seconds) + TimeUnit.SECONDS.toNanos(1) / rate);
   }
 
-  /** Exactly the operations that are due before the end of a time count as due within it. */
+  /** {@code dueWithin(t)} counts exactly the operations that are due before t. */
   @Property
   void dueWithinAgreesWithDue(
       @ForAll @LongRange(min = 1, max = MAX_RATE) long rate,

@@ -212,7 +212,8 @@ class ClusterProblemsTest {
   }
 
   /**
-   * Otherwise an operator could not wait for "no problems" between the restarts that correct it.
+   * If an outdated file were a problem, an operator could not wait for "no problems" between the
+   * restarts that correct it.
    */
   @Test
   void aFileThatIsOutOfDateIsNoProblem() {

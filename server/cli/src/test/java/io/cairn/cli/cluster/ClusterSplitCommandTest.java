@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code cairn cluster split} on a node by itself. */
+/** {@code cairn cluster split} on a standalone node. */
 class ClusterSplitCommandTest {
 
   @TempDir Path directory;

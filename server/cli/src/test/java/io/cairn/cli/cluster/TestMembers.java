@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** Nodes of one cluster in this process: three that agree on the metadata, and up to two others. */
+/**
+ * Nodes of one cluster in this process: three members of the metadata quorum, and up to two others.
+ */
 final class TestMembers implements AutoCloseable {
 
   private static final int SIZE = 3;

@@ -31,7 +31,9 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** The cluster service. A reader thread answers the status, because that asks the file system. */
+/**
+ * The cluster service. Status requests run on a reader thread, because they query the file system.
+ */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final NodeView node;
   private final Shards shards;
@@ -148,8 +150,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static ShardStatus shardStatus(Shard shard, Usage usage) {
     ReplicaStatus status = shard.status();
     StoreStatistics store = shard.store().statistics();
-    // The offsets are read from the smallest to the largest. So they are in order in the answer,
-    // although they grow meanwhile.
+    // The offsets keep growing. Reading them from the smallest to the largest keeps them in order
+    // in the answer.
     return ShardStatus.newBuilder()
         .setShard(shard.number())
         .setRole(status.role().name())

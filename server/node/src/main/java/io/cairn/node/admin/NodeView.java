@@ -25,7 +25,10 @@ public interface NodeView {
   /** The time until the feature level rises by itself, or -1 if it does not. */
   long millisUntilLevelRises();
 
-  /** Why replicas or leaders are not where they should be, as far as this node decides that. */
+  /**
+   * Why replicas or leaders are not where they should be, one sentence each. Empty unless this node
+   * is the controller.
+   */
   List<String> placementObstacles();
 
   /** The metadata on which the cluster has agreed. */

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This node's part in its cluster: owns the metadata and the connections to the other nodes. Opens
- * the parts that this needs, starts them in order, and closes them. A node by itself is a cluster
- * of one, whose metadata is a file.
+ * the parts involved, starts them in order, and closes them. A standalone node is a cluster of one,
+ * whose metadata is a file.
  */
 public final class ClusterNode implements AutoCloseable {
   private final NodeConfig config;
@@ -116,7 +116,7 @@ public final class ClusterNode implements AutoCloseable {
     return router;
   }
 
-  /** The way to the leaders of other shards. */
+  /** Returns the links by which transactions reach the leaders of other shards. */
   public CommitLinks commitLinks() {
     return new CommitLinks() {
       @Override
@@ -133,7 +133,7 @@ public final class ClusterNode implements AutoCloseable {
     };
   }
 
-  /** True for a node by itself: no other node can have led its shards. */
+  /** True for a standalone node: no other node can have led its shards. */
   public boolean isAlone() {
     return config.cluster() == null;
   }
@@ -212,10 +212,10 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /** The first keys of the shards that a cluster would begin with, if this node is to decide. */
+  /** The start keys of the shards that this node proposes for a new cluster. */
   private List<Key> firstStarts() {
     if (!isAlone() && Files.exists(directory.soleMetadata())) {
-      // The node was by itself until now, and its data is divided like this.
+      // The node was standalone until now, so it proposes the shards that it already has.
       try (SoleMetadata own =
           SoleMetadata.open(directory.identity().nodeId(), directory.soleMetadata())) {
         if (!directory.shardNumbers().containsAll(own.current().shards().keySet())) {
@@ -246,7 +246,10 @@ public final class ClusterNode implements AutoCloseable {
     return started == null ? -1 : started.millisUntilLevelRises();
   }
 
-  /** Why replicas or leaders are not where they should be, as far as this node decides that. */
+  /**
+   * Why replicas or leaders are not where they should be, one sentence each. Empty unless this node
+   * is the controller.
+   */
   public List<String> placementObstacles() {
     Membership started = membership;
     return started == null ? List.of() : started.placementObstacles();
@@ -284,7 +287,7 @@ public final class ClusterNode implements AutoCloseable {
 
   /**
    * The reasons why a rolling restart must wait for this node, one sentence each; see {@link
-   * Readiness}. Empty for a node by itself.
+   * Readiness}. Empty for a standalone node.
    */
   public List<String> waitedForBecause() {
     NodeConfig.Cluster cluster = config.cluster();
@@ -308,7 +311,7 @@ public final class ClusterNode implements AutoCloseable {
 
   // Stopping
 
-  /** Hands over the shards that this node leads. Waits for it until the timeout. */
+  /** Hands over the shards that this node leads. Blocks until that is done or the timeout ends. */
   public void leave(long timeoutMillis) {
     Membership started = membership;
     if (started != null) {

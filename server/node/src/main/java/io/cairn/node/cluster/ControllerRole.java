@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 final class ControllerRole {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerRole.class);
 
-  /** Failure timeout after a hint; long enough for a heartbeat that is on its way. */
+  /** Shorter failure timeout for a suspected process. A heartbeat in transit can still arrive. */
   private static final int HINT_TICKS = 4;
 
   /** 24 hours, in which an operator can still go back to the older version. */
@@ -66,7 +66,7 @@ final class ControllerRole {
    *     first
    * @param timeoutTicks silence after which a node counts as failed
    * @param proposals proposes a change, and passes on the result, or null if there was none
-   * @param isAlone true for a node by itself, which is always the controller
+   * @param isAlone true for a standalone node, which is always the controller
    */
   ControllerRole(
       int self,
@@ -93,7 +93,10 @@ final class ControllerRole {
     levelRise.onMetadata(newer);
   }
 
-  /** Returns {@link LevelRise#NEVER} if it does not rise by itself. Any thread. */
+  /**
+   * Returns the ticks until the feature level rises automatically, or {@link LevelRise#NEVER}. Any
+   * thread.
+   */
   long ticksUntilLevelRises() {
     return ticksUntilLevelRises;
   }
@@ -147,8 +150,8 @@ final class ControllerRole {
   }
 
   /**
-   * Returns the id of the controller once, when it has been silent for too long, else {@link
-   * NodeMetadata#NONE}.
+   * Returns the controller's id on the one call at which it has become silent for too long.
+   * Otherwise returns {@link NodeMetadata#NONE}.
    */
   int lostControllerOrNone(int elapsedTicks) {
     int controller = quorum.controllerOrNone();
@@ -209,7 +212,10 @@ final class ControllerRole {
     maybeCreateShards();
   }
 
-  /** Another change may have come first. Then the next plan takes it into account. */
+  /**
+   * Handles the answer to a placement change. It may be refused because another change came first,
+   * which the next plan takes into account.
+   */
   private void onPlaced(@Nullable ChangeResult result) {
     placement.onAnswer();
     if (result instanceof ChangeResult.Refused refused) {

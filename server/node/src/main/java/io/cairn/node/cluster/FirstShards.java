@@ -15,8 +15,9 @@ final class FirstShards {
 
   /**
    * Gives every shard to {@link Placement#DEFAULT_FACTOR} members, and spreads the leaders. The
-   * controller comes last: if it dies, its shards get a new leader only after there is a new
-   * controller. If one member already has data, it leads all shards and others copy them.
+   * controller is the last choice as a leader: if it dies, its shards must wait for a new
+   * controller before they get a new leader. If one member already has data, it leads all shards
+   * and others copy them.
    *
    * <p>The shards are those of the member with data. Without data, they are those of the member
    * that was configured with the most.

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Waits until a node that stops is not needed any longer. Its replicas keep working meanwhile,
- * because no write is committed without a replica that still counts as in sync.
+ * Waits until the cluster no longer needs this node, which is stopping. Its replicas keep working
+ * meanwhile, because no write is committed without a replica that still counts as in sync.
  */
 final class HandOver {
   private static final long CHECK_MILLIS = 10;
@@ -36,7 +36,7 @@ final class HandOver {
     awaitNone(status -> needs(status, self), timeoutMillis);
   }
 
-  /** True if a node's replica leads, or a leader waits for what it acknowledges. */
+  /** True if a node's replica leads, or is in the ISR of a leader, which waits for its acks. */
   static boolean needs(ReplicaStatus status, int nodeId) {
     return leads(status) || (status.leader() != NodeMetadata.NONE && status.isr().contains(nodeId));
   }

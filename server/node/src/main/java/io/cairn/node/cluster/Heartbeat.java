@@ -20,13 +20,13 @@ import java.util.stream.Collectors;
  *
  * @param ready true if the process is registered and has the cluster's shards
  * @param leaving true if it is about to stop
- * @param diskFull true if it refuses puts because its disk is full, or has done so and has still
- *     little free space
+ * @param diskFull true if it refuses puts because its disk is full, or did so earlier and is still
+ *     short of space
  * @param logEnds ends of its replicas' logs
- * @param firstStarts only before the cluster has shards: the first keys of those with which this
- *     node would begin, by their numbers
+ * @param firstStarts start keys of the shards that this node proposes for a new cluster, by shard
+ *     number; empty once the cluster has shards
  * @param suspects processes to which a connection broke or failed since its last heartbeat
- * @param usage how much room there is, and how much its shards take
+ * @param usage the node's free space, and the size and load of its shards
  * @param metadata digest of its newest metadata, if it is a member of the metadata quorum
  */
 record Heartbeat(

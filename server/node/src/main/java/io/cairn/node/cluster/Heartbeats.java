@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heartbeats between this process and the others. A {@link Heartbeat} shows that its sender
- * lives, and names the processes that the sender cannot reach.
+ * The heartbeats between this process and the others. A {@link Heartbeat} shows that its sender is
+ * alive, and names the processes that the sender cannot reach.
  *
  * <p>Used only by the cluster's thread.
  */
@@ -128,8 +128,9 @@ final class Heartbeats {
   }
 
   /**
-   * A full disk counts as full until it has twice the reserve free. Otherwise leaders would move to
-   * and fro between nodes that are about equally full, and each move needs space on all of them.
+   * A full disk counts as full until it has twice the reserve free. Otherwise leaders would move
+   * back and forth between nodes that are about equally full, and each move needs space on all of
+   * them.
    */
   private static boolean isDiskFull(List<Shard> held, boolean wasFull) {
     return held.stream()

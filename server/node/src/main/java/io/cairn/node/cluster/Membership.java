@@ -61,7 +61,7 @@ final class Membership {
   /**
    * The parts of the node that the membership needs.
    *
-   * @param network null for a node by itself
+   * @param network null for a standalone node
    */
   record Surroundings(
       MetadataQuorum quorum,
@@ -86,7 +86,7 @@ final class Membership {
 
   private final AtomicBoolean registering = new AtomicBoolean();
 
-  /** The newest metadata that the cluster's thread has yet to look at. It skips those between. */
+  /** The newest metadata that the cluster's thread has yet to handle. Older ones are skipped. */
   private final AtomicReference<@Nullable ClusterMetadata> heard = new AtomicReference<>();
 
   /** The processes whose shards have sent something since the last tick. */
@@ -98,13 +98,16 @@ final class Membership {
   // Used only by the cluster's thread
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
-  /** The newest metadata that all shards have got. */
+  /** The newest metadata that all shards have received. */
   private ClusterMetadata told = metadata;
 
   /** The metadata for which shards are being opened or deleted; null if none are. */
   private @Nullable ClusterMetadata adopting;
 
-  /** The proposals of leaders that wait for the answer to earlier ones, but not for long. */
+  /**
+   * ISR proposals for the next batch, by shard. They are sent when an earlier batch is answered, or
+   * after {@link #BATCH_TICKS}.
+   */
   private final Map<Integer, AlterIsr> gathered = new TreeMap<>();
 
   private int unansweredBatches;
@@ -166,7 +169,7 @@ final class Membership {
                 }));
   }
 
-  /** Proposes the in-sync replicas of a shard, together with those of others. Any thread. */
+  /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. Any thread. */
   void proposeIsr(AlterIsr change) {
     thread.run(
         () -> {
@@ -228,7 +231,10 @@ final class Membership {
     thread.run(() -> heartbeats.onHeartbeat(from, heartbeat));
   }
 
-  /** A message of a shard has come. On a busy connection heartbeats are late, or are not sent. */
+  /**
+   * Counts a replica's message as a sign that its sender is alive, because on a busy connection
+   * heartbeats are delayed or dropped.
+   */
   void onSignOfLife(ProcessId from) {
     senders.add(from);
   }
@@ -266,9 +272,9 @@ final class Membership {
   // Metadata
 
   /**
-   * Also gets the answers to proposals, which may be newer than the other metadata received. After
-   * a failure there are hundreds of versions a second, and the thread must still send heartbeats.
-   * Any thread.
+   * Passes metadata from the quorum or from the answer to a proposal to the cluster's thread.
+   * Versions may arrive out of order. Only the newest waiting version is kept: a failure causes
+   * hundreds of versions a second, and the thread must still send heartbeats. Any thread.
    */
   private void hear(ClusterMetadata newer) {
     ClusterMetadata waiting =
@@ -327,15 +333,18 @@ final class Membership {
     }
   }
 
-  /** A shard is no longer copied. The cluster may have moved it elsewhere meanwhile. */
+  /**
+   * Called when a shard is reopened after fetching a snapshot. Passes it the metadata, because the
+   * cluster may have moved it elsewhere meanwhile.
+   */
   void onReopened() {
     thread.run(this::tellShards);
   }
 
   /**
    * Passes the metadata to the shards. Before that, shards that come to this node are opened, and
-   * those that have left it are deleted. That can take long, so the others do not wait for it: one
-   * of them may have lost its leader.
+   * those that have left it are deleted. That can take long, so unaffected shards get the metadata
+   * at once: one of them may have lost its leader.
    */
   private void tellShards() {
     if (adopting == null
@@ -444,7 +453,7 @@ final class Membership {
               if (failed != null) {
                 LOG.debug("{} got no answer: {}", change, failed.toString());
               } else if (result instanceof ChangeResult.Applied applied) {
-                hear(applied.metadata()); // before the answer
+                hear(applied.metadata()); // queued before the callback below
               }
               thread.run(() -> then.accept(failed == null ? result : null));
             });

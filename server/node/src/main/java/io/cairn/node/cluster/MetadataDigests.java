@@ -9,12 +9,15 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Notices if this node has judged a change of the metadata differently from the other members of
- * the metadata quorum, which would be a bug of one version of Cairn. Members exchange checksums of
- * the metadata with their heartbeats. Any thread may call it.
+ * Notices if this node has applied a metadata change differently from the other members of the
+ * metadata quorum. That would be a bug in one of the Cairn versions that they run. Members exchange
+ * checksums of the metadata with their heartbeats. Any thread may call it.
  */
 final class MetadataDigests {
-  /** Versions whose checksums are kept, because members learn of changes at different times. */
+  /**
+   * The number of versions whose checksums are kept, because members learn of changes at different
+   * times.
+   */
   private static final int KEPT = 100;
 
   /**

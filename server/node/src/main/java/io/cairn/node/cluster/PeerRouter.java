@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * it.
  *
  * <p>Replicas exist before the node joins its cluster. So each destination is attached when it is
- * ready. What comes earlier is dropped.
+ * ready. Until then, messages and events for it are dropped.
  */
 final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerService.Inbox {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRouter.class);
@@ -135,7 +135,10 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
     proposeToQuorum(shard, change);
   }
 
-  /** Without a majority of the quorum a replica repeats its proposal. It is logged only once. */
+  /**
+   * True if the proposal differs from the shard's previous one. A replica repeats its proposal
+   * while the quorum has no majority, and the repetitions are not logged.
+   */
   private boolean isNew(int shard, Object proposal) {
     return !proposal.equals(proposed.put(shard, proposal));
   }

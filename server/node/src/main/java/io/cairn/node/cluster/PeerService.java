@@ -163,8 +163,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /**
-   * Does the same for a member that only asks how the quorum began. Any release may ask, because
-   * the answer reports the feature level.
+   * Like {@link #problemOrNull}, but does not check the sender's release. This is enough for a
+   * member that asks how the quorum was founded, because the answer reports the feature level.
    */
   private @Nullable String identityProblemOrNull(Hello hello) {
     if (!hello.getClusterId().equals(clusterId)) {
@@ -249,8 +249,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /**
-   * Returns null after refusing the call. A node outside the quorum asks no member for the caller,
-   * because two such nodes could ask each other forever.
+   * Returns the handler of quorum calls, or refuses the call and returns null. A node outside the
+   * quorum does not forward the call, because two such nodes could forward it back and forth
+   * forever.
    *
    * @param problem why the caller is refused, or null
    */

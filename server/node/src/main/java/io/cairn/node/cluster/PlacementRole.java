@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The controller's part in {@link Placement}: collects what the nodes report, knows since when
- * nodes are away, and asks once a second what to do. Used only by the cluster's thread.
+ * The controller's part in {@link Placement}: collects what the nodes report, tracks how long nodes
+ * have been down, and asks once a second what to do. Used only by the cluster's thread.
  */
 final class PlacementRole {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementRole.class);
@@ -47,7 +47,7 @@ final class PlacementRole {
   private final Map<Integer, Long> awaySince = new HashMap<>();
   private final Map<Integer, Led> leaders = new HashMap<>();
 
-  /** By shard, the time since which it was hardly read and not written. */
+  /** By shard, the tick since which it has had no writes and almost no reads. */
   private final Map<Integer, Long> unusedSince = new HashMap<>();
 
   /** Shards in which a lost node is being replaced. */
@@ -59,17 +59,20 @@ final class PlacementRole {
   private long now;
   private long lastPlan;
 
-  /** Proposals without an answer. What they change is not known yet. */
+  /** The number of unanswered proposals. No new plan is made until their outcome is known. */
   private int unanswered;
 
   private volatile List<String> obstacles = List.of(); // written by the cluster's thread
 
-  /** Why something cannot be done, a sentence each; empty unless this node is the controller. */
+  /**
+   * Why replicas or leaders cannot be placed as they should be, one sentence each; empty unless
+   * this node is the controller.
+   */
   List<String> obstacles() {
     return obstacles;
   }
 
-  /** Another node is the controller. What this one knows is soon out of date. */
+  /** Forgets the collected reports. Called when this node becomes or ceases to be controller. */
   void reset() {
     disks.clear();
     shards.clear();
@@ -114,7 +117,7 @@ final class PlacementRole {
     }
   }
 
-  /** Time has passed, and this node is the controller. Returns the changes to propose. */
+  /** Advances the time and returns the changes to propose. Called only on the controller. */
   List<MetadataChange> tick(int elapsedTicks, ClusterMetadata metadata) {
     now += elapsedTicks;
     note(metadata);
@@ -144,7 +147,7 @@ final class PlacementRole {
     return plan.changes();
   }
 
-  /** A proposal was answered, or nobody will answer it. */
+  /** Called when a proposal was answered, or has failed without an answer. */
   void onAnswer() {
     unanswered = Math.max(0, unanswered - 1); // it may be from before a reset
   }
@@ -232,7 +235,7 @@ final class PlacementRole {
           split.shard(),
           leaderOf(metadata, split.shard()));
     } else if (change instanceof MergeChange.PlanMerge merge && merge.plan() != null) {
-      unusedSince.remove(merge.shard()); // if it fails, the next attempt comes as much later
+      unusedSince.remove(merge.shard()); // a failed merge waits the full time again
       LOG.info(
           "Shard {} is small and not used, and is to be merged into shard {}",
           merge.shard(),

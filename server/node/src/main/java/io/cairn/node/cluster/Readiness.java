@@ -12,10 +12,10 @@ import java.util.Set;
 /**
  * Decides whether a node is ready, which means that the next one may be started or restarted.
  *
- * <p>A node is not ready while other nodes serve and it is not in sync, because those others must
- * keep running. A node is ready if it cannot get in sync before further nodes run. Otherwise,
- * starting one node after the other would never end. Problems of other nodes do not matter: one
- * failure must not make all nodes unready.
+ * <p>A node is not ready while it is still catching up with nodes that serve, because those nodes
+ * must keep running. But it counts as ready if it cannot catch up until more nodes are started.
+ * Otherwise, starting the nodes one by one would block forever. Problems of other nodes do not
+ * matter: one failure must not make all nodes unready.
  */
 final class Readiness {
 

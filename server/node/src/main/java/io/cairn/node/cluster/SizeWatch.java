@@ -80,8 +80,9 @@ final class SizeWatch {
   }
 
   /**
-   * The limit differs by a quarter, so that shards of the same age are not all divided at once. On
-   * a nearly full disk nothing is divided: each part writes its data once more, and has a log.
+   * True if the shard is large enough to be divided. The limit varies by up to 25% between shards,
+   * so that shards of the same age are not all divided at once. On a nearly full disk nothing is
+   * divided, because each part rewrites its data and needs its own log.
    *
    * @param splitSize in bytes; 0 to choose it by the size of the disk
    * @param disk its total is 0 if it is unknown

@@ -5,9 +5,9 @@ import io.cairn.replication.core.metadata.Release;
 /** The version of this program, from its jar's manifest, and the feature levels that it knows. */
 public final class CairnVersion {
   /**
-   * The levels are neighbours, so that two successive releases can work side by side. A release
-   * that changes a format, a message or a rule of the metadata raises both by one. See
-   * docs/decisions/0012-feature-level.md.
+   * The oldest and newest level differ by at most one, and overlap with the next release's, so that
+   * two successive releases can work side by side. A release that changes a format, a message or a
+   * rule of the metadata raises both by one. See docs/decisions/0012-feature-level.md.
    */
   private static final int OLDEST_LEVEL = 1;
 
@@ -26,7 +26,7 @@ public final class CairnVersion {
     return RELEASE;
   }
 
-  /** Tests of upgrades start this program with other levels, for example -Dcairn.levels=1-2. */
+  /** Reads the release. Upgrade tests override its levels, for example with -Dcairn.levels=1-2. */
   private static Release read() {
     String version = CairnVersion.class.getPackage().getImplementationVersion();
     String[] levels =

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * against each other. {@link Settings} has the meaning and range of each.
  *
  * @param nodeId 0 for the id with which the data directory was created
- * @param cluster null for a node by itself
+ * @param cluster null for a standalone node
  * @param splitKeys the first keys of the shards of a new cluster, without the very first
  */
 public record NodeConfig(
@@ -34,7 +34,7 @@ public record NodeConfig(
   private static final int REQUEST_OVERHEAD_BYTES = 256;
 
   /**
-   * @param advertise address that clients are told; null if it is not configured
+   * @param advertise address that is advertised to clients; null if it is not configured
    * @param metricsListen null for none
    * @param tls null for none
    */
@@ -56,7 +56,7 @@ public record NodeConfig(
    *
    * @param members the nodes that agree on the metadata
    * @param peerListen address at which other nodes call this one
-   * @param zone names what may fail together with this node; empty for nothing
+   * @param zone the node's failure domain, such as its rack; empty for none
    */
   public record Cluster(String name, List<Member> members, Address peerListen, String zone) {
     public Cluster {
@@ -264,7 +264,7 @@ public record NodeConfig(
   }
 
   /**
-   * The address that clients are told for this node. Null if it is unknown: a node by itself that
+   * The address that this node advertises to clients. Null if it is unknown: a standalone node that
    * listens on all addresses cannot know which one its clients use.
    *
    * @param port the port on which it listens

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.eclipse.microprofile.config.spi.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the configuration. Flags come before the environment, then the file, then the defaults. */
+/** Loads the configuration. Precedence, highest first: flags, environment, file, defaults. */
 public final class NodeConfigLoader {
   private static final String FLAG = "flag";
   private static final String ENVIRONMENT = "environment";

@@ -24,7 +24,7 @@ public final class Advice {
     return "";
   }
 
-  /** True if the disk is full. What was tried may succeed later. */
+  /** True if the disk is full. The operation may succeed later. */
   public static boolean isWantOfSpace(Throwable failed) {
     for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
       if (String.valueOf(cause.getMessage()).contains("No space left on device")) {

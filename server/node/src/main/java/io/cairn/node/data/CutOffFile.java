@@ -54,7 +54,10 @@ public final class CutOffFile {
     write(lines);
   }
 
-  /** Adds the outcomes of offered operations. Operations out of reach get no line. */
+  /**
+   * Adds the outcomes of offered operations. An operation gets no line if the leader cannot tell
+   * whether its key has a newer value.
+   */
   public void settle(Effect.OfferSettled settled) throws IOException {
     StringBuilder lines = new StringBuilder();
     settled.placed().forEach(write -> outcome(lines, write, "PLACED"));

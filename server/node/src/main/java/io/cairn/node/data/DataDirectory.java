@@ -21,9 +21,9 @@ import java.util.stream.Stream;
  *   LOCK              locked by the process that uses the directory; holds its id
  *   node.properties   format version and identity
  *   starts            a random number for each start
- *   metadata          the metadata of a node by itself
+ *   metadata          the metadata of a standalone node
  *   metadata-quorum   the agreed metadata, on a member of the metadata quorum
- *   known-nodes       addresses that report the metadata, on a node outside the quorum
+ *   known-nodes       addresses to ask for the metadata, on a node outside the quorum
  *   newest-starts     the newest start of each node, on a member of the metadata quorum
  *   shards.properties the committed end of each shard, to recognise a wrong folder
  *   shards/N/owner    the data directory to which the folder belongs
@@ -128,7 +128,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Adds the type, because the message of a file system exception is often only a path. */
+  /**
+   * Describes an exception by its type and message, because the message of a file system exception
+   * is often only a path.
+   */
   static String describe(IOException failed) {
     return failed.getClass().getSimpleName().replace("Exception", "") + ": " + failed.getMessage();
   }
@@ -202,7 +205,10 @@ public final class DataDirectory implements AutoCloseable {
     return config.cluster() == null ? "" : config.cluster().name();
   }
 
-  /** Lets a node by itself become the first of a cluster. A node in a cluster stays there. */
+  /**
+   * Returns the identity in the configured cluster. A standalone node may become the first node of
+   * a cluster, but a node cannot leave or change its cluster.
+   */
   private static NodeIdentity joined(Path file, NodeConfig config, NodeIdentity identity)
       throws IOException {
     String name = clusterName(config);
@@ -274,7 +280,7 @@ public final class DataDirectory implements AutoCloseable {
     return starts.earlier();
   }
 
-  /** The file in which a node by itself keeps its metadata. */
+  /** The file in which a standalone node keeps its metadata. */
   public Path soleMetadata() {
     return path.resolve(SOLE_METADATA);
   }

@@ -18,7 +18,7 @@ import java.util.UUID;
  * The identity of a data directory, fixed when it is created.
  *
  * @param clusterId 32 hex digits
- * @param clusterName empty for a node by itself
+ * @param clusterName empty for a standalone node
  * @param storeId 32 hex digits; a new one after a disk was swapped or wiped
  * @param level the newest feature level whose formats may be in the directory
  */
@@ -27,7 +27,7 @@ public record NodeIdentity(
   private static final String FORMAT = "format-version";
 
   /**
-   * @param clusterName empty for a node by itself, which has a random cluster id
+   * @param clusterName empty for a standalone node, which has a random cluster id
    */
   static NodeIdentity create(String clusterName, int nodeId) {
     SecureRandom random = new SecureRandom();
@@ -39,7 +39,7 @@ public record NodeIdentity(
         CairnVersion.release().oldestLevel());
   }
 
-  /** Derives a cluster's id from its name, so that all nodes find the same one by themselves. */
+  /** Derives a cluster's id from its name, so that every node computes the same id. */
   private static String clusterIdOf(String name) {
     try {
       byte[] hash =
@@ -51,7 +51,7 @@ public record NodeIdentity(
     }
   }
 
-  /** The identity of a node by itself after it became the first of a cluster. */
+  /** The identity of a standalone node after it has become the first node of a cluster. */
   NodeIdentity inCluster(String name) {
     return new NodeIdentity(clusterIdOf(name), name, nodeId, storeId, level);
   }

@@ -74,7 +74,7 @@ public final class ShardFolders {
     return folders;
   }
 
-  /** The last process may have ended while it deleted a folder. */
+  /** Finds the folders that an earlier process had not finished deleting. */
   private void findDeleted() throws IOException {
     Path all = directory.resolve("shards");
     if (Files.notExists(all)) {
@@ -182,8 +182,8 @@ public final class ShardFolders {
   }
 
   /**
-   * Deletes the folder of a shard that is closed. It is gone at once, and its files go with {@link
-   * #deleteMore}.
+   * Deletes the folder of a shard that is closed. The folder is renamed at once, and {@link
+   * #deleteMore} deletes its files later.
    */
   public synchronized void delete(int shard) throws IOException {
     Path folder = folder(shard);
@@ -197,8 +197,8 @@ public final class ShardFolders {
   }
 
   /**
-   * Deletes one large file of the deleted folders, or several small ones. So the disk has time for
-   * other work between two calls.
+   * Deletes one large file of the deleted folders, or several small ones. Small steps leave the
+   * disk time for other work.
    */
   public synchronized void deleteMore() {
     Path folder = deleted.peek();

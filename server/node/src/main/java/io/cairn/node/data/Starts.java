@@ -43,7 +43,7 @@ record Starts(long current, Set<Long> earlier) {
   private static Set<Long> read(Path file) throws IOException {
     String text = Files.readString(file, StandardCharsets.ISO_8859_1);
     Set<Long> starts = new HashSet<>();
-    // Ignores a last line that a power cut has torn, because nobody has heard of that start.
+    // Ignores a last line that a power cut has torn, because no other node knows that start.
     for (int end = LINE_BYTES; end <= text.length(); end += LINE_BYTES) {
       try {
         starts.add(HexFormat.fromHexDigitsToLong(text, end - LINE_BYTES, end - 1));

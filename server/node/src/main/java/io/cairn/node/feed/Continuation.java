@@ -24,19 +24,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds where a feed continues from a cursor. Shards may have been divided since, or merged.
  *
- * <p>If a shard was divided at its place there, or after it, the feed first gets what comes before
- * the division, with the keys of both parts.
+ * <p>If a shard was divided at or after the cursor's position in it, the feed first gets the
+ * changes before the division, for the keys of both parts.
  *
- * <p>A merge changes no key. If the feed has everything of the log of a shard that was merged, it
- * only has to know when the other shard got the keys. Until it has come so far there, the cursor
- * keeps the place in the shard that is gone.
+ * <p>A merge changes no key. If the feed has read the whole log of a merged shard, it only needs
+ * the position at which the neighbour took over the keys. Until the feed reaches that position in
+ * the neighbour's log, the cursor keeps its place in the merged shard.
  */
 final class Continuation {
 
   /**
    * A shard in which the feed continues.
    *
-   * @param keys those of the subscription that the shard has there
+   * @param keys the subscribed keys that the shard has at position {@code from}
    */
   record Place(Shard shard, KeySelection keys, FeedPosition from) {}
 
@@ -51,7 +51,7 @@ final class Continuation {
 
   /**
    * @param wanted the keys of the subscription
-   * @param positions those of the cursor
+   * @param positions the cursor's positions, by shard
    */
   Continuation(
       Shards shards,
@@ -75,7 +75,7 @@ final class Continuation {
     return places;
   }
 
-  /** The places in shards that are gone, as they have to stay in the cursor. */
+  /** The places in merged shards that must stay in the cursor unchanged. */
   List<FeedPlace> waiting() {
     return waiting;
   }
@@ -130,7 +130,7 @@ final class Continuation {
     int into = merged.into();
     FeedPosition there = positions.get(into);
     if (there != null && there.epoch() >= merged.sinceEpoch()) {
-      return null; // it has been there
+      return null; // the feed has already passed the merge
     }
     Shard heir = shards.openOrNull(into);
     FeedSource source = heir == null ? null : heir.feedSourceOrNull();

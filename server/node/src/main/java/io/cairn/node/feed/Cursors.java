@@ -50,7 +50,7 @@ final class Cursors {
    * A cursor that a client has sent.
    *
    * @param isOwn false if it comes from another cluster
-   * @param keyChanges how often the cluster's keys had been divided anew
+   * @param keyChanges the cluster's count of divisions and merges when the cursor was made
    * @param places the positions by shard
    */
   record Saved(boolean isOwn, int keyChanges, Map<Integer, FeedPosition> places) {}

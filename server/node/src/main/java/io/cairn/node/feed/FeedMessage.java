@@ -44,7 +44,7 @@ final class FeedMessage implements ShardFeed.Sink {
   private long bytes;
 
   /**
-   * @param clock tells how long keys live
+   * @param clock gives the remaining time to live of keys
    */
   FeedMessage(Wishes wishes, ShardClock clock) {
     this.wishes = wishes;

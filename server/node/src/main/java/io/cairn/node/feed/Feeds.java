@@ -40,7 +40,9 @@ import org.jspecify.annotations.Nullable;
 final class Feeds implements AutoCloseable {
   private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
 
-  /** The feeds that keep a file of the log open between two turns. Each has a buffer of 256 KiB. */
+  /**
+   * The most feeds that may keep a log file open between two turns. Each has a buffer of 256 KiB.
+   */
   private static final int OPEN_FILES = 64;
 
   private static final long END_MILLIS = 2_000;
@@ -273,8 +275,8 @@ final class Feeds implements AutoCloseable {
   }
 
   /**
-   * Returns the places at which a feed continues whose shard was divided where the feed is: in the
-   * shard itself, and in the new one, if it has keys of the feed.
+   * Returns where a feed continues if its shard was divided at the feed's position. There is a
+   * place for each resulting shard, old or new, that has keys of the feed.
    */
   List<FeedPlace> behindDivision(int shard, KeySelection keys, FeedPosition position) {
     ClusterMetadata metadata = around.shards().table().metadata();
@@ -296,7 +298,7 @@ final class Feeds implements AutoCloseable {
   }
 
   /**
-   * True if another message may be sent. If too many messages are unread, the one that has read
+   * True if another message may be sent. If too many messages are unread, the client that has read
    * nothing for the longest time loses its subscription.
    */
   boolean hasRoom() {
@@ -336,7 +338,7 @@ final class Feeds implements AutoCloseable {
     open.remove(subscription);
   }
 
-  /** Lets time pass for all feeds. Does not wait. */
+  /** Delivers a tick to all feeds. Does not wait. */
   void tick() {
     byShard.values().forEach(ShardFeeds::tick);
     byShard.keySet().removeIf(shard -> around.shards().openOrNull(shard) == null); // it was merged

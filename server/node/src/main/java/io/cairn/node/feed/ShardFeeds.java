@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change feeds of one shard. Those that have everything are parked, and a rise of the shard's
- * high watermark wakes those that it concerns. Any thread.
+ * The change feeds of one shard. Feeds that have caught up are parked. When the high watermark
+ * rises, the feeds that the new changes affect are woken. Any thread.
  */
 final class ShardFeeds {
   private final Shard shard;
@@ -89,7 +89,7 @@ final class ShardFeeds {
     FeedSource source = shard.feedSourceOrNull();
     lastSource = source;
     if (source == null) {
-      return; // each subscription finds out by itself
+      return; // each subscription notices on its own that the replica is gone
     }
     List<Runnable> woken = new ArrayList<>();
     synchronized (this) {

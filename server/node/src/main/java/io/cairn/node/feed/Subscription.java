@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open change feed of one client. It uses a thread only while the client takes messages and
- * there is something to send. So a client that is slow or has everything costs no thread, and no
- * memory but one message. Turns never overlap.
+ * there is something to send. So a client that is slow or has caught up costs no thread, and the
+ * memory of at most one message. Turns never overlap.
  */
 final class Subscription {
 
@@ -29,10 +29,10 @@ final class Subscription {
     private final ShardFeeds feeds;
     private final ShardFeed feed;
 
-    /** True from the moment at which it is being parked. */
+    /** True while the feed is parked. Set just before it is parked. */
     private volatile boolean parked;
 
-    /** True if its replica cannot continue it yet. Then it is tried again with the next tick. */
+    /** True if the replica cannot continue this feed yet. The next tick tries again. */
     private boolean waits;
 
     private volatile long sentEndOffset;
@@ -61,7 +61,9 @@ final class Subscription {
   /** The number of messages after which another feed gets the thread. */
   private static final int MESSAGES_PER_TURN = 16;
 
-  /** A client that reads nothing for this time may lose its place if others need its memory. */
+  /**
+   * A client that reads nothing for this time may lose its subscription if others need its memory.
+   */
   static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final List<Part> parts;
@@ -93,7 +95,7 @@ final class Subscription {
   private boolean ended;
 
   /**
-   * @param waiting further places for each cursor, see {@link Continuation}
+   * @param waiting places in merged shards that are added to every cursor, see {@link Continuation}
    */
   Subscription(
       List<Part> parts,
@@ -113,7 +115,10 @@ final class Subscription {
     lastSentNanos = System.nanoTime();
   }
 
-  /** Runs on the thread that brought the request, before the service's method returns. */
+  /**
+   * Starts the subscription. Runs on the thread that received the request, before the service's
+   * method returns.
+   */
   void begin() {
     caller.observer().setOnReadyHandler(this::askForTurn);
     caller.observer().setOnCancelHandler(this::askForTurn);
@@ -128,13 +133,15 @@ final class Subscription {
     askForTurn();
   }
 
-  /** Ends it soon, with this failure. Any thread. */
+  /** Ends the subscription soon, with this failure. Any thread. */
   void refuse(FailureStatus status) {
     refusal.compareAndSet(null, status);
     askForTurn();
   }
 
-  /** Ends it soon, because other clients need the memory of its messages. Any thread. */
+  /**
+   * Ends the subscription soon, because other clients need the memory of its messages. Any thread.
+   */
   void evict(FailureStatus status) {
     evicted = true;
     refuse(status);
@@ -161,7 +168,7 @@ final class Subscription {
 
   // Turns
 
-  /** The thread that raises the count from 0 schedules the next turn. */
+  /** Requests a turn. The thread that raises {@link #asked} from 0 schedules it. */
   private void askForTurn() {
     if (asked.getAndIncrement() == 0) {
       schedule();
@@ -301,7 +308,7 @@ final class Subscription {
                 Long.toString(part.shard.log().startOffset())));
   }
 
-  /** True if the client has taken what was sent, so that there may be more. */
+  /** True if the client has taken what was sent, so that more may be sent. */
   private boolean isTaken() {
     if (!caller.observer().isReady()) {
       if (!stalled) {
@@ -371,7 +378,7 @@ final class Subscription {
 
   // Messages
 
-  /** The client learns that the feed has begun, and where. */
+  /** Sends the first message, which confirms the subscription and contains its first cursor. */
   private void accept() {
     accepted = true;
     caller.onAccepted();
@@ -446,8 +453,8 @@ final class Subscription {
   }
 
   /**
-   * Between two turns only a few feeds keep the log's files open: those that clients read fast. To
-   * open them again costs a search.
+   * Between two turns only a few feeds keep the log's files open: those that clients read fast.
+   * Reopening the files costs a search.
    */
   private void maybeCloseFiles() {
     boolean reads = parts.stream().anyMatch(part -> !part.parked && part.feed.isReading());

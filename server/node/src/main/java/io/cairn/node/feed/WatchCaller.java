@@ -17,7 +17,9 @@ final class WatchCaller implements Refusable {
   private final Context context = Context.current();
   private final long arrivedNanos = System.nanoTime();
 
-  /** Made on the thread that brought the request, before the service's method returns. */
+  /**
+   * Must be created on the thread that received the request, before the service's method returns.
+   */
   WatchCaller(StreamObserver<WatchResponse> observer, Timer timer) {
     this.observer = (ServerCallStreamObserver<WatchResponse>) observer;
     this.timer = timer;
@@ -38,8 +40,9 @@ final class WatchCaller implements Refusable {
   }
 
   /**
-   * Resets a stream that the client does not read, and frees its queued messages. A status would
-   * wait in the same queue. gRPC resets a stream whose context has timed out.
+   * Resets a stream that the client does not read, and frees its queued messages. An error status
+   * would only wait behind those messages. So this cancels the context with a timeout, which makes
+   * gRPC reset the stream.
    */
   void reset(FailureStatus status) {
     if (context instanceof Context.CancellableContext cancellable) {

@@ -154,7 +154,7 @@ final class Calls {
                 request -> checks.txn(request, config.maxTransactionBytes()),
                 request ->
                     Admission.CALL_BYTES
-                        + 2L * request.getSerializedSize() // it is encoded before it is judged
+                        + 2L * request.getSerializedSize() // it is encoded before the decision
                         + (long) KEY_BYTES
                             * (request.getChecksCount()
                                 + request.getGetsCount()

@@ -14,11 +14,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The requests of this node's {@link Commits} to those of other nodes, and the answers to theirs.
- * While the thread is busy they gather, and go to each node in one message.
+ * Sends the requests and answers of this node's {@link Commits} to other nodes. While the commit
+ * thread is busy they accumulate, and each node then gets them in one message.
  */
 final class CommitCalls {
-  /** Longer than a coordinator waits. */
+  /** The timeout of a request. It is longer than a coordinator waits. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** A larger message would hold up the records behind it. */
@@ -36,12 +36,12 @@ final class CommitCalls {
   private final CommitLinks links;
   private final Executor thread;
 
-  /** By their numbers. Only on the thread. */
+  /** The unanswered requests, by number. Used only on the commit thread. */
   private final Map<Long, Open> open = new HashMap<>();
 
   /**
-   * The number of the last request. It begins at random, so that an answer to an earlier process
-   * fits no request.
+   * The number of the last request. It starts at a random value, so that an answer meant for an
+   * earlier process matches no request.
    */
   private long number = ThreadLocalRandom.current().nextLong();
 
@@ -56,7 +56,7 @@ final class CommitCalls {
   }
 
   /**
-   * Sends a request. Only on the thread, as are the answers.
+   * Sends a request. Must be called on the commit thread, where the callbacks also run.
    *
    * @param unanswered runs if an answer can no longer be expected
    */
@@ -108,7 +108,7 @@ final class CommitCalls {
     }
   }
 
-  /** Messages to or from the node may be lost. */
+  /** Gives up the open requests to a node, because messages to or from it may have been lost. */
   void onLost(int nodeId) {
     giveUp(request -> request.nodeId == nodeId);
   }

@@ -2,7 +2,7 @@ package io.cairn.node.kv;
 
 import io.cairn.peer.v1.Commit;
 
-/** The way to the leaders of other shards. Any thread. */
+/** The connections to the leaders of other shards. Any thread. */
 public interface CommitLinks {
 
   /**
@@ -10,6 +10,9 @@ public interface CommitLinks {
    */
   int leaderOf(int shard);
 
-  /** Returns false if there is no connection to the node. The message may get lost all the same. */
+  /**
+   * Returns false if there is no connection to the node. Even if it returns true, the message may
+   * be lost.
+   */
   boolean send(int nodeId, Commit message);
 }

@@ -25,9 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that commits transactions over several shards. It coordinates those whose deciding
- * shard this node leads, takes part in those of other nodes, and ends what a failover has left
- * open. Transactions within a shard, and all other requests, never come here.
+ * The thread that commits transactions over several shards. It coordinates the transactions whose
+ * deciding shard this node leads, and takes part in those that other nodes coordinate. It also
+ * finishes transactions that a failover left open. Transactions within a shard, and all other
+ * requests, never come here.
  */
 public final class Commits implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
@@ -65,7 +66,7 @@ public final class Commits implements AutoCloseable {
               threadId = made.getId();
               return made;
             },
-            // Answers that come after the end are not needed.
+            // Answers that arrive after shutdown are not needed.
             new ThreadPoolExecutor.DiscardPolicy());
     calls = new CommitCalls(links, this::run);
     lane = around.lanes().addThread(thread, () -> Thread.currentThread().getId() == threadId);
@@ -99,7 +100,8 @@ public final class Commits implements AutoCloseable {
   }
 
   /**
-   * Runs a task on the thread. It must not throw, or a later tick has to repair what it has left.
+   * Runs a task on the commit thread. If the task throws, the exception is only logged, and a later
+   * tick has to finish the work.
    */
   void run(Runnable task) {
     thread.execute(
@@ -135,7 +137,7 @@ public final class Commits implements AutoCloseable {
     return commit;
   }
 
-  // To the leaders of other shards. Answers come on the thread.
+  // Requests to the leaders of other shards. Answers arrive on the commit thread.
 
   void prepare(
       int shard,
@@ -241,7 +243,7 @@ public final class Commits implements AutoCloseable {
 
   // From other nodes. Any thread.
 
-  /** Another node has sent requests, or answers to those of this one. */
+  /** Handles another node's requests, and its answers to this node's requests. */
   public void onMessage(int from, Commit message) {
     message.getAnswersList().forEach(answer -> run(() -> calls.onAnswer(answer)));
     for (CommitRequest request : message.getRequestsList()) {
@@ -284,7 +286,10 @@ public final class Commits implements AutoCloseable {
         });
   }
 
-  /** A request to end a part is answered when that is committed; not at all if it cannot be now. */
+  /**
+   * Handles a request to end a prepared part, or to report a transaction's outcome. A request to
+   * end is answered once the end is committed. It gets no answer if that is not possible now.
+   */
   private void endOrTell(int from, CommitRequest request) {
     TransactionId id = fromWire(request.getTransaction());
     ShardCommit shard = of(request.getShard());

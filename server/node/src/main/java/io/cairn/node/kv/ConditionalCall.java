@@ -18,7 +18,7 @@ import io.cairn.v1.WriteId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A write of one key that depends on what the key has. */
+/** A write of one key that depends on the key's current state. */
 abstract class ConditionalCall<R> extends GuardedCall<R> {
   private final ByteString key;
 

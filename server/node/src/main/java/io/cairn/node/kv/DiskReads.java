@@ -9,9 +9,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Reads of single keys that may wait for the disk. A reader thread does one after the other until
- * none is left, and lets their answers leave together: a wake-up for each read and a message for
- * each answer cost more than a read from the system's file cache.
+ * Reads of single keys that may wait for the disk. A reader thread performs reads until none is
+ * left, and sends their answers in groups. One wake-up per read and one message per answer would
+ * cost more than a read from the system's file cache.
  */
 final class DiskReads {
 
@@ -19,7 +19,7 @@ final class DiskReads {
   interface DiskRead {
     void read();
 
-    /** Lets the answer leave. */
+    /** Sends the answer. */
     void flush();
   }
 
@@ -37,7 +37,7 @@ final class DiskReads {
   /** Reads that are not done yet. */
   private final AtomicInteger reads = new AtomicInteger();
 
-  /** Reader threads at work, or asked to begin. */
+  /** The number of reader threads that are running or scheduled. */
   private final AtomicInteger atWork = new AtomicInteger();
 
   /**
@@ -66,7 +66,7 @@ final class DiskReads {
     }
   }
 
-  /** Counts one more reader in, if there is work for it. */
+  /** Adds one to the count of readers if there is work for another. Returns true if it did. */
   private boolean mayBegin() {
     int now = atWork.get();
     while (now < Math.min(maxReaders, reads.get())) {

@@ -27,8 +27,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction over several shards, on the node that leads the deciding one: the shard of the
- * first key. Splits the request, and puts the answers together. Only on the thread of {@link
+ * A transaction over several shards, on the node that leads the deciding shard, which is the shard
+ * of the first key. Splits the request, and puts the answers together. Only on the thread of {@link
  * Commits}.
  */
 final class DistributedTxn implements Coordinator.Transaction {
@@ -51,7 +51,7 @@ final class DistributedTxn implements Coordinator.Transaction {
   private final OptionalValue[] found;
   private final List<Seen> seen = new ArrayList<>();
 
-  /** The number of the check of another shard that does not hold; 0 for none. */
+  /** The number of the check that failed in another shard; 0 for none. */
   private int failedCheck;
 
   /** Why another shard has refused; null if the refusal is temporary. */
@@ -215,7 +215,7 @@ final class DistributedTxn implements Coordinator.Transaction {
     if (failed == 0) {
       return 0;
     }
-    boolean isRange = failed > part.checks.size(); // ranges count behind the checks
+    boolean isRange = failed > part.checks.size(); // ranges are numbered after the checks
     return 1 + (isRange ? whole.getChecksCount() : part.checks.get(failed - 1));
   }
 
@@ -262,7 +262,7 @@ final class DistributedTxn implements Coordinator.Transaction {
   // The answer
 
   /**
-   * @param isDecided false if an earlier attempt had decided it
+   * @param isDecided false if an earlier attempt had already decided the transaction
    */
   private void answer(Part own, TxnResponse response, boolean isDecided, boolean met) {
     if (response.getNotMet() || (isDecided && !met)) {
@@ -279,7 +279,7 @@ final class DistributedTxn implements Coordinator.Transaction {
       Long[] versions = new Long[whole.getWritesCount()];
       Arrays.fill(versions, 0L);
       for (int i = 0; i < own.writes.size(); i++) {
-        versions[own.writes.get(i)] = response.getVersions(i) + 1; // the decision is before them
+        versions[own.writes.get(i)] = response.getVersions(i) + 1; // the decision is logged first
       }
       answer(
           TxnResponse.newBuilder()

@@ -18,8 +18,8 @@ public final class Expiry implements AutoCloseable {
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * After a batch, the sweep of a shard rests for this many times as long as the batch took. So a
-   * million keys that expire in the same second disturb nobody.
+   * After a batch, the sweep of a shard rests for this many times as long as the batch took. So
+   * even a million keys that expire in the same second do not hold up requests.
    */
   private static final int REST = 3;
 
@@ -40,11 +40,11 @@ public final class Expiry implements AutoCloseable {
               threadId = made.getId();
               return made;
             },
-            // Answers that come after the end are not needed.
+            // Answers that arrive after shutdown are not needed.
             new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /** Begins with the shards that are open, and with others when they are opened. */
+  /** Starts sweeping the shards that are open now, and each shard that is opened later. */
   public static Expiry start(Shards shards, Lanes lanes, NodeMetrics metrics) {
     Expiry expiry = new Expiry();
     ReplyLane lane =
@@ -64,7 +64,9 @@ public final class Expiry implements AutoCloseable {
     var unused = thread.schedule(this::turn, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** One turn for all shards that are due, because most of them have nothing to do. */
+  /**
+   * Sweeps all shards that are due. They share one turn because most of them have nothing to do.
+   */
   private void turn() {
     sweeps.values().removeIf(sweep -> !sweep.shard().isHeld());
     long now = System.nanoTime();

@@ -32,11 +32,12 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that depends on what some keys have. It looks for their newest values like a read, and
- * then proposes; the replica adds what has changed since, and asks {@link #decide}.
+ * A write that depends on the current state of some keys. It first looks up their newest values,
+ * like a read (a {@link Look}), and then proposes the write. The replica updates the look with any
+ * later changes and calls {@link #decide}.
  *
- * <p>If nothing is written, the answer waits like that of a STRONG read, until what decided is
- * committed and it is certain that no other node led.
+ * <p>If nothing is written, the answer waits like that of a STRONG read. The values behind the
+ * decision must be committed, and it must be certain that no other node led meanwhile.
  */
 abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead {
   /**
@@ -107,8 +108,8 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
   abstract void answer(long version);
 
   /**
-   * Takes what the store has of a key, before it waits for the decision. May return it without its
-   * value.
+   * Called with each entry read from the store. Returns the entry to keep for the decision, which
+   * may be a copy without the value.
    *
    * @param stored null if the store does not have the key
    */
@@ -121,7 +122,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     return false;
   }
 
-  /** Returns false if the proposal comes too late for what was looked at. */
+  /** Returns false if the write must not be proposed with this look, because it is too late. */
   boolean mayPropose(Look complete) {
     return true;
   }
@@ -131,7 +132,10 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     return null;
   }
 
-  /** Called once, on any thread, before the answer. A refusal stands for any failure before. */
+  /**
+   * Receives the result of the proposal: once, on any thread, before the answer. A failure before
+   * there is a result is reported as a refusal.
+   */
   void onResult(WriteResult result) {}
 
   private void settle(WriteResult result) {
@@ -141,10 +145,10 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     }
   }
 
-  /** Compares ranges with the log. Returns at once if there are none. */
+  /** Checks in the log whether the ranges that the write depends on have changed, if it has any. */
   void compareRanges(Look complete) {}
 
-  /** Called before each look. Returns true if it takes long, and belongs on a reader thread. */
+  /** Called before each look. Returns true if the look is slow and must run on a reader thread. */
   boolean onLook() {
     return false;
   }
@@ -178,8 +182,8 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
   }
 
   /**
-   * True if the replica has asked for a decision on this attempt. Otherwise an earlier one had been
-   * decided, and nobody knows what it found.
+   * True if the replica has asked for a decision on this attempt. Otherwise an earlier attempt was
+   * already decided, and the values that it found are no longer known.
    */
   final boolean isDecided() {
     return decided;
@@ -205,7 +209,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
 
   // Look
 
-  /** Begins the write. Runs on the thread that brought the request. */
+  /** Starts the write. Runs on the thread that received the request. */
   final void begin() {
     if (++looks > MAX_LOOKS) {
       refuse(WriteResult.Refusal.OVERLOADED);
@@ -233,7 +237,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     }
   }
 
-  /** Returns false if a key may be on the disk. */
+  /** Looks up the remaining keys in the store's memory. Returns false if one needs a disk read. */
   private boolean findCached(Look begun) {
     for (int i = 0; i < keys.length; i++) {
       if (begun.found(i) == null) {
@@ -345,14 +349,14 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
       try {
         diskReads.add(this);
       } catch (RejectedExecutionException full) {
-        refuse(WriteResult.Refusal.OVERLOADED); // it is sent again, and found again
+        refuse(WriteResult.Refusal.OVERLOADED); // the client's retry finds the duplicate again
       }
     } else {
       answer(confirmed.offset());
     }
   }
 
-  /** An earlier attempt was applied. Its value is in the log. */
+  /** Reads from the log the value that an earlier attempt wrote, and answers with it. */
   private void readWrittenValue() {
     try (ReplicaLog.Reader log = shard.log().read(earlierOffset)) {
       LogRecord record = log.nextOrNull();
@@ -367,7 +371,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
         }
       }
     } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
-      // as if it were not there
+      // handled below, like an operation that was not found
     } catch (IllegalStateException closed) { // this node no longer holds the shard
       refuse(WriteResult.Refusal.NOT_LEADER);
       return;

@@ -122,7 +122,9 @@ public final class KvService extends KvGrpc.KvImplBase {
     return pipelines.open(observer);
   }
 
-  /** Lets calls of this process come without gRPC, except scans. */
+  /**
+   * Returns an interceptor that lets unary calls from this process bypass gRPC. Scans still use it.
+   */
   public ClientInterceptor localCalls() {
     return new LocalCalls(
         gate,

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts values of the pending tail and of the store for the wire. Copies no bytes, because
- * neither changes them.
+ * neither the tail nor the store ever modifies them.
  */
 final class Lookup {
 

@@ -199,7 +199,10 @@ final class MultiGetCall {
     return request.getConsistency() == io.cairn.v1.Consistency.CONSISTENCY_SESSION;
   }
 
-  /** A shard may have been divided before or while its keys were read. */
+  /**
+   * Refuses the call if a key now belongs to another shard. A shard may have been divided before or
+   * while its keys were read.
+   */
   private void refuseIfMoved() {
     ShardTable now = shards.table();
     for (Part part : parts.values()) {
@@ -212,7 +215,7 @@ final class MultiGetCall {
     }
   }
 
-  /** Returns the places of the keys that are not in the pending tail. */
+  /** Reads the keys that are in the pending tail. Returns the positions of the other keys. */
   private List<Integer> lookInTail(Part part) {
     List<Integer> toStore = new ArrayList<>();
     for (int place : part.places) {
@@ -242,8 +245,8 @@ final class MultiGetCall {
   }
 
   /**
-   * Keeps a value for the answer. Refuses the call and returns false if it becomes too much for the
-   * answer or the budget; the remaining keys need not be read then.
+   * Keeps a value for the answer. If the values exceed the answer's size limit or the budget,
+   * refuses the call and returns false. The remaining keys then need not be read.
    */
   private boolean keep(int index, @Nullable Value value) {
     if (value != null) {

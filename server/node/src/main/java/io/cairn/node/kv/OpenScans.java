@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The few places for open scans. If all are taken, a new scan gets the place of one that its client
- * has not read for a second. Otherwise, scans that a program forgot to close would block all
- * others. Any thread.
+ * Limits the number of open scans: each needs one of a few places. If all are taken, a new scan
+ * takes over the place of a scan whose client has not read for a second. Otherwise, scans that a
+ * program forgot to close would block all others. Any thread.
  */
 final class OpenScans {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -65,7 +65,7 @@ final class OpenScans {
     private volatile long idleSinceNanos;
 
     /**
-     * Sets the action for the case that another scan takes the place. It runs once, on that scan's
+     * Sets the action to run if another scan takes over this place. It runs once, on that scan's
      * thread.
      */
     void onLost(Runnable action) {
@@ -92,7 +92,7 @@ final class OpenScans {
       return idle ? nowNanos - idleSinceNanos : 0;
     }
 
-    /** Returns false if the place had been left before. */
+    /** Gives up the place. Returns false if it was already given up. */
     private boolean leave() {
       return held.compareAndSet(true, false) && taken.remove(this);
     }

@@ -35,7 +35,7 @@ final class PartCaller<R> implements Caller<R> {
     return false;
   }
 
-  /** Never runs the task: the calls that come here hold nothing. */
+  /** Never runs the task: calls with this caller hold nothing to release. */
   @Override
   public void whenEnded(Runnable task) {}
 

@@ -115,7 +115,7 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
     }
   }
 
-  /** Answers only if the key has a value or not. */
+  /** Answers only whether the key exists. */
   static final class Exists extends ReadCall<ExistsResponse> {
     Exists(
         Surroundings around,
@@ -150,7 +150,7 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   abstract long answerBytes(@Nullable Value value);
 
   /**
-   * Begins the read. Runs on the thread that brought the request, before the service's method
+   * Starts the read. Runs on the thread that received the request, before the service's method
    * returns.
    */
   void begin() {
@@ -203,8 +203,9 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   }
 
   /**
-   * True if a transaction over several shards is prepared that may write the key. A client may
-   * already have heard that it committed. Later transactions on the key do not matter.
+   * True if the read must wait for a prepared transaction over several shards that may write the
+   * key. A client may already know that it committed. The read waits only once, because
+   * transactions prepared later do not matter.
    */
   private boolean mustWait() {
     return !shard.transactions().lockNothing()
@@ -213,7 +214,7 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
         && shard.transactions().mayWrite(Key.of(key));
   }
 
-  /** Begins again when the transaction has ended. Only the leader waits. */
+  /** Restarts the read when the transaction has ended. Only the leader waits. */
   private final class Unlocked extends PendingRead {
     Unlocked() {
       super(ReadCall.this.lane(), caller.arrivedNanos());
@@ -247,12 +248,12 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   }
 
   /**
-   * Answers an EVENTUAL read at once, and the others if their rules allow it. Otherwise the replica
-   * first makes sure that it still leads and that what the read saw is committed. A follower
-   * refuses then.
+   * Answers an EVENTUAL read at once, and a STRONG or session read if its rule allows that.
+   * Otherwise the replica first confirms that it still leads and that what the read saw is
+   * committed. A follower cannot confirm that, and refuses the read.
    */
   private void respondWhenCertain(long pendingOffset) {
-    if (!shards.of(key).equals(shard)) { // it was divided before or while this looked
+    if (!shards.of(key).equals(shard)) { // the shard was divided before or during the read
       onRefused(WriteResult.Refusal.MOVED);
       return;
     }

@@ -27,7 +27,7 @@ public final class ReadPool implements AutoCloseable {
     readers = pool("cairn-read-", threads, threads);
     diskReads = new DiskReads(readers, threads, waitingReads);
     multiReaders = pool("cairn-multi-read-", threads, waitingReads);
-    // An open scan has one turn in the queue at most, and so has the one that lost its place to it.
+    // At most two turns are queued per place: one of its scan, one of the scan that lost it.
     scanners = pool("cairn-scan-", threads, 2 * config.limits().maxScans() + 1);
   }
 

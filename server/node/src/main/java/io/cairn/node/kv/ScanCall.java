@@ -29,7 +29,7 @@ final class ScanCall {
 
   /** The data of a shard that a scan sees. */
   enum View {
-    /** All that was in the leader's log when the scan came to the shard. */
+    /** Everything that was in the leader's log when the scan reached the shard. */
     NEWEST,
     /** The store and the pending tail, which may not be committed. */
     PENDING_TOO,
@@ -67,10 +67,10 @@ final class ScanCall {
    */
   private final AtomicInteger asked = new AtomicInteger();
 
-  /** True when the present shard can be read. */
+  /** True when the scan no longer has to wait for the current shard. */
   private volatile boolean mayRead;
 
-  /** Why the present shard cannot be read here. */
+  /** Why the current shard cannot be read here. */
   private volatile @Nullable FailureStatus unreadable;
 
   // Used only in turns, and before the first
@@ -83,7 +83,7 @@ final class ScanCall {
   private boolean ended;
 
   /**
-   * @param table the newest table of the shards; another one when the cluster has changed
+   * @param table returns the newest table of shards, which is replaced when the cluster changes
    */
   ScanCall(
       Supplier<ShardTable> table,
@@ -107,7 +107,7 @@ final class ScanCall {
   }
 
   /**
-   * Begins the scan. Runs on the thread that brought the request, before the service's method
+   * Starts the scan. Runs on the thread that received the request, before the service's method
    * returns.
    */
   void begin() {
@@ -142,7 +142,7 @@ final class ScanCall {
     return reason == null ? null : answers.of(reason, shard);
   }
 
-  /** Turns to the shard that has the next keys, and waits until it can be read. */
+  /** Moves to the shard that has the next keys, and waits until it can be read. */
   private void enterShard() {
     ScanRange left = rest;
     if (left == null) {
@@ -159,7 +159,7 @@ final class ScanCall {
     }
   }
 
-  /** Everything that was in the shard's log is in the store. */
+  /** Resumes the scan once everything that was in the shard's log is in the store. */
   private final class Applied extends PendingRead {
     private final Shard shard;
 
@@ -187,7 +187,10 @@ final class ScanCall {
     }
   }
 
-  /** When the node stops, the scan threads are gone. Then the scan ends in a last turn here. */
+  /**
+   * Schedules a turn. If the node is stopping and the scan threads are gone, a last turn on the
+   * calling thread ends the scan.
+   */
   private void schedule() {
     try {
       scanners.execute(this::turn);
@@ -265,7 +268,10 @@ final class ScanCall {
     answers.refuseRead(sink, status);
   }
 
-  /** The present shard cannot be read here. If others were, the client can continue elsewhere. */
+  /**
+   * Ends the scan at a shard that cannot be read here. A partial scan that has already read a shard
+   * returns the remaining range, so that the client can continue elsewhere. Any other scan fails.
+   */
   private void endBefore(FailureStatus why) {
     ScanRange left = rest;
     if (selection.partial() && sentAny && left != null) {
@@ -276,7 +282,10 @@ final class ScanCall {
     }
   }
 
-  /** Opens the present shard. Returns false if the scan has ended. */
+  /**
+   * Opens the current shard. Returns false if the scan has ended, or if the shard was divided and
+   * the scan must try again in another turn.
+   */
   private boolean open() {
     ShardTable.Part next = part;
     if (next == null) { // the range can have no key

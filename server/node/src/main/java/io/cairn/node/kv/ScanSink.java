@@ -61,7 +61,7 @@ abstract class ScanSink<R> implements Refusable {
   abstract R takeMessage();
 
   /**
-   * Begins with the entries of a shard.
+   * Sends the header that precedes the entries of a shard.
    *
    * @param readOffset the scan sees everything below this offset of the shard
    */
@@ -75,7 +75,7 @@ abstract class ScanSink<R> implements Refusable {
     complete();
   }
 
-  /** The key's array must not change afterwards. */
+  /** Adds an entry to the message. The key's array must not change afterwards. */
   final void add(byte[] key, Value value) {
     addEntry(UnsafeByteOperations.unsafeWrap(key), value);
     gatheredBytes +=

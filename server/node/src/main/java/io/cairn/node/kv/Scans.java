@@ -41,7 +41,10 @@ final class Scans {
         : ScanCall.View.NEWEST;
   }
 
-  /** True if the store has everything that the read must see. It has only what is committed. */
+  /**
+   * True if the store has everything that the read must see. The store contains only committed
+   * data.
+   */
   private boolean hasInStore(Shard shard, ScanQuery query) {
     Seen seen = Checks.seen(query.seen(), shard.number());
     SessionRead session =

@@ -14,7 +14,8 @@ import io.cairn.replication.core.transaction.TransactionId;
 import java.util.function.Consumer;
 
 /**
- * The part of one shard in transactions over several shards. Only on the thread of {@link Commits}.
+ * One shard's coordinator and participant for transactions over several shards. Only on the thread
+ * of {@link Commits}.
  */
 final class ShardCommit implements CommitNode {
   final Coordinator coordinator;

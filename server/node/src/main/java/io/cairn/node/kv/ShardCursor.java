@@ -25,7 +25,7 @@ final class ShardCursor implements AutoCloseable {
   private @Nullable Value value;
 
   /**
-   * @param clock tells how long keys live
+   * @param clock gives the remaining time to live of keys
    * @param tail null to show only the store; otherwise copied before the snapshot was made.
    *     Operations that reached the store in between are in both, and are recognised by their
    *     offsets.

@@ -25,7 +25,7 @@ final class ShardExpiry implements ExpirySweep.Node {
   private final NodeMetrics metrics;
   private final ExpirySweep sweep = new ExpirySweep(this, BATCH_KEYS, MARK_MILLIS);
 
-  /** No key is to expire, unless something was written from this offset on. */
+  /** The log end offset at which no key had a deadline. Sweeps are skipped until the log grows. */
   private long nothingUntilOffset = -1;
 
   private long dueNanos = System.nanoTime();

@@ -32,8 +32,8 @@ final class StoredNumber {
   }
 
   /**
-   * Returns the sum of a key's value and a number; null if there is none. A key that does not exist
-   * counts as 0.
+   * Returns the sum of a key's value and a number; null if the value is not a number or the sum
+   * overflows. A key that does not exist counts as 0.
    */
   static @Nullable Long sumOrNull(PendingTail.@Nullable Entry newest, long delta) {
     try {

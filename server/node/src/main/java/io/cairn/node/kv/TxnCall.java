@@ -129,7 +129,10 @@ final class TxnCall extends GuardedCall<TxnResponse> {
     return request.getChecksCount() + request.getGetsCount() + increments.size();
   }
 
-  /** Large values that decide nothing are left out, so that a transaction takes little memory. */
+  /**
+   * Drops further values once those read from the store exceed the answer's size limit, to bound
+   * memory. The transaction fails later if it needs a dropped value.
+   */
   @Override
   PendingTail.@Nullable Entry onStored(int index, PendingTail.@Nullable Entry stored) {
     storedBytes += stored == null ? 0 : stored.value().length();
@@ -146,7 +149,7 @@ final class TxnCall extends GuardedCall<TxnResponse> {
         Key.of(new byte[0]));
   }
 
-  /** True if the value matters, and not only whether there is one, and its version. */
+  /** True if the transaction needs the key's value, not just its existence and version. */
   private boolean needsValue(int index) {
     return index >= request.getChecksCount()
         || request.getChecks(index).getCondition().getIsCase() == Condition.IsCase.VALUE;
@@ -161,8 +164,8 @@ final class TxnCall extends GuardedCall<TxnResponse> {
 
   /**
    * Returns the offset up to which the client has read the ranges; 0 if it has read none of them in
-   * this shard. If it has read in a shard that was merged since, nobody can tell what has changed
-   * there. Then this returns -1, which no log goes back to.
+   * this shard. Returns -1 if it has read in a shard that has since been merged, because the
+   * changes there are unknown. No log goes back to -1, so the ranges count as changed.
    */
   private long unchangedSince() {
     List<Seen> read = request.getUnchangedSinceShardsList();
@@ -186,7 +189,7 @@ final class TxnCall extends GuardedCall<TxnResponse> {
     return stage != null;
   }
 
-  /** The decision on a transaction over several shards belongs to one epoch. */
+  /** A transaction over several shards may be decided only in the epoch in which it began. */
   @Override
   boolean mayPropose(Look complete) {
     return !(stage instanceof TxnStage.Decide) || complete.epoch() == stage.id().epoch();
@@ -199,7 +202,10 @@ final class TxnCall extends GuardedCall<TxnResponse> {
     }
   }
 
-  /** Keys on which the part rests are logged too, so they count. */
+  /**
+   * Checks the size of this shard's part. The keys that the part depends on are logged too, so they
+   * count.
+   */
   @Override
   @Nullable FailureStatus problemOrNull(List<byte[]> largest) {
     long bytes = largest.stream().mapToLong(operation -> operation.length).sum();

@@ -21,12 +21,12 @@ sealed interface TxnStage {
   /**
    * Returns what is logged for these writes.
    *
-   * @param keys on which they rest
-   * @param unchanged further keys on which they rest
+   * @param keys on which the writes depend
+   * @param unchanged key ranges on which the writes also depend
    */
   List<byte[]> operations(List<Key> keys, KeySelection unchanged, List<byte[]> writes);
 
-  /** True if this shard's part may be done, as far as other shards know. */
+  /** False if a check in another shard has failed, so that this shard must write nothing. */
   boolean isMet();
 
   /** Locks the keys, and keeps the writes until the deciding shard has decided. */

@@ -20,8 +20,8 @@ import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WriteId;
 
 /**
- * A put or delete of one key. The thread that read it from the network encodes it, and answers it
- * too. It holds its share of the budget until then.
+ * A put or delete of one key. The thread that read the request from the network also encodes it and
+ * sends the answer. The call holds its share of the budget until it is answered.
  */
 abstract class WriteCall<R> extends PendingWrite {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();

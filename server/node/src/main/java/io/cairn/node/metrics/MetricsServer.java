@@ -33,7 +33,7 @@ public final class MetricsServer implements AutoCloseable {
           });
 
   /**
-   * @param dead reasons why the process needs a restart; empty while it lives
+   * @param dead reasons why the process needs a restart; empty if it needs none
    * @param unready reasons why it should get no traffic; empty if it should
    */
   public MetricsServer(

@@ -72,7 +72,7 @@ public final class NodeMetrics implements AutoCloseable {
   /** Updates the gauges of a shard. */
   private record Refresh(int shard, Runnable task) {}
 
-  /** Run before each answer. */
+  /** The updates that run before each scrape. */
   private final List<Refresh> refreshed = new CopyOnWriteArrayList<>();
 
   public NodeMetrics() {
@@ -125,7 +125,7 @@ public final class NodeMetrics implements AutoCloseable {
     }
   }
 
-  /** Registers a count of the node. */
+  /** Registers a counter of the node. */
   public Counter counter(String name, String meaning) {
     return Counter.builder(name).description(meaning).register(registry);
   }
@@ -152,9 +152,9 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   /**
-   * Registers a shard's values for others that come and go, such as its followers.
+   * Registers a shard's gauge with a changing set of series, for example one for each follower.
    *
-   * @param label name of the label that identifies the other
+   * @param label name of the label whose values are the keys of the map
    */
   public void shardGauges(
       int shard, String name, String meaning, String label, Supplier<Map<String, Double>> values) {

@@ -183,7 +183,7 @@ public final class ShardMetrics {
   }
 
   /**
-   * @param lateMillis how late keys expire now; 0 if none is
+   * @param lateMillis how far expiry lags behind; 0 if no key is overdue
    */
   public void expired(int keys, long lateMillis) {
     expired.increment(keys);

@@ -52,7 +52,7 @@ public final class AddressBook {
                 add(addresses, nodeId, node.peerAddress());
               }
             });
-    // Last, because the caller may be a copy of the real node, started beside it.
+    // Addresses reported by callers come last, because a caller may be a clone of the real node.
     told.forEach(
         (nodeId, address) -> {
           if (addresses.containsKey(nodeId) || metadata.nodes().containsKey(nodeId)) {

@@ -28,8 +28,8 @@ import java.util.Locale;
 import java.util.UUID;
 
 /**
- * Converts the messages of the replicas to the form in which they travel, and back. Records travel
- * as the bytes that they are in the log. Their own checksums show whether they arrived intact.
+ * Converts the messages of the replicas to and from their wire format. Records are sent as the same
+ * bytes as in the log. Their own checksums show whether they arrived intact.
  */
 public final class PeerCodec {
   private static final PeerMessage.Visitor<io.cairn.peer.v1.PeerMessage.Builder> ENCODER =
@@ -149,7 +149,7 @@ public final class PeerCodec {
   private static ByteString bytes(List<LogRecord> records) {
     ByteString bytes = ByteString.EMPTY;
     for (int i = 0; i < records.size(); i++) {
-      // Nobody changes a record's bytes.
+      // Safe without a copy, because a record's bytes never change.
       bytes = bytes.concat(UnsafeByteOperations.unsafeWrap(records.get(i).bytes()));
     }
     return bytes;
@@ -263,7 +263,7 @@ public final class PeerCodec {
   }
 
   /**
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the store id is not 32 hex digits
    */
   public static ProcessId process(int nodeId, String storeId, long incarnation) {
     return new ProcessId(nodeId, uuid(storeId), incarnation);
@@ -275,7 +275,7 @@ public final class PeerCodec {
   }
 
   /**
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the text is not 32 hex digits
    */
   public static UUID uuid(String text) {
     if (text.length() != 32) {

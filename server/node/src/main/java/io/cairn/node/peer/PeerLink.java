@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
  * <p>An address is only a hint. If nobody or another node answers there, the link tries the next
  * one.
  *
- * <p>The senders limit how much waits here for a slow receiver. A leader limits its bytes in flight
- * to each follower, and regular messages are dropped while the stream is not ready.
+ * <p>The link itself does not limit how much is queued for a slow receiver; the senders do. A
+ * leader limits its bytes in flight to each follower, and heartbeats are dropped while the stream
+ * is not ready.
  */
 final class PeerLink implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -49,7 +50,7 @@ final class PeerLink implements AutoCloseable {
   private final PeerNetwork.Listener listener;
 
   private List<String> addresses; // guarded by this
-  private String address; // a current or former one of them; guarded by this
+  private String address; // the one being used, perhaps no longer listed; guarded by this
   private ManagedChannel channel; // to the address; guarded by this
 
   private @Nullable ClientCallStreamObserver<PeerMessage> stream; // guarded by this
@@ -153,7 +154,7 @@ final class PeerLink implements AutoCloseable {
     }
   }
 
-  /** The same, but drops the message if the network is busy. */
+  /** Like {@link #send(PeerMessage)}, but drops the message if the stream is not ready for more. */
   void sendWhenReady(PeerMessage message) {
     synchronized (this) {
       if (stream != null && stream.isReady()) {
@@ -181,7 +182,10 @@ final class PeerLink implements AutoCloseable {
     return nobodyThere;
   }
 
-  /** A connection that hangs or breaks does not count: the process may still be there. */
+  /**
+   * True if the connection was refused or the host is unknown. A connection that hangs or breaks
+   * does not count: the process may still be there.
+   */
   private static boolean isNobodyThere(Throwable failed) {
     for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
       if (cause instanceof UnknownHostException

@@ -55,15 +55,16 @@ public final class PeerNetwork implements AutoCloseable {
 
   private static final int MAX_MESSAGE_BYTES = 256 << 20;
 
-  /** Short, to notice a node that hangs, because its connections stay open. */
+  /** The time between pings. It is short, because a node that hangs keeps its connections open. */
   private static final long KEEP_ALIVE_SECONDS = 2;
 
   /**
-   * The answer to a ping waits behind all other messages. A busy node must keep its connections.
+   * The timeout of a ping. It is long, because the answer queues behind all other messages, and a
+   * busy node must keep its connections.
    */
   private static final long ANSWER_SECONDS = 8;
 
-  /** Limits the wait at an address without a machine, where nobody refuses the connection. */
+  /** The connect timeout. At an address without a machine, nothing refuses the connection. */
   private static final int CONNECT_MILLIS = 2_000;
 
   private final NodeConfig.@Nullable Tls tls;
@@ -230,7 +231,7 @@ public final class PeerNetwork implements AutoCloseable {
     }
   }
 
-  /** The channel to a node, for calls beside the stream of messages; null if there is none. */
+  /** The channel to a node, for calls outside the stream of messages; null if there is none. */
   public @Nullable Channel channelOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
     return link == null ? null : link.channel();

@@ -1,4 +1,4 @@
-/** The connections between this node and the others, and the form in which messages travel. */
+/** The connections between this node and the others, and the wire format of their messages. */
 @NullMarked
 package io.cairn.node.peer;
 

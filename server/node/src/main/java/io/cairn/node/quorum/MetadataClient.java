@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata on a node outside the metadata quorum. A member of the quorum sends it. If that one
- * fails, this node asks the next one that it knows, because the members may have changed. Nodes
- * outside the quorum refuse.
+ * The metadata on a node outside the metadata quorum. A member of the quorum sends it. If that
+ * member fails, this node asks the other nodes that it knows in turn, because the members may have
+ * changed. Nodes that are not members refuse the call.
  */
 public final class MetadataClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataClient.class);
@@ -118,7 +118,10 @@ public final class MetadataClient implements AutoCloseable {
       this.asked = asked;
     }
 
-    /** Another program may have the address now, and stay silent. */
+    /**
+     * Switches to the next node if no answer has arrived, because another program may have the
+     * address now and stay silent.
+     */
     void expectAnswer() {
       if (!answered) {
         leave(asked); // which ends this call

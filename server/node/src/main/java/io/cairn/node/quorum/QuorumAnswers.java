@@ -68,12 +68,15 @@ public final class QuorumAnswers {
     new MetadataWatch((ServerCallStreamObserver<MetadataVersion>) observer).begin();
   }
 
-  /** Called regularly, because nothing else reports that another node is the controller. */
+  /**
+   * Sends any changes to the nodes that watch the metadata. Called regularly, because no event
+   * reports a change of the controller.
+   */
   public void tick() {
     watches.forEach(MetadataWatch::maybeSend);
   }
 
-  /** Sends the newest version whenever the network takes one. */
+  /** Sends the newest version whenever the stream is ready for more. */
   private final class MetadataWatch {
     private final ServerCallStreamObserver<MetadataVersion> stream;
     private MetadataVersion sent = MetadataVersion.getDefaultInstance();

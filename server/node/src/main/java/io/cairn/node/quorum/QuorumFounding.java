@@ -26,16 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides how this member of the metadata quorum begins: as a founder, as a new member, or as
- * before.
+ * Decides how this member of the metadata quorum starts: as a founder, as a new member, or as the
+ * member that it was before.
  *
- * <p>A founder votes without remembering anything. So a disk may found a quorum only if it was
- * never part of one, and an empty disk may be new or wiped. The member therefore asks all others,
- * which answer from their own disks. If none has begun, or all that have begun did so with this
- * very disk ({@link FoundingRecord}), it founds the quorum with them. If one has begun without this
- * disk, the quorum is older than the disk. Then the controller removes the lost member, this node
- * starts as a joining one, and the controller adds it ({@link QuorumSeat}). (In Kafka, the operator
- * distinguishes these cases when formatting the disk; in etcd, with a setting.)
+ * <p>A founder starts with no record of earlier votes. So a member may found a quorum only if it
+ * was never part of one. An empty disk does not prove that, because it may have been wiped. The
+ * member therefore asks all others, which answer from their own disks. If none has started yet, or
+ * all that have started list this disk as a founder ({@link FoundingRecord}), it founds the quorum
+ * with them. If one has started without this disk, the quorum is older than the disk. Then the
+ * controller removes the lost member, this node starts as a joining one, and the controller adds it
+ * ({@link QuorumSeat}). (In Kafka, the operator distinguishes these cases when formatting the disk;
+ * in etcd, with a setting.)
  *
  * <p>A member whose disk was part of the quorum also asks before it votes again, because the disk
  * may be an old copy that has forgotten votes ({@link NewestStarts}). Together with this member,
@@ -57,8 +58,8 @@ final class QuorumFounding {
   private static final long FULL_DISK_MILLIS = 1_000;
 
   /**
-   * Rounds after which a member begins unchecked. If all configured members were replaced, nobody
-   * answers.
+   * Rounds after which a member starts without the check for an old copy. No answer ever arrives if
+   * all configured members have been replaced.
    */
   private static final int ROUNDS_UNCHECKED = 33;
 
@@ -121,7 +122,7 @@ final class QuorumFounding {
     }
   }
 
-  /** Reads how the member begins. Starts it at once if there are no other members to ask. */
+  /** Reads the founding record. Starts the member at once if there are no other members to ask. */
   void beginIfKnown() throws IOException {
     FoundingRecord known = FoundingRecord.readOrNull(directory);
     if (known == null && (peers.others().isEmpty() || holdsAnOlderQuorum())) {
@@ -134,7 +135,7 @@ final class QuorumFounding {
     }
   }
 
-  /** True if a version without the record has left its part of a quorum here. */
+  /** True if an older version of Cairn, which wrote no founding record, left quorum data here. */
   private boolean holdsAnOlderQuorum() throws IOException {
     if (!Files.isDirectory(directory)) {
       return false;
@@ -153,7 +154,7 @@ final class QuorumFounding {
     }
   }
 
-  /** Asks until this node has begun and is a member. From now on, the others can ask this node. */
+  /** Asks the other members until this node runs as a member. They can already call this node. */
   void start() {
     FoundingRecord known = record;
     if (known == null) {

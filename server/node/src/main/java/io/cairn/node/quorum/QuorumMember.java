@@ -113,7 +113,7 @@ public final class QuorumMember {
             });
   }
 
-  /** Takes part in the quorum. The other members can call this node by now. */
+  /** Starts to take part in the quorum. Call it once the other members can call this node. */
   @SuppressWarnings("FutureReturnValueIgnored") // the task handles its own failure
   public void start() {
     founding.start();
@@ -159,7 +159,7 @@ public final class QuorumMember {
     }
   }
 
-  /** Closes the connections to the other members. The metadata is closed by itself. */
+  /** Closes the connections to the other members. The metadata is closed separately. */
   public void disconnect() {
     founding.close();
   }

@@ -66,7 +66,8 @@ final class QuorumPeers {
   }
 
   /**
-   * Runs one of the callbacks on the timer. A failure is only logged, because callers ask again.
+   * Returns an observer that runs one of the two callbacks on the timer. A failure is only logged,
+   * because callers ask again.
    */
   <T> StreamObserver<T> answer(Consumer<T> then, Runnable whenFailed) {
     return new StreamObserver<>() {

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the seat of a member whose disk has lost its promises. The controller, which is one of
- * the other members, removes this member from the metadata quorum and adds it again.
+ * Replaces the seat of a member whose disk has lost its Raft state, such as its votes. The
+ * controller, which is one of the other members, removes this member from the metadata quorum and
+ * adds it again.
  *
  * <p>Everything runs on the cluster's timer.
  */
@@ -54,7 +55,7 @@ final class QuorumSeat {
     }
   }
 
-  /** Asks until this node is a member. */
+  /** Asks the others to add this node, again and again until it is a member. */
   void take() {
     NodeConfig.Member self = peers.self();
     if (metadata.members().stream().anyMatch(member -> member.nodeId() == self.nodeId())) {

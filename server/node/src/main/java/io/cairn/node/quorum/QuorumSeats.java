@@ -29,7 +29,7 @@ final class QuorumSeats {
   }
 
   /**
-   * Removes a member that had another disk.
+   * Removes a member from the quorum, so that it can join again after losing its disk.
    *
    * @return fails with a sentence if the change is refused or did not succeed
    */

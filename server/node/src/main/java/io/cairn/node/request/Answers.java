@@ -31,8 +31,8 @@ public final class Answers {
   private final ResponseHeader ofSeveral;
 
   /**
-   * The latest headers. All answers of a shard between two groups of writes have the same one. Some
-   * shards share a place.
+   * A cache of the latest header of each shard. A shard's header stays the same between two groups
+   * of writes. Several shards may share a slot.
    */
   private final AtomicReferenceArray<@Nullable ResponseHeader> latest =
       new AtomicReferenceArray<>(HEADERS);
@@ -81,8 +81,8 @@ public final class Answers {
   }
 
   /**
-   * Sets the ids as bytes, because text would be encoded again for each answer. A copy of another
-   * header would have them as text.
+   * Sets the ids as bytes, because text would be encoded again for each answer. Copying another
+   * header would turn them into text.
    */
   private ResponseHeader.Builder newHeader() {
     return ResponseHeader.newBuilder().setClusterIdBytes(clusterId).setNodeIdBytes(nodeId);

@@ -36,7 +36,7 @@ public record Call<Q, C extends Refusable>(
   public interface Action<Q, C> {
 
     /**
-     * Begins the request. Runs on the thread that brought it, before the service's method returns.
+     * Starts the request. Runs on the thread that received it, before the service's method returns.
      *
      * @param bytes the share of the budget that the request holds, to be given back when it ends
      */

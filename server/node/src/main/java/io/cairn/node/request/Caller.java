@@ -6,7 +6,9 @@ package io.cairn.node.request;
  */
 public interface Caller<R> extends Refusable {
 
-  /** The request has succeeded. Its time is counted just before the answer leaves. */
+  /**
+   * Answers a request that has succeeded. Its latency is recorded just before the answer is sent.
+   */
   void answer(R response);
 
   /** The time at which the request came, by {@link System#nanoTime}. */
@@ -16,14 +18,15 @@ public interface Caller<R> extends Refusable {
   boolean isGone();
 
   /**
-   * Runs a task when the answer has left, or when nobody waits for it any longer, or both. Must be
-   * called before anything that may answer.
+   * Registers a task that runs when the answer has been sent or the client no longer waits for it.
+   * It may run for both events. Must be called before any code that may answer.
    */
   void whenEnded(Runnable task);
 
   /**
-   * Sends the answers that were given. Answers that become known together are all given before the
-   * flush, so that they leave in one message. A thread that did not bring the request must flush.
+   * Sends the queued answers. Queue all answers that are ready before flushing, so that they go out
+   * in one message. Any thread other than the one that received the request must flush after it
+   * answers.
    */
   void flush();
 }

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares requests with the rules and limits of this node. Each method returns the first problem,
- * or null. It is written as the failure of a read; for a write, {@link Answers} adds the outcome.
+ * or null. The problem is always built as a read failure; for a write, {@link Answers} adds the
+ * outcome.
  */
 public final class Checks {
   private static final long MAX_TTL_MILLIS = TimeUnit.DAYS.toMillis(3_653);
@@ -301,7 +302,7 @@ public final class Checks {
                 Integer.toString(limits.maxKeysPerRequest())));
   }
 
-  /** Returns what a client has seen of a shard; nothing if it does not say. */
+  /** Returns what a client has seen of a shard; the default instance if it sent nothing for it. */
   public static Seen seen(List<Seen> all, int shard) {
     for (Seen seen : all) {
       if (seen.getShard() == shard) {
@@ -312,9 +313,10 @@ public final class Checks {
   }
 
   /**
-   * True if a client has seen answers of shards in epochs that this node does not know yet. A shard
-   * was divided or merged then, or has another leader. So the client may have seen a key elsewhere
-   * that this node still believes to be in a shard of its own.
+   * True if the client has seen a shard other than {@code shard} in an epoch that this node does
+   * not know yet. That shard was then divided or merged, or has a new leader. So a key that this
+   * node still places in one of its own shards may have moved, and the client may have seen it
+   * there.
    */
   public static boolean isBehind(ClusterMetadata known, List<Seen> all, int shard) {
     for (Seen seen : all) {

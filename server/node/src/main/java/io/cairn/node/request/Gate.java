@@ -5,7 +5,7 @@ import io.cairn.api.FailureStatus;
 
 /**
  * The only way in for requests to the data, whether they come as single calls or on a pipelined
- * stream. It checks a request, takes its share of the budget, and begins it. Any thread.
+ * stream. It checks a request, takes its share of the budget, and starts it. Any thread.
  */
 public final class Gate {
   private final Admission admission;

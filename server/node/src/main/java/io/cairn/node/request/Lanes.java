@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds the lane of the calling thread. There is one for each event loop, and one for the calls of
- * this process, whose thread starts with the first answer that is delayed.
+ * Finds the lane of the calling thread. Each event loop has a lane, and calls from this process
+ * share another. The thread of that shared lane starts when the first delayed answer needs it.
  */
 public final class Lanes implements AutoCloseable {
   private final List<EventExecutor> loops = new ArrayList<>();
@@ -39,7 +39,7 @@ public final class Lanes implements AutoCloseable {
     return new Lanes(group);
   }
 
-  /** For a node that only this process calls. */
+  /** Returns the lanes of a node that is called only from this process. */
   public static Lanes ofThisProcess() {
     return new Lanes(List.of());
   }

@@ -28,7 +28,7 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   private final AtomicBoolean answered = new AtomicBoolean();
 
   /**
-   * The task to run at the end; null if there is none yet, and one that does nothing afterwards.
+   * The task to run when the call ends. Null until one is set; a no-op after the call has ended.
    */
   private final AtomicReference<@Nullable Runnable> onEnd = new AtomicReference<>();
 

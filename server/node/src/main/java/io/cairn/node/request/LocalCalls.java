@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets calls of this process skip gRPC: they go from the client straight to the {@link Gate}. Only
- * calls with one answer do. All others continue on the channel.
+ * Lets calls of this process skip gRPC: they go from the client straight to the {@link Gate}. This
+ * applies only to unary calls. Streaming calls still use the channel.
  */
 public final class LocalCalls implements ClientInterceptor {
   private final Gate gate;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pipelined streams of the node. Their operations pass the same {@link Gate} as single calls;
- * only their answers take another way.
+ * only their answers take a different path.
  */
 public final class PipelinePath {
   private static final FailureStatus ENDING =
@@ -84,7 +84,9 @@ public final class PipelinePath {
     gate.enter(call, request, stream.caller(operation, call.timer(), pipelined.answer()));
   }
 
-  /** Refuses an operation. If this node does not know its request, it may be a write. */
+  /**
+   * Refuses an operation. An unknown kind of request is treated as a write, because it may be one.
+   */
   void refuse(PipelineOperation operation, PipelineStream stream, FailureStatus status) {
     PipelinedCall<?, ?> known = callOrNull.apply(operation);
     Call.Access access = known == null ? Call.Access.WRITE : known.call().access();

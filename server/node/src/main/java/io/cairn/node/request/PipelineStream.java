@@ -22,18 +22,18 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pipelined stream. gRPC's callbacks, which never overlap, begin the operations; any thread
+ * One pipelined stream. gRPC's callbacks, which never overlap, start the operations; any thread
  * answers them.
  *
- * <p>While the network accepts no answers, it begins no operation and reads no message. The bytes
- * of unanswered operations are limited. An answer that waits keeps its operation's share of the
- * node's budget, as with other calls.
+ * <p>While the network accepts no answers, the stream starts no operation and reads no message. The
+ * bytes of unanswered operations are limited. An answer that waits keeps its operation's share of
+ * the node's budget, as with other calls.
  */
 final class PipelineStream implements StreamObserver<PipelineRequest> {
   /** The largest response, unless a single answer is larger. */
   private static final int MESSAGE_BYTES = 64 << 10;
 
-  /** The number of operations that begin before the answers that are known already are sent. */
+  /** Answers that are ready are sent each time this many operations have been started. */
   private static final int FLUSH_EVERY = 64;
 
   private static final FailureStatus LATE =
@@ -110,8 +110,8 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   public void onError(Throwable cancelled) {} // the cancel handler is called too
 
   /**
-   * Begins the operations that have arrived, while the network accepts answers. Asks for the next
-   * message when all have begun.
+   * Starts the operations that have arrived, as long as the network accepts answers. Asks for the
+   * next message when all have started.
    */
   private void begin() {
     long nowNanos = System.nanoTime();
@@ -170,10 +170,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
     }
   }
 
-  /**
-   * True if the time of the operation is up before it begins, because it had to wait for the
-   * network.
-   */
+  /** True if the operation timed out before it could start, while it waited for the network. */
   private boolean isLate(PipelineOperation operation, long nowNanos) {
     long millis = Integer.toUnsignedLong(operation.getTimeoutMillis());
     return millis != 0 && nowNanos - arrivedNanos >= TimeUnit.MILLISECONDS.toNanos(millis);
@@ -293,8 +290,8 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   }
 
   /**
-   * Begins no more operations, and ends the stream. The ones that have begun are answered first,
-   * unless the client broke the protocol.
+   * Starts no more operations, and ends the stream. Running operations are answered first, unless
+   * the client broke the protocol.
    */
   void endWith(FailureStatus failure) {
     end = failure;

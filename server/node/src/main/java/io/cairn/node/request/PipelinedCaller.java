@@ -26,7 +26,7 @@ final class PipelinedCaller<R> implements Caller<R> {
   /**
    * @param bytes its share of the stream's limit
    * @param deadlineNanos {@link Long#MAX_VALUE} for none
-   * @param timer null if it cannot succeed
+   * @param timer null if the operation is being refused
    * @param setter puts the response into the answer
    */
   PipelinedCaller(

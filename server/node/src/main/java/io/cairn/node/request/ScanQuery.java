@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * The request of a scan, with or without values.
  *
- * @param after the scan continues after this key; empty to begin
+ * @param after the scan continues after this key; empty to start at the beginning
  * @param limit unsigned; 0 for none
  * @param seen what the client has seen, for a session read
  * @param maxStalenessMillis how old the data of a session read may be; 0 for any age
@@ -51,7 +51,7 @@ public record ScanQuery(
         request.getPartial());
   }
 
-  /** The limit as a number of entries. More than a long can count is as good as no limit. */
+  /** The limit as a number of entries. An unsigned limit too large for a long means no limit. */
   public long maxEntries() {
     return limit <= 0 ? Long.MAX_VALUE : limit;
   }

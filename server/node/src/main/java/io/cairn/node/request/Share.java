@@ -1,8 +1,8 @@
 package io.cairn.node.request;
 
 /**
- * The part of the budget that one call holds. When it ends, it gives everything back, and can take
- * nothing more. Any thread may end it, also more than once.
+ * The part of the budget that one call holds. Ending a share releases all its bytes, and it cannot
+ * grow afterwards. Any thread may end it, also more than once.
  */
 public final class Share {
   private final Admission admission;

@@ -1,6 +1,6 @@
 /**
- * The way of requests into the node, and of answers out of it: the gate with all checks, single
- * calls and pipelined streams.
+ * How requests enter the node and answers leave it: the gate with all checks, single calls and
+ * pipelined streams.
  */
 @NullMarked
 package io.cairn.node.request;

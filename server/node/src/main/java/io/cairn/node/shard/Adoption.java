@@ -26,7 +26,7 @@ final class Adoption {
   private final BooleanSupplier ending;
 
   /**
-   * @param ending true if the node stops, so that nothing more is begun
+   * @param ending true if the node stops, so that no new work starts
    */
   Adoption(
       Shards shards, Engines engines, NodeMetrics metrics, ProcessId self, BooleanSupplier ending) {
@@ -71,9 +71,10 @@ final class Adoption {
   }
 
   /**
-   * Deletes the replicas on which the cluster no longer counts. Newer metadata may say otherwise
-   * meanwhile. Then the node begins anew with an empty one, and the leader does not count on what
-   * it had ({@link io.cairn.replication.core.metadata.PendingMembership#sinceVersion}).
+   * Deletes the replicas on which the cluster no longer counts. Meanwhile, newer metadata may
+   * assign such a shard to this node again. The node then starts with an empty replica, and the
+   * leader does not count on its old data ({@link
+   * io.cairn.replication.core.metadata.PendingMembership#sinceVersion}).
    */
   private void deleteLeft(ClusterMetadata metadata) throws IOException {
     for (Shard shard : shards.held()) {
@@ -93,7 +94,10 @@ final class Adoption {
     }
   }
 
-  /** Tells the neighbour of a merged shard first, because it already gets requests for the keys. */
+  /**
+   * Passes the metadata to the neighbour that took over a merged shard. The neighbour must get it
+   * first, because it already receives requests for those keys.
+   */
   private void tellHeir(ClusterMetadata metadata, int number) {
     MergedShard merged = metadata.former().mergedOrNull(number);
     Shard heir = merged == null ? null : shards.openOrNull(merged.into());
@@ -103,12 +107,12 @@ final class Adoption {
   }
 
   /**
-   * Opens the shards that this node is to hold and lacks, in the order of their numbers: one that
-   * was divided from another comes after it.
+   * Opens the shards that this node is to hold and lacks, in the order of their numbers: a shard
+   * created by a division is opened after the shard it came from.
    *
-   * <p>Requests find the new shards before the divided ones hear of the division and drop the keys
-   * that they no longer have. And the divided ones hear of it before the new shards take part, so
-   * that no former leader still reads such a key.
+   * <p>The order of the steps matters. First, requests are routed to the new shards. Then the old
+   * shards learn of the division and drop the keys that moved. Only then do the new shards take
+   * part, so that no former leader still reads a key that moved.
    */
   private void openMissing(ClusterMetadata metadata) throws IOException {
     Set<Integer> known = shards.table().metadata().shards().keySet();

@@ -49,7 +49,8 @@ final class Applier extends Worker<LogRecord> {
   }
 
   /**
-   * If the node stops before the store accepts the batch, the next start replays it from the log.
+   * Applies the batch. If the node stops before the store accepts the batch, the next start replays
+   * it from the log.
    */
   private void apply() {
     long began = System.nanoTime();

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that more operations of a shard are committed, if somebody waits for that. If nobody
- * does, a rise of the high watermark costs one volatile read. It outlives the shard's replica.
+ * does, a rise of the high watermark costs one volatile read. The signal outlives the shard's
+ * replica.
  */
 public final class CommitSignal {
 

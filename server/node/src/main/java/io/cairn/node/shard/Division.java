@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a new shard of one that was divided. Both begin with the same log. So a node whose log of
- * the old shard ends at the place of the division copies its store there, which takes little time
- * and no space: the two stores share their files. Any other node fetches the data later, like a
- * replica that has fallen behind.
+ * Creates the new shard of a division. The old and the new shard begin with the same log. So if a
+ * node's log of the old shard ends exactly at the division, the node copies the old store. That
+ * takes little time and no space, because the two stores share their files. Any other node fetches
+ * the data later, like a replica that has fallen behind.
  */
 final class Division {
   private static final Logger LOG = LoggerFactory.getLogger(Division.class);
@@ -43,7 +43,7 @@ final class Division {
    */
   void prepare(int shard, boolean isMember) throws IOException {
     if (!place.isEndOf(divided.log())) {
-      // A disk that went back in time lacks something. The leader of the new shard notices that.
+      // A disk restored from an old copy lacks records. The new shard's leader notices that.
       Invariant.check(
           !isMember || divided.status().role() == ReplicaStatus.Role.RECOVERING,
           "an in-sync replica has the log up to the division; place, log end",

@@ -83,8 +83,8 @@ public interface Engines extends AutoCloseable {
   ReplicaLog openLog(int shard);
 
   /**
-   * Makes the newest records of several logs durable, as far as one force can do that for all. Then
-   * each log is forced by itself, which has nothing left to do for most of them.
+   * Makes the newest records of several logs durable, as far as one force can do that for all.
+   * Afterwards each log is still forced individually; for most of them nothing is left to do.
    *
    * @param logs the calling thread is the only one that appends to them
    */

@@ -17,7 +17,7 @@ public final class FailStop {
    * The reason why the node stopped.
    *
    * @param reason a sentence
-   * @param storeIsSound true if the store may be closed in order, because nothing suggests that its
+   * @param storeIsSound true if the store may be closed cleanly, because nothing suggests that its
    *     contents are wrong
    */
   public record Failure(String reason, Throwable cause, boolean storeIsSound) {}

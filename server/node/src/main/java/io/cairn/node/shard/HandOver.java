@@ -4,10 +4,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hand-over that callers wait for when a leader refuses puts because its disk is full. The
- * controller soon chooses another leader, which takes a few heartbeats, so callers should try
- * again. After {@link #PATIENCE_NANOS}, probably no other replica can lead, and callers must hear
- * that the disk is full.
+ * Decides what to answer when a leader refuses puts because its disk is full. The controller soon
+ * chooses another leader, which takes a few heartbeats, so callers should try again. After {@link
+ * #PATIENCE_NANOS}, probably no other replica can lead, and callers are told that the disk is full.
  */
 final class HandOver {
   static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);

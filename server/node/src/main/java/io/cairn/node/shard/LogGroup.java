@@ -8,30 +8,30 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Writes the logs of many busy shards together: it appends to each what has gathered for it, and
- * makes all of that durable with one force. Otherwise each write would wake a thread of its own
- * shard, which takes longer than the rest of its work.
+ * Writes the logs of many busy shards together: it appends each log's queued records, and makes
+ * them all durable with one force. Otherwise each write would wake a thread of its own shard, which
+ * takes longer than the rest of its work.
  *
- * <p>While only few logs are busy, their own threads force them side by side. They also do all that
- * takes long: large records, new files and cuts.
+ * <p>While only a few logs are busy, their own threads force them in parallel. Those threads also
+ * do all slow work: large records, new files and truncations.
  */
 final class LogGroup extends Worker<LogThread> {
 
-  /** Logs are written together for this time after many of them were busy. */
+  /** How long logs are still written together after many of them were last busy. */
   private static final long BUSY_NANOS = 20_000_000;
 
-  /** For fewer logs it is not worth waking another thread. */
+  /** The smallest group that {@link #reports} handles. For fewer logs it is not worth waking it. */
   private static final int LEAST_FOR_REPORTS = 4;
 
   private final int leastLogs;
   private final Engines engines;
 
-  /** Reports a group while the next one is being written. */
+  /** Reports a written group to its replicas while the next group is being written. */
   private final Worker<LogThread> reports;
 
   /**
-   * Limits the logs that begin a file at the same time. After a failover all of them do. With
-   * hundreds of threads at work, heartbeats would be late, and the next failover would follow.
+   * Limits how many logs start a new file at the same time. After a failover all of them need one.
+   * With hundreds of threads at work, heartbeats would be late, and the next failover would follow.
    */
   private final Semaphore newFiles = new Semaphore(16, true);
 
@@ -67,7 +67,7 @@ final class LogGroup extends Worker<LogThread> {
     start();
   }
 
-  /** Ends its threads. Those of the logs must have ended before. */
+  /** Ends its threads. The logs' own threads must have ended first. */
   void close() {
     stop();
     join();
@@ -101,12 +101,12 @@ final class LogGroup extends Worker<LogThread> {
     }
   }
 
-  /** A log's own thread begins to write. */
+  /** Called when a log's own thread starts writing. */
   void onBegun() {
     noteBusy(working.incrementAndGet());
   }
 
-  /** A log's own thread has written. */
+  /** Called when a log's own thread has finished writing. */
   void onDone() {
     working.decrementAndGet();
   }

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * meanwhile form the next group.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
- * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is no
- * failure: the thread waits for space, and the others see a disk that hangs.
+ * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is not
+ * a failure: the thread waits for space, which looks like a stalled disk to the rest of the node.
  */
 final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler {
   private static final Logger LOG = LoggerFactory.getLogger(LogThread.class);
@@ -149,7 +149,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   // Together with other logs
 
-  /** Returns false if it waits for its turn in the group already. */
+  /** Marks this log as waiting for its turn in the group. Returns false if it already was. */
   boolean enterGroup() {
     return isInGroup.compareAndSet(false, true);
   }
@@ -199,7 +199,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     return log;
   }
 
-  /** True if they are records that are appended and forced in a moment. */
+  /** True if all effects are appends, and are small enough to be written and forced quickly. */
   private boolean isQuick(List<Effect.ForLog> effects) {
     long bytes = 0;
     for (Effect.ForLog effect : effects) {
@@ -212,8 +212,9 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   }
 
   /**
-   * Called regularly by another thread. While nothing is written the log may fail, or space may
-   * come back. A disk that has become full makes the log give back what it keeps for change feeds.
+   * Wakes the idle log thread if it has housekeeping to do. Called regularly by another thread.
+   * Even without writes, the log may fail or space may become free. And when the disk fills up, the
+   * log must release the records that it keeps for change feeds.
    */
   void maybeWakeIdle() {
     boolean isDue =
@@ -227,7 +228,10 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     }
   }
 
-  /** On a disk that is nearly full it keeps its space, which a new leader may need. */
+  /**
+   * True if the log has been idle long enough to rest. On a nearly full disk it does not rest but
+   * keeps its space, which a new leader may need.
+   */
   private boolean mayRest() {
     return !resting && System.nanoTime() - appendedAtNanos > REST_NANOS && !log.isShortOfSpace();
   }
@@ -262,7 +266,10 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
         });
   }
 
-  /** After a failure, the contents of the log are uncertain, so it must not be closed in order. */
+  /**
+   * Runs the work, and abandons the log if it throws. The log's contents are then uncertain, so it
+   * must not be closed cleanly.
+   */
   private void orAbandon(Runnable work) {
     try {
       work.run();
@@ -276,7 +283,10 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     }
   }
 
-  /** If the disk is full, it sets {@link #isRetry}, and the list keeps only what is undone. */
+  /**
+   * Carries out the effects. If the disk is full, sets {@link #isRetry} and leaves only the
+   * remaining effects in the list.
+   */
   private void append(List<Effect.ForLog> effects) {
     long began = System.nanoTime();
     cutsReported = cuts;

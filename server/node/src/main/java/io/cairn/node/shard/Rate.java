@@ -13,7 +13,9 @@ record Rate(long count, long nanos, double perSecond) {
   /** Before the first measurement. */
   static final Rate NONE = new Rate(-1, 0, 0);
 
-  /** Returns the rate after another measurement. It begins anew if the counter did. */
+  /**
+   * Returns the rate after another measurement. The rate restarts at 0 if the counter was reset.
+   */
   Rate next(long newCount, long nowNanos) {
     double seconds = (nowNanos - nanos) / 1e9;
     if (count < 0 || newCount < count || seconds <= 0) {

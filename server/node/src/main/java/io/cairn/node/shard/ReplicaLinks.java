@@ -11,7 +11,7 @@ public interface ReplicaLinks {
   /** Sends the message, or drops it if there is no connection to that process. Does not wait. */
   void send(int shard, ProcessId to, PeerMessage message);
 
-  /** Does the same for the replica of another shard, which may be in this process. */
+  /** Like {@link #send}, but to the replica of another shard, which may be in this process. */
   default void sendToShard(int shard, ProcessId to, PeerMessage message) {
     send(shard, to, message);
   }

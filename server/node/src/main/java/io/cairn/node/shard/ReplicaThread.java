@@ -158,9 +158,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   /**
-   * At most one tick waits: a replica that could not run does not make up for lost ticks. The
-   * ticker takes the turn itself, so that the heartbeats of all shards reach the event loops
-   * together.
+   * Queues a tick, unless one is already queued: a replica that could not run does not make up for
+   * lost ticks. The ticker takes the turn itself, so that the heartbeats of all shards reach the
+   * event loops together.
    */
   void tick() {
     if (tickIsDue.compareAndSet(false, true)) {
@@ -170,8 +170,8 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   /**
-   * Every call still gets an answer after a failure, and when the shard is replaced: its result is
-   * unknown, or it is refused.
+   * Answers all open calls after a failure, or when the shard is replaced. Each call is refused, or
+   * is told that its result is unknown.
    */
   @Override
   void end(List<Object> undone) {

@@ -10,8 +10,9 @@ import java.util.function.BooleanSupplier;
 
 /**
  * The thread on which calls arrive and are answered: an event loop, or the thread for calls from
- * this process. Handing over to another thread is expensive, so calls cross together: the replica
- * is woken when the loop has read everything from the network, and all answers return as one task.
+ * this process. Handing over to another thread is expensive, so calls are handed over in batches.
+ * The replica is woken when the loop has read everything from the network, and all answers return
+ * as one task.
  */
 public final class ReplyLane {
   private final int index;

@@ -11,16 +11,16 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the key that divides the requests for a busy shard in two halves. Looks at some of them,
- * picked at random, and only while it is asked to. Any thread may add a key.
+ * Finds the key that divides the requests for a busy shard in two halves. Samples the requests at
+ * random, and only between {@link #look} and {@link #stop}. Any thread may add a key.
  *
- * <p>It compares two periods. The first one shows where the middle was, the second one if it still
- * is there. If each key that is written lies after the last one, no place divides what comes next.
+ * <p>It compares two periods. The first shows where the middle was, the second whether it is still
+ * there. If keys are written in ascending order, no key divides the future requests.
  */
 final class RequestedKeys {
   private static final int ONE_IN = 32;
 
-  /** The most keys of a period, and how many there must be. */
+  /** The most keys sampled in a period. A period does not end with fewer than {@link #LEAST}. */
   private static final int MOST = 256;
 
   private static final int LEAST = 64;
@@ -41,14 +41,14 @@ final class RequestedKeys {
   private List<Key> current = new ArrayList<>();
   private @Nullable Key middle;
 
-  /** Takes the key of a write. Of several keys it takes the first. */
+  /** Samples the key of a write; the first key if the write has several. */
   void add(Proposal proposal) {
     if (looking && Operation.changesOneKey(proposal.operation())) {
       add(Operation.key(proposal.operation()));
     }
   }
 
-  /** Takes a key that is read; an empty one tells nothing. */
+  /** Samples the key of a read. Ignores an empty key. */
   void add(byte[] key) {
     if (looking && key.length > 0) {
       add(Key.of(key));
@@ -113,8 +113,8 @@ final class RequestedKeys {
    * Returns the shortest key that divides both lists about equally; {@link Key#EMPTY} if there is
    * none.
    *
-   * @param before in their order
-   * @param after in their order
+   * @param before the sorted keys of the earlier period
+   * @param after the sorted keys of the later period
    */
   static Key middle(List<Key> before, List<Key> after) {
     Key best = Key.EMPTY;

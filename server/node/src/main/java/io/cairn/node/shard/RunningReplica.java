@@ -125,9 +125,9 @@ final class RunningReplica {
   }
 
   /**
-   * Reports news that all shards of the node may get at once. If they are many, the next tick takes
-   * it along. To start a thread for each would hold up the caller, which also sends or reads
-   * heartbeats.
+   * Reports an input that all shards of the node may get at once. With many shards, the input waits
+   * for the next tick. Starting a thread for each shard would delay the caller, which also sends or
+   * reads heartbeats.
    */
   void reportNews(Input input, int shards) {
     replicaThread.put(input);
@@ -136,14 +136,15 @@ final class RunningReplica {
     }
   }
 
-  /** Runs the task on the replica's thread, when the replica has taken all that came before. */
+  /** Runs the task on the replica's thread, after the replica has processed all earlier inputs. */
   void whenTaken(Runnable task) {
     replicaThread.put(task);
     replicaThread.wake();
   }
 
   /**
-   * The calling thread steps the replica, if no other thread does: see {@link Worker#workOrWake}.
+   * Reports the input and steps the replica on the calling thread, unless another thread is doing
+   * so: see {@link Worker#workOrWake}.
    */
   void reportNow(Input input) {
     replicaThread.put(input);
@@ -172,7 +173,7 @@ final class RunningReplica {
         byte[] operation =
             Operation.imported(
                 keys.key(), stored.value(), stored.version(), stored.modifiedMillis(), ttlMillis);
-        bytes += Operation.memoryBytes(operation); // the neighbour limits that
+        bytes += Operation.memoryBytes(operation); // the neighbour's limit is in memory bytes
         if (bytes > read.maxBytes() && !operations.isEmpty()) {
           break;
         }
@@ -310,8 +311,8 @@ final class RunningReplica {
    * log may delete the flushed records. Also notes the committed offset once a minute. Called by
    * one thread at a time; may take long.
    *
-   * @param soonDivided true if the shard is about to be divided. Calls then wait until the rest is
-   *     flushed, so it must not be much.
+   * @param soonDivided true if the shard is about to be divided. During the division, calls wait
+   *     for a final flush, so little may be left unflushed.
    */
   void maybeFlush(boolean soonDivided) {
     if (closed) {

@@ -28,9 +28,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard of the cluster. This node holds it, or knows who leads it and refuses all requests.
- * When the shard comes, goes, or is rebuilt from a snapshot, its replica is replaced, and this
- * object stays. Any thread may call it.
+ * One shard of the cluster. This node holds it, or knows who leads it and refuses all requests. The
+ * replica is replaced when the shard moves to or from this node, or is rebuilt from a snapshot.
+ * This object stays the same. Any thread may call it.
  */
 public final class Shard {
   private final int number;
@@ -54,7 +54,7 @@ public final class Shard {
 
   private volatile ClusterMetadata metadata = ClusterMetadata.empty();
 
-  /** The last version that the replica was asked to look at; null if it is new. */
+  /** The last metadata that was offered to the replica; null if the replica is new. */
   private volatile @Nullable ClusterMetadata told;
 
   private ShardKeys keys = ShardKeys.ALL; // guarded by this
@@ -97,7 +97,7 @@ public final class Shard {
     replica = opened.replica;
   }
 
-  /** Requests for these keys are about to come; see {@link ReplicaStatus#onKeys}. */
+  /** Sets the shard's keys before requests for them arrive; see {@link ReplicaStatus#onKeys}. */
   synchronized void onKeys(ShardKeys newer) {
     keys = newer;
     replica.status().onKeys(newer);
@@ -169,7 +169,7 @@ public final class Shard {
     return own == null ? held().log : own;
   }
 
-  /** The log and the store for change feeds. Another object after the replica was replaced. */
+  /** The log and the store for change feeds. Each new replica has a new source. */
   public FeedSource feedSource() {
     return held().feedSource;
   }
@@ -207,7 +207,7 @@ public final class Shard {
     }
   }
 
-  /** Runs the task when the replica has taken all that was reported before. It must not wait. */
+  /** Runs the task after the replica has processed all earlier reports. The task must not block. */
   void whenTaken(Runnable task) {
     held().whenTaken(task);
   }
@@ -215,7 +215,7 @@ public final class Shard {
   /**
    * Ends the replica, because other nodes hold the shard. Keeps records that the others may lack.
    *
-   * @param then runs when that is done. It must not wait.
+   * @param then runs when the replica has withdrawn. It must not block.
    */
   void withdraw(Runnable then) {
     RunningReplica own = held();
@@ -223,7 +223,10 @@ public final class Shard {
     own.whenTaken(then);
   }
 
-  /** Passes on the writes that this shard has taken, so that another one recognises them too. */
+  /**
+   * Copies this shard's retry window to a shard divided from it, so that the new shard also
+   * recognises retries of earlier writes.
+   */
   void tellEarlierWrites(Shard divided) {
     RunningReplica own = held();
     RunningReplica next = divided.held();
@@ -304,7 +307,7 @@ public final class Shard {
   /**
    * Counts the keys that are read. A scan counts as one.
    *
-   * @param key any of them
+   * @param key any one of the keys, as a sample
    */
   public void countReads(int keys, byte[] key) {
     reads.add(keys);
@@ -350,8 +353,8 @@ public final class Shard {
   }
 
   /**
-   * Also waits for the transactions over several shards that may write one of these keys and are
-   * prepared now.
+   * Like {@link #whenApplied(PendingRead)}, but also waits for transactions over several shards
+   * that are prepared now and may write one of these keys.
    */
   public void whenApplied(KeySelection keys, PendingRead call) {
     call.lane().submit(this, ReadBarrier.applied(keys, call));

@@ -205,9 +205,9 @@ final class ShardOpener {
   }
 
   /**
-   * Returns the limits of a replica. They divide what the node has among its shards. A shard that
-   * is opened later gets less than one before it, so the sum grows only with the logarithm of their
-   * number.
+   * Returns the limits of a replica. The node's budgets are divided among its shards. A shard that
+   * is opened later gets less than earlier ones, so the total grows only with the logarithm of the
+   * number of shards.
    */
   private static ReplicaOptions options(NodeConfig config, int shards) {
     ReplicaOptions.Replication normal = ReplicaOptions.Replication.defaults();

@@ -100,7 +100,7 @@ public final class ShardTable {
         range.reverse() ? ranges.indexBefore(range.end()) : ranges.indexOf(range.start()), range);
   }
 
-  /** Returns what is left of a range behind its first part; null if that was all. */
+  /** Returns what is left of a range after its first part; null if nothing is left. */
   public static @Nullable ScanRange restOrNull(ScanRange whole, Part first) {
     byte[] bound = whole.reverse() ? first.range.start() : first.range.end();
     if (bound.length == 0 || Arrays.equals(bound, whole.reverse() ? whole.start() : whole.end())) {

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All shards of the node, and the threads that do something for all of them: let time pass, flush
- * the stores, and watch the disks.
+ * All shards of the node, and the threads that serve all of them: they deliver ticks, flush the
+ * stores, and watch the disks.
  */
 public final class Shards {
   private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
@@ -181,7 +181,7 @@ public final class Shards {
     return shards;
   }
 
-  /** Opens several at a time, because most of the work is to wait for the disk. */
+  /** Opens the shards in parallel, because most of the time is spent waiting for the disk. */
   private void holdAll(List<Integer> numbers) {
     if (numbers.size() == 1) {
       hold(numbers.get(0));
@@ -243,10 +243,10 @@ public final class Shards {
    * the cluster does not have stay open, but no request reaches them. Only for the cluster's
    * thread.
    *
-   * @param whenDone runs on another thread if this method returns false. It gets false if the disk
-   *     is full, so that it must be tried again later.
-   * @return false if some have to be opened or deleted first, which takes a while: then call it
-   *     again
+   * @param whenDone runs on another thread if this method returns false. It receives false if the
+   *     disk is full; the caller must then try again later.
+   * @return false if shards must first be opened or deleted, which takes a while. Call this method
+   *     again afterwards.
    */
   public boolean adopt(ClusterMetadata metadata, Consumer<Boolean> whenDone) {
     if (!adoption.isDue(metadata)) {
@@ -291,8 +291,8 @@ public final class Shards {
   }
 
   /**
-   * Calls the listener for each shard that this node holds, and for each that it gets later. It may
-   * get one again that it has had before.
+   * Calls the listener for each shard that this node holds, and for each that it gets later. The
+   * listener may be called more than once for the same shard.
    */
   public void whenHeld(Consumer<Shard> listener) {
     onHeld.add(listener);
@@ -423,7 +423,7 @@ public final class Shards {
     return open.get(number);
   }
 
-  /** The numbers of shards with data that the cluster has never had. */
+  /** The numbers of the shards that have data on this node but never existed in the cluster. */
   public List<Integer> unserved() {
     List<Shard> served = all();
     ClusterMetadata metadata = table().metadata();
@@ -461,7 +461,10 @@ public final class Shards {
     }
   }
 
-  /** Records that are not applied by then are replayed at the next start. */
+  /**
+   * Waits until the stores have applied their logs. Records that are not applied within the timeout
+   * are replayed at the next start.
+   */
   private void awaitApplied(long timeoutMillis) {
     List<Shard> waitedFor = open.values().stream().filter(Shard::isStarted).toList();
     CountDownLatch applied = new CountDownLatch(waitedFor.size());

@@ -8,7 +8,7 @@ import java.util.Map;
  * The free space of the node, and the size and load of its shards.
  *
  * @param busy true if the node uses most of its processors' time
- * @param shards by their numbers, as far as they were measured
+ * @param shards the shards that were measured, by number
  */
 public record Usage(Disk disk, boolean busy, Map<Integer, ShardUsage> shards) {
   /** Before anything was measured. */

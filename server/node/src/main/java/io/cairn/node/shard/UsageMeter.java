@@ -62,14 +62,14 @@ final class UsageMeter {
   /**
    * The result of a look into a store.
    *
-   * @param appliedOffset the store's at that time
+   * @param appliedOffset the store's applied offset at that time
    * @param isEmpty true if it had no key
    */
   private record Look(long appliedOffset, boolean isEmpty) {
     static final Look NONE = new Look(-1, false);
   }
 
-  /** Measures the disk at once: the first heartbeat tells its size. */
+  /** Measures the disk at once, because the first heartbeat reports its size. */
   UsageMeter(Engines engines) {
     this.engines = engines;
     measure(false, Map.of());
@@ -129,7 +129,10 @@ final class UsageMeter {
     }
   }
 
-  /** Looks into the store of a shard that is not in use, once after each change. */
+  /**
+   * Checks whether the store of an idle shard that this node leads is empty, once after each
+   * change.
+   */
   private Look look(Shard shard, Load load) {
     ReplicaStatus status = shard.status();
     if (status.role() != ReplicaStatus.Role.LEADER || load.operations.perSecond() >= 1) {

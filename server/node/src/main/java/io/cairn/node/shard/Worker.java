@@ -26,7 +26,7 @@ abstract class Worker<T> {
   private static final long TURN_NANOS = 100_000L;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The number of turns that any other thread takes at most, one after the other. */
+  /** The most turns in a row that a thread takes in {@link #workOrWake}. */
   private static final int TURNS = 3;
 
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
@@ -77,8 +77,8 @@ abstract class Worker<T> {
   void idle() {}
 
   /**
-   * Called at the end of the thread, unless it failed itself. Called again for items that are put
-   * into the queue later, by the thread that puts them.
+   * Called when the thread ends, unless this worker's own work failed. Called again for items that
+   * are put into the queue later, by the thread that puts them.
    *
    * @param undone items that nobody will process; at the end of the thread there are none unless
    *     the node has failed

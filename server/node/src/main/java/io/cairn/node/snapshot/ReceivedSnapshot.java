@@ -161,7 +161,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Makes a complete copy of another store of this node, for a shard that it does not have yet.
+   * Creates a complete snapshot from a local store, for a shard that this node does not have yet.
    *
    * @param copy copies the store to a directory that does not exist, and returns its position
    */
@@ -188,7 +188,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
           log.startOffset() == position.appliedOffset()
               && log.endOffset() == position.appliedOffset();
       if (!isReset) {
-        // The note may become lower, after an operator forced another leader.
+        // The noted committed offset may decrease here, if an operator has forced another leader.
         directory.shards().note(shard, position.appliedOffset());
         log.reset(position.appliedOffset(), position.previousCrc(), position.previousEpoch());
       }

@@ -85,7 +85,10 @@ final class SnapshotCopy implements AutoCloseable {
     return new SnapshotChunks(directory, files, 0, 0);
   }
 
-  /** The rest of this copy, for a receiver that has a part of it; null if it has none. */
+  /**
+   * The rest of this copy, for a receiver that has a part of it; null if the request does not
+   * continue this copy.
+   */
   @Nullable SnapshotChunks restOrNull(FetchSnapshotRequest request) throws IOException {
     return request.getSnapshotId().equals(id)
         ? SnapshotChunks.restOrNull(directory, files, request.getFile(), request.getFileOffset())

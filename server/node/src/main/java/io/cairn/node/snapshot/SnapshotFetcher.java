@@ -48,8 +48,8 @@ public final class SnapshotFetcher implements AutoCloseable {
   private static final long AGAIN_MILLIS = 500;
 
   /**
-   * Longest wait for the next part of a copy. A source sends one copy after the other, so another
-   * one may be faster.
+   * Longest wait for the next part of a copy. A source sends only one copy at a time, so another
+   * source may answer sooner.
    */
   private static final long SILENCE_MILLIS = 60_000;
 
@@ -145,7 +145,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  /** Tries again while the disk is full, until the node stops. */
+  /** Reopens the shard. Retries while the disk is full, until the node stops. */
   private void reopen(int shard, boolean received) throws InterruptedException {
     boolean hasWarned = false;
     do {

@@ -65,7 +65,7 @@ class AddressesTest {
     }
   }
 
-  /** At first, each of the two gets an answer from the wrong one. */
+  /** At first, a call to the old address of either node reaches the other node. */
   @Test
   void twoNodesExchangeTheirAddressesWhileTheThirdRuns() {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {

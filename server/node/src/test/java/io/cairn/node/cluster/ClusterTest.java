@@ -389,7 +389,7 @@ class ClusterTest {
   @Test
   void aLeaderWhoseDiskIsFullHandsOver() throws Exception {
     long free = Files.getFileStore(directory).getUsableSpace();
-    assumeThat(free).isLessThan(1L << 39); // twice as much is allowed as a reserve
+    assumeThat(free).isLessThan(1L << 39); // so that 2 * free is a valid disk reserve
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
       CairnNode full = cluster.start(1, "log.disk-reserve", 2 * free + "B");
       cluster.start(2);

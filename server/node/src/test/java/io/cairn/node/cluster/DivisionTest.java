@@ -62,7 +62,7 @@ class DivisionTest {
         .collect(Collectors.joining(","));
   }
 
-  /** Has the shard of a key divided there, and waits until that is done. */
+  /** Divides the shard that contains this key at the key, and waits until that is done. */
   private static void divide(TestCluster cluster, String at) {
     Key key = Key.of(at.getBytes(UTF_8));
     int shard =
@@ -80,7 +80,7 @@ class DivisionTest {
                     .anyMatch(each -> each.start().equals(key)));
   }
 
-  /** Each writer counts in its own keys, reads them back, and adds to a number of all. */
+  /** Each writer counts up in its own keys, reads them back, and increments shared counters. */
   private static void write(
       DistributedKVStore store, int writer, AtomicInteger turns, AtomicBoolean end) {
     int[] written = new int[KEYS];
@@ -177,7 +177,7 @@ class DivisionTest {
     return LongStream.rangeClosed(1, last).boxed().toList();
   }
 
-  /** Its place is where the shard was divided, and it has not heard of that. */
+  /** The feed's cursor is at the offset where the shard was divided, but predates the division. */
   @Test
   void aFeedThatHadEverythingGetsTheChangesOfBothParts() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {

@@ -208,7 +208,7 @@ class MergeTest {
     }
   }
 
-  /** Raises a number, reads it back, and returns the last one. */
+  /** Keeps incrementing a number and reading it back. Returns the last value. */
   private static int count(DistributedKVStore store, AtomicBoolean end) {
     int number = 0;
     while (!end.get()) {

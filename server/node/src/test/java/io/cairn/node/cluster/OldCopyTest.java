@@ -34,7 +34,10 @@ class OldCopyTest {
         .untilAsserted(() -> assertThat(String.valueOf(node.failureOrNull())).contains(reason));
   }
 
-  /** The node has led since the copy was taken, so only it may know the rest of its epoch. */
+  /**
+   * The node was leader after the copy was taken, so it may be the only one with that epoch's last
+   * writes.
+   */
   @Test
   void anOldCopyOfTheLeaderEndsAndTheNewestDirectoryIsWelcome() throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {

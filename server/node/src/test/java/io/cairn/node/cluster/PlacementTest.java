@@ -144,7 +144,7 @@ class PlacementTest {
     }
   }
 
-  /** It would lose its data, which the cluster knows nothing about. */
+  /** If the node joined, it would lose its data, which the cluster knows nothing about. */
   @Test
   void aNodeWithDataOfItsOwnIsRefused() throws InterruptedException {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {

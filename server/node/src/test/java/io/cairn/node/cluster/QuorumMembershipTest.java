@@ -29,7 +29,7 @@ class QuorumMembershipTest {
 
   @TempDir Path directory;
 
-  /** The member may have voted, and its new disk does not know. */
+  /** The member may have voted, but its new disk has no record of that. */
   @Test
   void aMemberOfTheQuorumWhoseDirectoryIsWipedJoinsItAnewAndCountsAgain() throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {

@@ -95,7 +95,7 @@ class ReadinessTest {
     assertThat(problems(1, false, ClusterMetadata.empty(), 3)).isEmpty();
     assertThat(problems(1, false, ClusterMetadata.empty())).containsExactly(NOT_TAKEN_IN);
     assertThat(problems(2, true, metadata(true), 3)).isEmpty();
-    // After a stop of all nodes, a majority has to run, and one that was in sync.
+    // After a stop of all nodes, a majority has to run, and so does a replica that was in sync.
     assertThat(problems(3, true, metadata(true, shard(2, 1, 2, 3)), 2, 3)).isEmpty();
     assertThat(problems(3, true, metadata(true, shard(2, 1, 2, 3)), 3))
         .containsExactly(NOT_TAKEN_IN);

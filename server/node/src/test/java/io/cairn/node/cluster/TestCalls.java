@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Calls to the nodes of a test. They try at once, unlike {@code await} by default. */
+/** Calls to the nodes of a test. The first attempt skips the initial delay of {@code await}. */
 final class TestCalls {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -111,7 +111,10 @@ public final class TestCluster implements AutoCloseable {
     return directory.resolve("node-" + nodeId);
   }
 
-  /** Copies the data directory of a node, which may run. What it deletes meanwhile is left out. */
+  /**
+   * Copies the data directory of a node, which may run. Files that the node deletes meanwhile are
+   * skipped.
+   */
   Path copy(int nodeId) throws IOException {
     Path from = dataDirectory(nodeId);
     Path to = directory.resolve("copy-of-" + nodeId);

@@ -83,7 +83,10 @@ class TransactionsOverShardsTest {
     }
   }
 
-  /** Others may be faster again and again, until the client's deadline. */
+  /**
+   * Accepts only failures caused by contention: a transaction may keep losing to others until the
+   * client's deadline.
+   */
   private static void requireConflict(CairnException failed) {
     assertThat(failed.reason()).isIn(Failure.TRANSACTION_CONFLICT, Failure.TRANSACTION_PENDING);
   }
@@ -162,7 +165,7 @@ class TransactionsOverShardsTest {
     }
   }
 
-  /** Returns the number of seats before; 0 if others were faster again and again. */
+  /** Returns the number of seats that the scan found; 0 if the transaction kept conflicting. */
   private static int moveSeat(DistributedKVStore store) {
     try {
       return store.transact(

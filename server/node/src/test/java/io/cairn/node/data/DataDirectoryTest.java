@@ -120,8 +120,8 @@ class DataDirectoryTest {
   }
 
   /**
-   * For example, by another program in the same application server, or by the same one after a
-   * restart.
+   * Another class loader may belong to another program in the same application server, or to the
+   * same program after a restart.
    */
   @Test
   void norDoesASecondOpenByAnotherClassLoader() throws Exception {

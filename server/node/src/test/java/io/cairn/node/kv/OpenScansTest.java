@@ -51,12 +51,12 @@ class OpenScansTest {
     pass(1);
     first.onIdle();
     pass(1_000);
-    second.onIdle(); // still
+    second.onIdle(); // still idle, so its idle time is not reset
 
     take("third");
     assertThat(lost).containsExactly("second");
     assertThat(second.isLost()).isTrue();
-    second.giveBack(); // the third has it
+    second.giveBack(); // frees nothing: the third scan has its place
 
     take("fourth");
     assertThat(lost).containsExactly("second", "first");

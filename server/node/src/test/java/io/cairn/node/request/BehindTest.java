@@ -28,7 +28,7 @@ class BehindTest {
     assertThat(Checks.isBehind(KNOWN, List.of(), 0)).isFalse();
   }
 
-  /** Its log tells whether it has what the client has seen of the shard itself. */
+  /** For the key's own shard, the replica's log shows whether it has what the client has seen. */
   @Test
   void theShardOfTheKeyDoesNotCount() {
     assertThat(Checks.isBehind(KNOWN, List.of(seen(0, 6)), 0)).isFalse();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class HandOverTest {
-  private static final long FIRST = Long.MAX_VALUE - 10; // such a clock may pass its end
+  private static final long FIRST = Long.MAX_VALUE - 10; // System.nanoTime may overflow
   private static final long LATE = FIRST + HandOver.PATIENCE_NANOS;
 
   private final HandOver handOver = new HandOver();

@@ -203,7 +203,7 @@ class LogGroupTest {
             });
   }
 
-  /** Other logs would have to wait for it. */
+  /** In a group, the other logs would have to wait for the large record. */
   @Test
   void aLargeRecordIsLeftToTheLogsOwnThread() {
     writeAll(100); // each begins a file

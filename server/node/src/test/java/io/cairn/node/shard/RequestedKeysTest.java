@@ -22,7 +22,7 @@ class RequestedKeysTest {
     return Key.of(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A period in which these keys are requested. Returns what is known then. */
+  /** Runs one period in which these keys are requested. Returns the middle as known at its end. */
   private @Nullable Key period(int from, int to) {
     keys.look(1);
     for (int i = from; i < to; i++) {
@@ -43,7 +43,10 @@ class RequestedKeysTest {
     assertThat(keys.look(2)).as("in another epoch the keys may be others").isNull();
   }
 
-  /** Its middle lies before all that comes next, so a division would be of no use. */
+  /**
+   * With ascending keys, a period's middle lies before all later keys, so a division would be of no
+   * use.
+   */
   @Test
   void keysThatFollowEachOtherHaveNoMiddle() {
     assertThat(period(0, 2_000)).isNull();

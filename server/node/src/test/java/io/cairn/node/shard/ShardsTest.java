@@ -87,10 +87,7 @@ class ShardsTest {
             "Shard 0: its store is flushed again");
   }
 
-  /**
-   * Writes one after the other, each when the one before is confirmed. So nobody waits for the
-   * store.
-   */
+  /** Each write is sent when the previous one is confirmed, so nothing waits for the store. */
   @Test
   void smallWritesGoToTheStoreTogether() throws Exception {
     AtomicInteger batches = new AtomicInteger();
@@ -109,7 +106,7 @@ class ShardsTest {
     assertThat(batches).hasValueLessThan(writes / 2);
   }
 
-  /** The controller must not take the node for one with an unlimited disk. */
+  /** The controller must not assume that the node has an unlimited disk. */
   @Test
   void theFirstHeartbeatTellsTheSizeOfTheDisk() {
     Placement.Disk disk = new Placement.Disk(100, 40);
@@ -126,7 +123,7 @@ class ShardsTest {
     assertThat(first.disk()).isEqualTo(disk);
   }
 
-  /** An Error is one, too. */
+  /** The store is closed even if opening fails with an Error, not an exception. */
   @Test
   void whatFailsToOpenIsClosedAgain() {
     AtomicInteger closed = new AtomicInteger();
@@ -144,8 +141,8 @@ class ShardsTest {
   }
 
   /**
-   * A shard that was divided from another one long ago moves to this node, which holds that other
-   * one. That one has moved on, so the new replica is not made of it, and does not wait for it.
+   * Shard 1 was divided from shard 0 long ago, and now moves to this node, which holds shard 0.
+   * Shard 0 has moved on since, so the new replica neither copies it nor waits for it.
    */
   @Test
   void aReplicaThatMovesHereTakesNothingOfTheShardItWasDividedFrom() throws Exception {
@@ -171,7 +168,7 @@ class ShardsTest {
     }
   }
 
-  /** Its engines can also open shard 1. */
+  /** Opens shard 0, with engines that can also open shard 1. */
   private Shards openWithAnother() {
     return open(
         new TestEngines(directory.resolve("0"), new InMemoryStore()) {

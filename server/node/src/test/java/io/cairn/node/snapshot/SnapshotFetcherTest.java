@@ -60,7 +60,7 @@ class SnapshotFetcherTest {
         DataDirectory directory = directory();
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       opensOnAFullDisk.set(1);
-      fetcher.fetch(7); // the cluster does not have it, so nothing is copied
+      fetcher.fetch(7); // the cluster has no shard 7, so nothing is copied
 
       await().untilAsserted(() -> assertThat(reopened).containsExactly("7 false"));
       assertThat(directory.snapshot(7)).as("a directory needs space, too").doesNotExist();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Cairn with the defaults of its client, which finds the leader by itself. The variant "unary"
- * makes one gRPC call for each operation. Any other uses the client's default, a stream.
+ * makes one gRPC call for each operation. Any other variant uses the client's default, a stream.
  */
 public final class CairnTarget implements Target {
   private final CairnClient client;

@@ -23,14 +23,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd with the defaults of jetcd. Calls only the leader, as etcd's own benchmark does with {@code
- * --target-leader}, because a follower forwards writes and asks the leader before it reads. The
- * variant "all" uses all members, as a client must that should survive the loss of one.
+ * etcd with the defaults of jetcd. Calls only the leader, as etcd's own benchmark does with
+ * {@code --target-leader}, because a follower forwards writes and asks the leader before it reads.
+ * The variant "all" uses all members, which a client needs to survive the loss of a member.
  */
 public final class EtcdTarget implements Target {
   private static final long WAIT_SECONDS = 5;
 
-  /** All keys of the comparison begin with it. */
+  /** The prefix of all keys in the comparison's data sets. */
   private static final ByteSequence ALL_KEYS = ByteSequence.from(new byte[] {'0'});
 
   private final List<String> urls;

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Receives the end of an operation, exactly once. */
+/** Receives the outcome of an operation, exactly once. */
 public interface Answer {
   void succeeded();
 

@@ -10,8 +10,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process of one client. Runs the commands in the lines of its input and answers each with a
- * line that begins with {@link #MARK}. Ends when its input ends.
+ * The process of one client. Reads one command a line from its input, and answers each with a line
+ * that begins with {@link #MARK}. Ends when its input ends.
  */
 public final class Client {
   /** Marks an answer to a command, because libraries may print other lines. */

@@ -16,7 +16,10 @@ final class Failover {
   private static final long BEFORE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** Less than any client's own limit. At this number, the next put waits for an answer. */
+  /**
+   * The most puts in flight; the next put waits until one is answered. Lower than any client's own
+   * limit.
+   */
   private static final int MAX_UNDER_WAY = 4_000;
 
   private final Target target;

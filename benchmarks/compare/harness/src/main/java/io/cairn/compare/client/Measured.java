@@ -7,7 +7,7 @@ import java.util.Locale;
  *
  * @param operations number of operations answered in the window
  * @param p50Micros median latency in microseconds
- * @param failed operations since the load began, warm-up included
+ * @param failed failed operations since the load began, warm-up included
  */
 public record Measured(
     long operations, double seconds, double p50Micros, double p99Micros, long failed) {

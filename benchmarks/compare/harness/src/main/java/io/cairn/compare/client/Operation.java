@@ -11,16 +11,19 @@ public enum Operation {
   STRONG_PUT,
   /** Returns when the value is on the disk of the called node. */
   EVENTUAL_PUT,
-  /** A STRONG_PUT that happens only if the key has a certain value, which it has here. */
+  /**
+   * A STRONG_PUT that happens only if the key has a certain value. The benchmark always expects the
+   * right one.
+   */
   CONDITIONAL_PUT,
   /**
-   * Reads a key, and then does a STRONG_PUT if nobody has written the key since. Otherwise it begins
-   * again.
+   * Reads a key, and then does a STRONG_PUT if nobody has written the key since. Otherwise it
+   * retries.
    */
   TRANSACT,
   /**
-   * The same with two keys at once: the key, and its {@link #counterpart}. A store that divides its
-   * data has them in different parts.
+   * Like {@link #TRANSACT}, but with two keys: the key and its {@link #counterpart}. A sharded
+   * store has them in different shards.
    */
   TRANSFER,
   /** Adds 1 to a number, as safe as a STRONG_PUT. */
@@ -32,7 +35,7 @@ public enum Operation {
   /** A read of one node's data, which may be out of date. */
   EVENTUAL_GET;
 
-  /** All counterparts begin with it, and no other key. */
+  /** The first byte of every counterpart, and of no other key. */
   public static final char COUNTERPARTS = 'z';
 
   /** Returns the second key of a transfer. */
@@ -43,7 +46,7 @@ public enum Operation {
     return counterpart;
   }
 
-  /** Returns the key of the number that belongs to a key with a value. */
+  /** Returns the key of the counter that INCREMENT uses for a key of the data set. */
   public static byte[] counter(byte[] key) {
     byte[] counter = Arrays.copyOf(key, key.length + 1);
     counter[key.length] = 'n';

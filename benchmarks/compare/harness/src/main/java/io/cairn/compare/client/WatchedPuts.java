@@ -10,7 +10,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class WatchedPuts {
   private final Map<ByteBuffer, Queue<Answer>> waiting = new ConcurrentHashMap<>();
 
-  /** Returns a put that ends with its change, and fails as the given one does. */
+  /**
+   * Wraps a put so that it succeeds when the watch reports its change. It fails if the wrapped put
+   * fails.
+   */
   public Call call(Call put) {
     return (key, value, answer) -> {
       Queue<Answer> ofKey =

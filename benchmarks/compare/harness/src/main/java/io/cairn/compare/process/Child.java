@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A process that this one started. */
+/** A child process of the harness. */
 public final class Child {
   private static final int TAIL_LINES = 20;
 

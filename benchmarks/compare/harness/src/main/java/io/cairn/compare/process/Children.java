@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** All processes that this one started. They end with it, however it ends. */
+/**
+ * All child processes of the harness. Its shutdown hook kills them, also after a failure or Ctrl-C.
+ */
 public final class Children {
   private final List<Child> all = new ArrayList<>();
   private boolean closed;

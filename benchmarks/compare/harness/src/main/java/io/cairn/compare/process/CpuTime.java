@@ -13,7 +13,10 @@ public final class CpuTime {
   /** The value of {@code getconf CLK_TCK} on every Linux that runs Java. */
   private static final double TICKS_A_SECOND = 100;
 
-  /** Fields after the name, of proc(5): utime, stime, and those of children waited for. */
+  /**
+   * Index of utime among the fields after the process name; see proc(5). It is followed by stime
+   * and by the two times of waited-for children.
+   */
   private static final int FIRST_FIELD = 11;
 
   private static final int FIELDS = 4;

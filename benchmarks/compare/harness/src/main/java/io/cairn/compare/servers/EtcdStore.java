@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** etcd with its defaults. Its log is forced to disk before an entry counts. */
+/** etcd with its defaults. Its log is forced to disk before an entry is committed. */
 public record EtcdStore(Installation installation) implements Store {
 
   @Override

@@ -4,7 +4,7 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Sends all commands that were started since the last time, once the connection's thread has no
+ * Sends all commands that were started since the last flush, once the connection's thread has no
  * other work.
  */
 final class Flush {

@@ -23,7 +23,7 @@ final class WaitBatches<T> implements Call {
     RedisFuture<T> send(byte[] key, byte[] value);
   }
 
-  /** WAIT has no time limit with 0. */
+  /** The timeout that makes WAIT block indefinitely. */
   private static final long FOR_EVER = 0;
 
   private final RedisAsyncCommands<byte[], byte[]> commands;

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * RheaKV through its own client, which batches requests by default. With the variant "unbatched",
- * it sends each request by itself. Reads go to the leader, which is the default.
+ * it sends each request separately. Reads go to the leader, which is the default.
  */
 public final class RheaKvTarget implements Target {
   /** RheaKV's id for the only region of a cluster. */

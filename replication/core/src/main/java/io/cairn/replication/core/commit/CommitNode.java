@@ -8,8 +8,8 @@ import io.cairn.replication.core.transaction.TransactionId;
 import java.util.function.Consumer;
 
 /**
- * A node with its replica of one shard, as {@link Coordinator} and {@link Participant} need it. No
- * method waits. All answers come on the thread that calls these two.
+ * The view that {@link Coordinator} and {@link Participant} have of a node and its replica of one
+ * shard. No method blocks. All callbacks run on the thread that calls those two classes.
  */
 public interface CommitNode {
   ReplicaStatus status();
@@ -20,7 +20,7 @@ public interface CommitNode {
   void propose(Guard guard, Consumer<WriteResult> answer);
 
   /**
-   * Lets the leader of another shard call {@link Participant#end}. The message or its answer may
+   * Asks the leader of another shard to call {@link Participant#end}. The message or its answer may
    * get lost.
    */
   void end(int shard, TransactionId id, boolean commit, Runnable done);

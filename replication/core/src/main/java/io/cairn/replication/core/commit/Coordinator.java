@@ -15,14 +15,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Commits transactions over several shards, on the node that leads the deciding one.
+ * Commits transactions over several shards, on the node that leads the deciding shard.
  *
  * <ol>
  *   <li>Each other shard prepares its part: it checks the conditions, locks the keys and logs the
  *       writes.
  *   <li>When all are prepared, the deciding shard checks its own part and logs the decision with
- *       its own writes, in one record. Once that is committed, the transaction is.
- *   <li>The others hear the decision, write and unlock. Then it is forgotten.
+ *       its own writes, in one record. The transaction is committed once that record is.
+ *   <li>The other shards receive the decision, write their parts and unlock their keys. Then the
+ *       deciding shard forgets the decision.
  * </ol>
  *
  * <p>A decision can only be logged in the epoch of its {@link TransactionId}. So if it is missing
@@ -35,16 +36,16 @@ public final class Coordinator {
   public enum Vote {
     /** The part is committed in the shard's log, and its keys are locked. */
     PREPARED,
-    /** A condition is not met, which is certain. */
+    /** A condition is definitely not met. */
     NOT_MET,
     /** Somebody else has locked a key, or the shard does not serve. */
     REFUSED
   }
 
-  /** A transaction. No method waits. */
+  /** The steps of one transaction, as the caller implements them. No method blocks. */
   public interface Transaction {
 
-    /** Returns the other shards, with true for those in which it writes. */
+    /** Returns the other shards, each mapped to true if the transaction writes there. */
     Map<Integer, Boolean> others();
 
     /**
@@ -67,7 +68,7 @@ public final class Coordinator {
     void onGivenUp();
   }
 
-  /** Two seconds. */
+  /** How long to wait for the votes before giving up: two seconds. */
   private static final int PATIENCE_TICKS = 40;
 
   static final int REPEAT_TICKS = 4;
@@ -112,7 +113,10 @@ public final class Coordinator {
     this.node = node;
   }
 
-  /** Gives up at once if this node does not lead. Only the leader of an epoch may make its ids. */
+  /**
+   * Starts a transaction. Gives up at once if this node does not lead, because only the leader of
+   * an epoch may create ids in that epoch.
+   */
   public void begin(Transaction transaction) {
     long epoch = ledEpochOrNone();
     if (epoch == NONE) {
@@ -188,8 +192,8 @@ public final class Coordinator {
   }
 
   /**
-   * The proposal of {@link Transaction#decide} has its result. If that is a repetition of an
-   * earlier attempt, this one has written nothing.
+   * Handles the result of {@link Transaction#decide}. If the result is a duplicate, an earlier
+   * attempt has committed and this attempt has written nothing.
    */
   public void onDecided(TransactionId id, WriteResult result) {
     Run run = running.remove(id);
@@ -231,8 +235,8 @@ public final class Coordinator {
   }
 
   /**
-   * Tells all other shards of a decision, until each of them has committed its part. The decision
-   * is forgotten with a later tick, so that many need only one record.
+   * Sends a commit decision to the other shards, and repeats it until each has committed its part.
+   * A later tick forgets the decision, so that one record can forget many decisions.
    */
   private void end(TransactionId id, List<Integer> others) {
     Ending ending = new Ending(others);
@@ -284,7 +288,10 @@ public final class Coordinator {
     }
   }
 
-  /** Returns what became of a transaction of this shard, for another one that has prepared it. */
+  /**
+   * Returns the outcome of a transaction that this shard decides. Shards with a prepared part ask
+   * for it.
+   */
   public Outcome outcome(TransactionId id) {
     long epoch = ledEpochOrNone();
     if (epoch < id.epoch() || running.containsKey(id)) {

@@ -4,6 +4,6 @@ package io.cairn.replication.core.commit;
 public enum Outcome {
   COMMITTED,
   ABORTED,
-  /** Not decided, or not known where it was asked: ask again. */
+  /** Not decided yet, or the node that was asked does not know: ask again. */
   UNDECIDED
 }

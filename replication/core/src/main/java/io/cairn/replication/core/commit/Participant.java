@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Ends the parts that a shard has prepared for transactions of other shards, on the node that leads
- * it. If it hears nothing, it asks the deciding shard. So no part stays locked after a failover.
- * One thread at a time.
+ * Commits or aborts the parts that a shard has prepared for transactions of other shards. Runs on
+ * the shard's leader. If no decision arrives, it asks the deciding shard, so no part stays locked
+ * after a failover. One thread at a time.
  */
 public final class Participant {
   private final CommitNode node;
 
-  /** For how many ticks each prepared part has heard nothing. */
+  /** The number of ticks that each prepared part has waited for its decision. */
   private final Map<TransactionId, Integer> waiting = new TreeMap<>();
 
   public Participant(CommitNode node) {
@@ -28,9 +28,9 @@ public final class Participant {
   }
 
   /**
-   * Ends a part, or does nothing if it has ended.
+   * Commits or aborts a part. Does nothing if the part has already ended.
    *
-   * @param done runs when that is committed; not at all if this node cannot do it now
+   * @param done runs once the end is committed; never runs if this node cannot end the part now
    */
   public void end(TransactionId id, boolean commit, Runnable done) {
     OpenTransactions transactions = node.transactions();

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the epoch of the record before the offset; 0 at the start of the log
  * @param offset the feed has every change below it
- * @param copyFrom null if the feed has all of its keys. Otherwise it still copies the store, and
- *     has its keys below this one.
- * @param isBehindDivision true if the shard was divided at the offset, and the feed has another
- *     place for the keys that left it there. False if that was not checked yet.
+ * @param copyFrom null if the feed has all of its keys. Otherwise the feed is still copying the
+ *     store, and has copied the keys below this key.
+ * @param isBehindDivision true if the shard was divided at the offset, and the feed has a separate
+ *     position for the keys that moved to the new shard. False if that was not checked yet.
  */
 public record FeedPosition(
     long epoch, long offset, @Nullable Key copyFrom, boolean isBehindDivision) {
@@ -33,7 +33,7 @@ public record FeedPosition(
    * Returns why a feed cannot continue from here, or null if it can.
    *
    * @param history the epochs of the replica's log
-   * @param highWatermark the replica's, read before the history
+   * @param highWatermark the replica's high watermark, read before the history
    */
   @Nullable Obstacle obstacleOrNull(List<EpochStart> history, long highWatermark) {
     if (!history.isEmpty() && offset < history.get(0).startOffset()) {
@@ -57,8 +57,8 @@ public record FeedPosition(
     /** The feed has changes that an operator gave up when a leader was forced. */
     DIVERGED,
     /**
-     * The shard was divided at this position, and some of the keys belong to another one from here
-     * on.
+     * The shard was divided at this position, and some of the keys belong to another shard from
+     * here on.
      */
     DIVIDED,
     /**

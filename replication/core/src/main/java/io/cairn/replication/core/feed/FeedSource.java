@@ -6,8 +6,8 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * A replica as its feeds see it. When the replica is replaced by a copy of another one, another
- * source takes the place of this one. Any thread.
+ * A replica as its feeds see it. If a snapshot replaces the replica, a new source replaces this
+ * object. Any thread.
  */
 public interface FeedSource {
 

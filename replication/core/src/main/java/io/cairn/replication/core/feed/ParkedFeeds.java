@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The feeds of one shard. Those that have everything are parked. Each new record is then read once
- * for all of them, and wakes only the feeds whose keys it changes. The positions of the others move
- * on with it. So a thousand feeds that nothing concerns cost one look-up for each write.
+ * The feeds of one shard. Feeds that have caught up are parked. Each new record is then read once
+ * for all of them, and wakes only the feeds whose keys it changes. The positions of the other feeds
+ * advance past the record. So a thousand unaffected feeds cost only one lookup for each write.
  *
  * <p>While a feed is parked, nobody else may use it. The caller's lock protects this object and all
  * parked feeds.
@@ -36,7 +36,7 @@ public final class ParkedFeeds {
 
   private int parked;
 
-  // Everything below was compared with the parked feeds
+  // The log was compared with the parked feeds up to this epoch and offset
   private long epoch;
   private long offset;
 
@@ -118,8 +118,7 @@ public final class ParkedFeeds {
   /**
    * Parks a feed that has caught up.
    *
-   * @param woken takes feeds that have to continue by themselves, because their replica was
-   *     replaced
+   * @param woken receives the feeds that are unparked because their replica was replaced
    * @return false if there is more for the feed already: it must advance again
    */
   public boolean park(ShardFeed feed, Consumer<ShardFeed> woken) {
@@ -149,7 +148,7 @@ public final class ParkedFeeds {
   }
 
   /**
-   * Reads what is committed and was not read yet.
+   * Reads the newly committed records, and wakes the feeds that they affect.
    *
    * @param woken takes the feeds that have to advance
    */
@@ -167,7 +166,7 @@ public final class ParkedFeeds {
         offset = record.endOffset();
       }
     } catch (ReplicaLog.OffsetOutOfRangeException gone) {
-      wakeAll(woken); // each finds out what has happened
+      wakeAll(woken); // each feed finds the cause when it advances
     }
     if (parked == 0) {
       release();
@@ -236,7 +235,7 @@ public final class ParkedFeeds {
     }
   }
 
-  /** The feed continues with the record that is being compared. */
+  /** Unparks a feed. It continues with the record that is being compared. */
   private void unpark(ShardFeed feed) {
     feed.skipTo(epoch, offset);
     feed.parked = false;

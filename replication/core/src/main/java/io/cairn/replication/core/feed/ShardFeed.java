@@ -13,18 +13,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one subscription the committed changes of its keys in one shard, each once, in the order of
- * the log. It reads them from the log, so one that is slow costs nothing.
+ * the log. It reads them from the log, so a slow subscriber costs nothing.
  *
  * <p>A feed can begin with the entries of the store. It copies them in slices, in key order. Each
- * slice comes from a snapshot of its own. Before it, the feed gets the changes since the last slice
- * for the keys that it has. So one position is enough, and no snapshot stays open.
+ * slice comes from a snapshot of its own. Before each slice, the feed sends the changes since the
+ * previous slice, for the keys that it has already copied. So one position is enough, and no
+ * snapshot stays open.
  *
  * <p>Checks F1: it sends nothing that is not committed. Checks F2: its position covers exactly what
  * it has sent, after each call and also after an exception. One thread at a time.
  */
 public final class ShardFeed {
 
-  /** Takes what a feed sends. */
+  /** Receives the changes and entries that a feed sends. */
   public interface Sink {
 
     /** True if the sink cannot take more now. */
@@ -33,7 +34,7 @@ public final class ShardFeed {
     /**
      * Takes a put, a delete or a range delete.
      *
-     * @param change stands on the operation, and moves on after the call
+     * @param change positioned at the operation; valid only during the call
      * @param modifiedMillis milliseconds since 1970 on the leader's clock
      */
     void change(OperationCursor change, long modifiedMillis);
@@ -41,7 +42,7 @@ public final class ShardFeed {
     /**
      * Takes an entry of the store.
      *
-     * @param copy stands on the entry, and moves on after the call
+     * @param copy positioned at the entry; valid only during the call
      */
     void entry(FeedSource.Copy copy);
   }
@@ -50,9 +51,9 @@ public final class ShardFeed {
   public enum Progress {
     /** There is more to send at once. */
     MORE,
-    /** It has everything that is committed. It can be parked: {@link ParkedFeeds}. */
+    /** The feed has sent everything that is committed, and can be parked: {@link ParkedFeeds}. */
     CAUGHT_UP,
-    /** It cannot continue here, or not yet: {@link #obstacleOrNull}. */
+    /** The feed cannot continue on this replica, at least for now: {@link #obstacleOrNull}. */
     STOPPED
   }
 
@@ -80,7 +81,7 @@ public final class ShardFeed {
 
   private final OperationCursor operation = new OperationCursor();
 
-  /** True if the cursor stands on an operation that was not sent or skipped yet. */
+  /** True if the cursor is at an operation that was not sent or skipped yet. */
   private boolean isAtOperation;
 
   /**
@@ -146,8 +147,8 @@ public final class ShardFeed {
   /**
    * Sends what comes next, until the sink is full or there is no more.
    *
-   * @throws RuntimeException what the log or the store throws. The sink may have taken something
-   *     before; the position covers it.
+   * @throws RuntimeException if the log or the store throws it. The position covers whatever the
+   *     sink received before the exception.
    */
   public Progress advance(FeedSource replica, Sink sink) {
     obstacle = null;
@@ -246,7 +247,7 @@ public final class ShardFeed {
 
   /**
    * Sends the rest of the record. Returns false if the sink is full before its end. A transaction
-   * comes whole, even if the sink gets too full.
+   * is always sent whole, even if that overfills the sink.
    */
   private boolean send(LogRecord current, Sink sink) {
     boolean inTransaction = false;
@@ -269,7 +270,10 @@ public final class ShardFeed {
     return true;
   }
 
-  /** True if the operation changes a key that the feed has, or will not copy. */
+  /**
+   * True if the operation changes one of the feed's keys. Keys that are yet to be copied do not
+   * count.
+   */
   private boolean concerns(OperationCursor change) {
     Key copied = copyFrom;
     if (copied != null) {
@@ -281,7 +285,10 @@ public final class ShardFeed {
     return keys.isChangedBy(change);
   }
 
-  /** Everything up to here was compared with the feed's keys, and none of it concerns them. */
+  /**
+   * Moves the position forward. The caller has checked that no skipped operation changes the feed's
+   * keys.
+   */
   void skipTo(long newEpoch, long newOffset) {
     if (newOffset > offset) {
       epoch = newEpoch;

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * The epochs of a log's records, from its start to its end. Two replicas compare their histories to
- * find where their logs part (KIP-101, KIP-279).
+ * find where their logs diverge (KIP-101, KIP-279).
  *
  * <p>An epoch lasts until the next one starts, the last one until the log end. If records before
  * the log start were deleted, the first entry is the epoch of the last one among them.
@@ -81,7 +81,7 @@ public final class EpochHistory {
    * log.
    *
    * @param history as {@link ReplicaLog#epochHistory} returns it
-   * @param offset not below the log's start, and not behind its end
+   * @param offset not below the log's start, and not beyond its end
    */
   public static long epochBefore(List<EpochStart> history, long offset) {
     int i = history.size() - 1;
@@ -92,7 +92,7 @@ public final class EpochHistory {
   }
 
   /**
-   * The offset where two logs part. Below it they are the same.
+   * The offset where two logs diverge. Below it they are the same.
    *
    * @param exists false if they have no epoch in common
    */

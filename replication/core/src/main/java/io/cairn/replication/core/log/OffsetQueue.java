@@ -7,8 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of items that wait until some end has passed their offsets. They are added in the order
- * of their offsets. An element costs no allocation, because the queue is a ring that grows.
+ * A queue of items that wait until an end offset, such as the high watermark, has passed their
+ * offsets. They are added in the order of their offsets. An element costs no allocation, because
+ * the queue is a ring that grows.
  */
 public final class OffsetQueue<T> {
   private static final int FIRST_CAPACITY = 64;
@@ -22,7 +23,7 @@ public final class OffsetQueue<T> {
     return size;
   }
 
-  /** The offset must not be below that of the last item. */
+  /** Appends an item. Its offset must not be below that of the last item. */
   public void add(long offset, T item) {
     if (size == offsets.length) {
       grow();

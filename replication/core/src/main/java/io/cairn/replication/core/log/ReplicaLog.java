@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The log of one replica: records in the order of their offsets. It knows which of them are on
- * disk, where a power cut cannot take them away. Each record continues the one before it: it begins
- * at its end, has its CRC as previous CRC, and has the same epoch or a newer one (I7).
+ * disk, where a power cut cannot take them away. Each record continues the one before it: it starts
+ * at that record's end offset, stores that record's CRC as its previous CRC, and has the same epoch
+ * or a newer one (I7).
  *
  * <p>Only the log thread calls {@link #append}, {@link #force}, {@link #truncate}, {@link #trim},
  * {@link #reset}, {@link #abandon} and {@link #close}. Any thread may call the other methods.
@@ -67,8 +68,8 @@ public interface ReplicaLog extends AutoCloseable {
   void append(LogRecord record);
 
   /**
-   * Returns false if it takes a while to append the record, because it begins a new file. Only for
-   * the thread that appends.
+   * True if appending the record is fast. It is slow if the record starts a new file. Only for the
+   * thread that appends.
    */
   default boolean isQuick(LogRecord record) {
     return true;
@@ -88,7 +89,7 @@ public interface ReplicaLog extends AutoCloseable {
 
   /**
    * Deletes every record. The log is then empty and begins at this offset, as if all before had
-   * been trimmed. For a replica whose store is a copy of another one. Durable when the method
+   * been trimmed. Used when a snapshot has replaced the replica's store. Durable when the method
    * returns; after a crash before that, there is the old log or the new one, never a mixture.
    *
    * @param previousCrc the CRC of the record before the offset; 0 if the offset is 0
@@ -100,8 +101,8 @@ public interface ReplicaLog extends AutoCloseable {
   void trim(long beforeOffset);
 
   /**
-   * Gives back the space that was reserved for records to come, because there may be none for long.
-   * The next append takes some milliseconds longer.
+   * Releases the space that was reserved for future records, because the log may stay idle for a
+   * long time. The next append takes some milliseconds longer.
    */
   default void rest() {}
 

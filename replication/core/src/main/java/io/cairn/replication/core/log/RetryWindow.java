@@ -14,15 +14,16 @@ import java.util.Arrays;
  * the write is certainly new.
  *
  * <p>The write ids are in a ring, by offset. A hash table (open addressing, at most half full) has
- * their positions in the ring. An operation costs no allocation. Most of its time are cache misses,
- * so consecutive writes of a client are neighbours in the table. A slot also has a part of the
- * hash, which is mostly enough to exclude another write without a look into the ring.
+ * their positions in the ring. An operation costs no allocation. Cache misses dominate the cost, so
+ * consecutive writes of a client are neighbours in the table. A slot also holds part of the hash,
+ * which usually rules out other writes without reading the ring.
  */
 public final class RetryWindow {
   private static final long FREE = -1;
 
   /**
-   * The low bits of a sequence. Writes that differ only in them share a cache line of the table.
+   * The number of low bits of a sequence that select a slot within a cache line. Writes that differ
+   * only in these bits share a cache line of the table.
    */
   private static final int STRETCH_BITS = 3;
 
@@ -196,7 +197,10 @@ public final class RetryWindow {
     startPosition = startPosition + 1 == size ? 0 : startPosition + 1;
   }
 
-  /** Closes the gap, so that a search from its home slot still finds every other entry. */
+  /**
+   * Removes an entry and closes the gap, so that every other entry can still be found from its home
+   * slot.
+   */
   private void removeFromTable(int position) {
     int mask = table.length - 1;
     int gap = hash(clientIds[position], sequences[position]) & mask;
@@ -228,8 +232,8 @@ public final class RetryWindow {
   }
 
   /**
-   * The lower bits are the home slot. Its lowest ones count with the sequence, so that consecutive
-   * writes are neighbours.
+   * Hashes a write id. The lower bits select the home slot. The lowest of them increase with the
+   * sequence, so that consecutive writes are neighbours.
    */
   private static int hash(long clientId, long sequence) {
     long stretch =

@@ -8,7 +8,10 @@ public sealed interface ChangeResult {
   /** Calls the consumer for this kind of result. */
   void handTo(Consumer<Applied> ifApplied, Consumer<Refused> ifRefused);
 
-  /** The metadata as it is now. It is the same as before if there was nothing to change. */
+  /**
+   * The change was accepted. Holds the resulting metadata, which is the same as before if there was
+   * nothing to change.
+   */
   record Applied(ClusterMetadata metadata) implements ChangeResult {
     @Override
     public void handTo(Consumer<Applied> ifApplied, Consumer<Refused> ifRefused) {
@@ -51,7 +54,7 @@ public sealed interface ChangeResult {
     NEEDLESS_DATA_LOSS,
     /** The node is running, or still holds a shard. */
     NODE_IN_USE,
-    /** Another process has the node's place, and runs. */
+    /** Another process is already running as this node. */
     NODE_RUNS,
     /** The node has data that this cluster has never known. */
     UNKNOWN_DATA,

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * @param settings the settings of the whole cluster
  * @param nodes by their ids
  * @param shards by their numbers
- * @param forgotten ids of the nodes that an operator had the cluster forget, and that have not come
- *     back. The controller also takes them out of the metadata quorum.
- * @param former what is left of shards that are gone
+ * @param forgotten ids of the nodes that an operator has removed with the forget command, and that
+ *     have not come back. The controller also takes them out of the metadata quorum.
+ * @param former information about shards that were merged into others
  */
 public record ClusterMetadata(
     long version,
@@ -110,7 +110,7 @@ public record ClusterMetadata(
     return shards.values().stream().sorted(Comparator.comparing(ShardMetadata::start)).toList();
   }
 
-  /** Returns the first key after those of a shard; empty if it has the last ones. */
+  /** Returns the exclusive end of a shard's key range; empty for the last shard. */
   public Key endOf(ShardMetadata shard) {
     return shards.values().stream()
         .map(ShardMetadata::start)
@@ -134,12 +134,18 @@ public record ClusterMetadata(
     return shard >= 0 && shard < former.numbers() && !shards.containsKey(shard);
   }
 
-  /** Counts the divisions and merges, beginning with the number of the first shards. */
+  /**
+   * Returns a counter that starts at the initial number of shards, and grows by one with each
+   * division or merge.
+   */
   public int keyChanges() {
     return 2 * nextNumber() - shards.size();
   }
 
-  /** Returns the neighbour of a plan, or null if it has no leader in the epoch of the plan. */
+  /**
+   * Returns the neighbour that a merge plan targets, or null if it has no leader in the epoch of
+   * the plan.
+   */
   public @Nullable ShardMetadata heirOrNull(ShardKeys.MergePlan plan) {
     ShardMetadata heir = shards.get(plan.into());
     return heir != null && heir.hasLeader() && heir.epoch() == plan.intoEpoch() ? heir : null;
@@ -158,7 +164,7 @@ public record ClusterMetadata(
         && heir.isr().size() >= minInsyncReplicas(heir.replicas().size());
   }
 
-  /** True if one of the two shards begins where the other one ends. */
+  /** True if the key ranges of the two shards are adjacent. */
   boolean areNeighbours(int one, int other) {
     List<Integer> inOrder = shardsByKey().stream().map(ShardMetadata::shard).toList();
     int first = inOrder.indexOf(one);
@@ -170,7 +176,8 @@ public record ClusterMetadata(
    * Returns the keys that a shard had at a place in its log.
    *
    * @param epoch the epoch of the record before the offset
-   * @param isBehindDivision true if a division at this very offset has come before
+   * @param isBehindDivision true for the keys after a division at exactly this offset, false for
+   *     the keys before it
    */
   public KeySelection keysAt(int shard, long epoch, long offset, boolean isBehindDivision) {
     return keysAt(shard, epoch, isBehindDivision ? offset + 1 : offset);
@@ -182,7 +189,8 @@ public record ClusterMetadata(
   }
 
   /**
-   * Returns the shards that were divided from one at this offset, also if they were merged since.
+   * Returns the shards that were divided from the given shard at this offset, including those that
+   * were merged since.
    */
   public List<Integer> dividedAt(int shard, long offset) {
     SortedMap<Integer, ShardKeys.@Nullable Origin> origins = new TreeMap<>();
@@ -202,7 +210,10 @@ public record ClusterMetadata(
    */
   private record KeyChange(long time, boolean got, KeySelection keys) {}
 
-  /** Begins with the keys that the shard has now, or had last, and goes back in time. */
+  /**
+   * Starts with the shard's latest keys, and undoes the divisions and merges since the position,
+   * newest first.
+   */
   private KeySelection keysAt(int shard, long epoch, long offset) {
     List<KeyChange> since = new ArrayList<>();
     for (ShardMetadata part : shards.values()) {
@@ -229,8 +240,8 @@ public record ClusterMetadata(
   }
 
   /**
-   * Adds a division. It comes after the last record of its epoch, while a merge comes with the
-   * first.
+   * Adds a division to the list. Within an epoch, a division is ordered after the last record, and
+   * a merge at the first record.
    */
   private void addDivision(
       int part, ShardKeys.@Nullable Origin origin, int from, long offset, List<KeyChange> since) {
@@ -254,8 +265,8 @@ public record ClusterMetadata(
 
   /**
    * Returns the factor for the timeouts of a failover: 1, and 1 more for each 50 replicas on a
-   * node, up to 8. Moving hundreds of leaders keeps all nodes so busy that one wrong guess would
-   * lead to the next.
+   * node, up to 8. Moving hundreds of leaders keeps all nodes so busy that one falsely detected
+   * failure would cause the next.
    */
   public int patience() {
     int replicas = shards.values().stream().mapToInt(shard -> shard.replicas().size()).sum();
@@ -315,8 +326,9 @@ public record ClusterMetadata(
   }
 
   /**
-   * True if a replica may get this version while its node still opens or deletes other shards: no
-   * keys have changed their shard, and the replica itself neither comes nor goes.
+   * True if a replica may receive this version while its node is still opening or deleting other
+   * shards. That requires that no keys have moved between shards, and that this replica is neither
+   * added nor removed.
    *
    * @param told the version that all replicas of the node have got
    * @param adopting the version for which the node opens or deletes shards
@@ -348,7 +360,7 @@ public record ClusterMetadata(
         after.version());
   }
 
-  // For the rules
+  // Helpers for the changes
 
   ClusterMetadata withNode(NodeMetadata node) {
     SortedMap<Integer, NodeMetadata> changed = new TreeMap<>(nodes);
@@ -373,9 +385,9 @@ public record ClusterMetadata(
   }
 
   /**
-   * Changes the plans of a shard. If that takes back a merge, the neighbour begins a new epoch,
-   * whose first record drops the keys that were copied. So it gets at most one copy of a shard in
-   * an epoch.
+   * Changes the plans of a shard. If that cancels a merge, the neighbour starts a new epoch, whose
+   * first record drops the copied keys. So the neighbour receives at most one copy of a shard in
+   * each epoch.
    */
   ClusterMetadata withPlans(ShardMetadata shard, ShardKeys keys) {
     ClusterMetadata changed = withShard(shard.withKeys(keys));
@@ -384,7 +396,7 @@ public record ClusterMetadata(
     return heir == null ? changed : changed.withShard(heir.withLeader(heir.leader()));
   }
 
-  /** Ends a shard. Its neighbour has the keys from the next epoch on. */
+  /** Removes a merged shard. Its neighbour owns the keys from the neighbour's next epoch on. */
   ClusterMetadata withMerged(ShardMetadata shard, int into, long lastEpoch, long endOffset) {
     ShardMetadata heir = Invariant.checkPresent(shards.get(into), "a neighbour is a shard");
     MergedShard gone =
@@ -446,10 +458,10 @@ public record ClusterMetadata(
   }
 
   /**
-   * True if a shard without a leader can have one at once. One in-sync replica that has not
-   * restarted is enough. A restarted one may run on an old copy of its disk. So if all have
-   * restarted, the ends of all their logs must be known, or those of a majority of the replicas:
-   * then the longest log is among them.
+   * True if a leader can be elected at once for a shard that has none. One in-sync replica that has
+   * not restarted is enough. A restarted one may run on an old copy of its disk. So if all have
+   * restarted, the log ends of all in-sync replicas, or of a majority of the replicas, must be
+   * known. Then the longest log is among the known ones.
    */
   boolean canElect(ShardMetadata shard, List<LogEnd> known) {
     if (hasCheckedToElect(shard)) {
@@ -474,8 +486,8 @@ public record ClusterMetadata(
   }
 
   /**
-   * Elects a leader if {@link #canElect}, else returns the shard without one. The controller elects
-   * one later.
+   * Elects a leader if {@link #canElect} allows it. Otherwise returns the shard unchanged, and the
+   * controller elects a leader later.
    */
   ShardMetadata maybeElect(ShardMetadata shard, List<LogEnd> known) {
     return canElect(shard, known) ? elect(shard, known) : shard;
@@ -484,7 +496,7 @@ public record ClusterMetadata(
   /**
    * Elects the running in-sync replica with the longest known log, or the first of them if several
    * are equal. A replica that has restarted since a leader saw its log is elected only if there is
-   * no other. Without any, the shard stays without a leader.
+   * no other. If no in-sync replica runs, the shard stays without a leader.
    */
   ShardMetadata elect(ShardMetadata shard, List<LogEnd> known) {
     IsrMember best = null;

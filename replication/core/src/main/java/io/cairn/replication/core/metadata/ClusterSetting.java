@@ -50,7 +50,7 @@ public enum ClusterSetting {
     }
   },
 
-  /** How long a node may be away until others get its replicas; 0 for 10 minutes. */
+  /** How long a node may be away before its replicas move to other nodes; 0 for 10 minutes. */
   REPAIR_AFTER(5, "repair-after", Unit.MILLIS, 7 * 24 * 3_600_000) {
     @Override
     public String sentence(int value) {

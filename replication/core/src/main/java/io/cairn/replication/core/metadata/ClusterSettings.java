@@ -9,7 +9,7 @@ import java.util.Map;
  * The values of all {@linkplain ClusterSetting settings}; immutable.
  *
  * @param values all but the read lease; a setting that is absent has its default, 0
- * @param readLease kept apart, because its longest value counts too
+ * @param readLease stored separately, because it also records the longest lease ever set
  */
 public record ClusterSettings(Map<ClusterSetting, Integer> values, ReadLease readLease) {
   public static final ClusterSettings DEFAULTS = new ClusterSettings(Map.of(), ReadLease.NONE);

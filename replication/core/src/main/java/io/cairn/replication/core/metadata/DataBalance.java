@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the move of a replica that makes the disks of the nodes most equally full. */
+/** Finds the replica move that best evens out the disk usage of the nodes. */
 final class DataBalance {
   record Move(ShardMetadata shard, int from, int to, double worth) {}
 
@@ -18,7 +18,7 @@ final class DataBalance {
   }
 
   /**
-   * Returns null if no move is worth it.
+   * Returns the best move, or null if no move is worthwhile.
    *
    * @param maxFill the share of its disk that the receiver may have filled afterwards
    */
@@ -41,7 +41,10 @@ final class DataBalance {
     return best;
   }
 
-  /** Returns the first node that can have the replica of another one, and keeps as many zones. */
+  /**
+   * Returns the emptiest node that can take the replica from a fuller node without reducing the
+   * shard's number of zones, or null.
+   */
   private @Nullable Integer emptierOrNull(
       ShardMetadata shard, int from, List<Integer> emptiestFirst, double maxFill) {
     for (int to : emptiestFirst) {
@@ -59,8 +62,8 @@ final class DataBalance {
   }
 
   /**
-   * Returns how much a move lowers the sum of (data of a node)² / (size of its disk), for each
-   * byte. A margin keeps small changes of size from moving a replica back.
+   * Returns how much a move lowers the sum of (data of a node)² / (size of its disk), per byte
+   * moved. A margin keeps small changes of size from moving a replica back.
    */
   private double worth(ShardMetadata shard, int from, int to) {
     double fromSize = layout.size(from);

@@ -19,11 +19,12 @@ import java.util.stream.Stream;
  * wrong one costs an election, but never data. Reports about processes that are not registered are
  * ignored.
  *
- * <p>Every node that may become the controller has a detector and tells it what it hears. Time is
- * in ticks, and passes only while this node is the controller. Not thread-safe.
+ * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
+ * hints that it receives. Time is in ticks, and passes only while this node is the controller. Not
+ * thread-safe.
  */
 public final class FailureDetector {
-  /** How long to wait for in-sync replicas that do not run, in timeouts. */
+  /** How long to wait for in-sync replicas that are down, in multiples of the failure timeout. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
   /** The number of failure timeouts for which other messages may replace heartbeats. */
@@ -46,10 +47,10 @@ public final class FailureDetector {
 
   /**
    * @param timeoutTicks a silent process counts as failed after this time
-   * @param hintTicks the same after a node has reported that the process may have failed; not more
-   *     than {@code timeoutTicks}. If all other nodes report it, and there are at least two, the
-   *     process counts as failed with the next tick. One broken connection may be the network's
-   *     fault, but hardly all at once.
+   * @param hintTicks the timeout after a hint, which is a node's report that the process may have
+   *     failed; not more than {@code timeoutTicks}. If all other nodes report it, and there are at
+   *     least two, the process counts as failed with the next tick. One broken connection may be
+   *     the network's fault, but hardly all at once.
    */
   public FailureDetector(int timeoutTicks, int hintTicks) {
     Invariant.check(
@@ -63,7 +64,7 @@ public final class FailureDetector {
   }
 
   /**
-   * This node became the controller. The time of all processes starts anew. Earlier hints remain,
+   * This node became the controller. The timeouts of all processes restart. Earlier hints remain,
    * and count from now, because their processes have been silent since.
    */
   public void onController(ClusterMetadata newest) {
@@ -90,8 +91,8 @@ public final class FailureDetector {
   /**
    * A process has sent a heartbeat.
    *
-   * @param ready true if its logs are recovered and it has the metadata. False from a process that
-   *     is about to stop, so that a controller that does not know of it makes no leader of it
+   * @param ready true if its logs are recovered and it has the metadata. A process that is about to
+   *     stop sends false, so that a controller that is unaware of the shutdown does not elect it
    *     again.
    * @param ends the ends of its logs
    */
@@ -109,7 +110,7 @@ public final class FailureDetector {
    *
    * <p>Call it at most once a tick for each process.
    *
-   * @return true if it counts
+   * @return true if the message was accepted in place of a heartbeat
    */
   public boolean onSignOfLife(ProcessId from) {
     WatchedProcess process = processes.get(from.nodeId());
@@ -146,7 +147,7 @@ public final class FailureDetector {
     }
   }
 
-  /** The process has said that it stops. It does not come back, only a new process can. */
+  /** The process has announced its shutdown. Only a new process can bring the node back. */
   public void onLeaving(int nodeId, UUID storeId, long incarnation) {
     WatchedProcess process = processes.get(nodeId);
     if (process != null && process.is(storeId, incarnation)) {
@@ -156,8 +157,8 @@ public final class FailureDetector {
 
   /**
    * Returns the node that should stand for election at once, because all others have lost the
-   * controller. It is a single one, or candidates would take votes from each other. Works without
-   * ticks.
+   * controller. Only one node is chosen, because several candidates would split the vote. Works
+   * without ticks.
    *
    * @param controller the controller, or {@link NodeMetadata#NONE}
    * @param members the members of the metadata quorum
@@ -186,7 +187,7 @@ public final class FailureDetector {
    * again after a while.
    *
    * <p>If many ticks have passed at once, this process itself was paused. It cannot know who was
-   * silent, so the time of all processes starts anew.
+   * silent, so the timeouts of all processes restart.
    */
   public List<MetadataChange> tick(int elapsedTicks) {
     Invariant.check(elapsedTicks > 0, "at least one tick has passed", elapsedTicks);
@@ -218,8 +219,8 @@ public final class FailureDetector {
 
   /**
    * Elects a leader once enough in-sync replicas run, or after a long wait. After a power cut of
-   * all nodes they come back one by one. The first one may run on an old copy of its disk, which
-   * only the longer logs of the others show.
+   * all nodes they come back one by one. The first node may run on an old copy of its disk, and
+   * only the longer logs of the others reveal that.
    */
   private void maybeElect(ShardMetadata shard, List<IsrChange.Elect> elections) {
     if (shard.hasLeader() || shard.isr().stream().noneMatch(metadata::isElectable)) {
@@ -264,7 +265,10 @@ public final class FailureDetector {
                     new IsrChange.Transfer(shard.shard(), shard.epoch(), target.node.nodeId())));
   }
 
-  /** Leaves out nodes that may have failed, so that none of them is elected. */
+  /**
+   * Returns the reported log ends. Leaves out nodes that may have failed, so that none of them is
+   * elected.
+   */
   private List<LogEnd> knownEnds() {
     return processes.values().stream()
         .filter(process -> !process.isInDoubt())
@@ -288,7 +292,7 @@ public final class FailureDetector {
     /** The tick of the first hint. */
     private long hintedAt;
 
-    /** From its last heartbeat. */
+    /** True if the last heartbeat reported the process as ready. */
     private boolean ready;
 
     private boolean leaving;

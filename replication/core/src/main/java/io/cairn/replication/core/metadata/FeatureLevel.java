@@ -13,7 +13,7 @@ import java.util.Collection;
  *
  * <p>A {@linkplain Release release} knows two neighbouring levels, so that nodes of two releases
  * work side by side during an upgrade. The level rises when all nodes know the next one, and never
- * falls. (Kafka has the same in {@code metadata.version}, CockroachDB in its cluster version.)
+ * falls. (Compare Kafka's {@code metadata.version} and CockroachDB's cluster version.)
  */
 public final class FeatureLevel {
   /** The level of a cluster that has no node yet. */

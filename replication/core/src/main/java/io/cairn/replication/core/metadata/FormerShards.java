@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * The shards that are gone, because they were merged with a neighbour. Change feeds and
  * transactions may still ask for them.
  *
- * @param numbers every number below this one was given to a shard, and no other gets it. 0 if no
- *     shard was ever merged.
- * @param merged the newest of these shards, the oldest first
+ * @param numbers every number below this one has been given to a shard, and is never reused. 0 if
+ *     no shard was ever merged.
+ * @param merged the most recently merged shards, oldest first
  */
 public record FormerShards(int numbers, List<MergedShard> merged) {
   public static final FormerShards NONE = new FormerShards(0, List.of());
@@ -22,7 +22,10 @@ public record FormerShards(int numbers, List<MergedShard> merged) {
     merged = List.copyOf(merged);
   }
 
-  /** Returns null if the shard was never merged, or so long ago that nobody remembers it. */
+  /**
+   * Returns null if the shard was never merged, or was merged so long ago that its entry has been
+   * dropped.
+   */
   public @Nullable MergedShard mergedOrNull(int shard) {
     return merged.stream().filter(each -> each.shard() == shard).findFirst().orElse(null);
   }

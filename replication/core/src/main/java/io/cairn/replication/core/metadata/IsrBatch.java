@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Changes of several shards as one. When a node fails or comes back, each of its shards needs one.
- * Each is accepted or refused by itself, and its proposer sees the result in the metadata. At most
- * one counts for each shard.
+ * ISR changes and elections of several shards, proposed together. When a node fails or comes back,
+ * each of its shards needs such a change. Each change is accepted or refused independently, and its
+ * proposer sees the result in the metadata. At most one is applied to each shard.
  */
 public record IsrBatch(List<IsrChange.AlterIsr> changes, List<IsrChange.Elect> elections)
     implements MetadataChange {

@@ -35,12 +35,13 @@ public sealed interface IsrChange extends MetadataChange {
   /**
    * The leader names its in-sync replicas. This is a compare-and-set on epoch and version.
    *
-   * <p>No other change lets a replica come in while the epoch lasts: {@link
+   * <p>No other change adds a replica to the ISR within an epoch: {@link
    * ReplicaChange.RemoveReplica} only takes one out, and {@link ForceLeader} begins another epoch.
    * So the members that a leader counts always include those of the agreed ISR.
    *
-   * <p>A learner that comes in becomes a replica, and the one that it replaces leaves. The change
-   * is refused if that one is in sync, and too few for a STRONG write would be left without it.
+   * <p>A learner that enters the ISR becomes a replica, and the replica that it replaces is
+   * removed. The change is refused if the replaced replica is in sync, and too few in-sync replicas
+   * for a STRONG write would remain.
    *
    * <p>Naming the same ISR again counts as a change. After it no earlier proposal can be accepted,
    * so the leader need not count their members any longer. It also records that the leader has seen
@@ -188,7 +189,7 @@ public sealed interface IsrChange extends MetadataChange {
 
   /**
    * The leader's log lacks something that was committed, because its disk went back in time. An
-   * in-sync replica has told it so. The leader leaves the ISR, and another replica leads.
+   * in-sync replica has revealed this. The leader leaves the ISR, and another replica leads.
    */
   record Resign(int shard, int leader, long epoch) implements IsrChange {
     @Override
@@ -258,8 +259,8 @@ public sealed interface IsrChange extends MetadataChange {
   }
 
   /**
-   * Makes a replica the leader that is not in sync, because no in-sync replica comes back. The
-   * operator accepts the loss of what this replica does not have.
+   * Makes an out-of-sync replica the leader, because no in-sync replica comes back. The operator
+   * accepts the loss of what this replica does not have.
    */
   record ForceLeader(int shard, long epoch, int target) implements IsrChange {
     @Override

@@ -15,11 +15,14 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link Placement} that moves leaders, and divides shards so that more nodes can lead.
  */
 final class LeaderPlacement {
-  /** The most leaders that move at a time. Each move makes every replica begin a new file. */
+  /**
+   * The maximum number of leader transfers at a time. Each move makes every replica begin a new
+   * file.
+   */
   private static final int MAX_TRANSFERS = 8;
 
   /**
-   * Each shard counts with at least these operations a second, so that quiet shards are spread
+   * The minimum load assumed for a shard, in operations per second, so that quiet shards are spread
    * evenly.
    */
   private static final long MIN_LOAD = 1_000;
@@ -29,7 +32,7 @@ final class LeaderPlacement {
   private final List<MetadataChange> changes;
   private final List<String> obstacles;
 
-  /** The rules add to the two lists. */
+  /** The methods append their results to {@code changes} and {@code obstacles}. */
   LeaderPlacement(
       ClusterMetadata metadata,
       Placement.Facts facts,
@@ -41,7 +44,7 @@ final class LeaderPlacement {
     this.obstacles = obstacles;
   }
 
-  /** Lets another replica lead, on the node that is least busy as a leader. */
+  /** Transfers the leadership to the in-sync replica whose node is least busy as a leader. */
   void handOver(ShardMetadata shard) {
     if (changes.size() >= MAX_TRANSFERS) {
       return;
@@ -72,8 +75,8 @@ final class LeaderPlacement {
   }
 
   /**
-   * Lets nodes be about equally busy as leaders. Among quiet shards that means that they lead
-   * equally many. The busiest shards move first.
+   * Balances the leader load across the nodes. If all shards are quiet, each node leads about the
+   * same number. The busiest shards move first.
    */
   void spread() {
     Map<Integer, Long> led = ledLoad();

@@ -6,14 +6,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the {@linkplain FeatureLevel feature level} rises by itself: a while after the last
- * node of an upgrade has joined. Until then an operator can go back to the older version.
+ * Decides when the {@linkplain FeatureLevel feature level} rises automatically: a while after the
+ * last node of an upgrade has joined. Until then an operator can go back to the older version.
  *
- * <p>Every node counts, and the controller proposes. A node that has just started counts from its
- * start, so a restarted controller may make the cluster wait longer, never shorter.
+ * <p>Every node runs the countdown, but only the controller proposes. A node restarts the countdown
+ * when it starts, so a restart of the controller can only lengthen the wait.
  */
 public final class LevelRise {
-  /** In {@link #remainingTicks()}: the level does not rise by itself. */
+  /** In {@link #remainingTicks()}: the level does not rise automatically. */
   public static final long NEVER = -1;
 
   private final long patienceTicks;
@@ -45,7 +45,7 @@ public final class LevelRise {
     return releases;
   }
 
-  /** Returns the number of ticks until the level rises by itself, or {@link #NEVER}. */
+  /** Returns the number of ticks until the level rises automatically, or {@link #NEVER}. */
   public long remainingTicks() {
     return FeatureLevel.canRise(metadata)
             && metadata.settings().get(ClusterSetting.UPGRADE_HOLD) == 0

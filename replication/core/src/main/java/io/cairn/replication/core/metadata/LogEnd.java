@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * The last known end of a replica's durable log. It decides which of several replicas should lead.
- * Each of them could, so the end may be out of date or missing.
+ * Each of them is eligible, so the end is allowed to be out of date or missing.
  *
  * @param lastEpoch the epoch of the log's last record
  */
@@ -17,7 +17,10 @@ public record LogEnd(int shard, int nodeId, long lastEpoch, long durableEndOffse
   static final Comparator<LogEnd> SHORTEST_FIRST =
       Comparator.comparingLong(LogEnd::lastEpoch).thenComparingLong(LogEnd::durableEndOffset);
 
-  /** Returns a function from each shard to its ends. There may be thousands of both. */
+  /**
+   * Returns a function from each shard to its log ends. It uses an index, because there may be
+   * thousands of shards and ends.
+   */
   static Function<ShardMetadata, List<LogEnd>> byShard(List<LogEnd> all) {
     Map<Integer, List<LogEnd>> ends = new TreeMap<>();
     all.forEach(end -> ends.computeIfAbsent(end.shard, unused -> new ArrayList<>()).add(end));

@@ -68,9 +68,9 @@ public sealed interface MergeChange extends MetadataChange {
    * Ends a shard, as it was planned. The neighbour has its keys from its next epoch on. This is a
    * compare-and-set on epoch and version.
    *
-   * <p>The versions of a key are offsets, and must not fall. So if the log has become longer than
-   * that of the neighbour was when the merge was planned, this takes the plan back instead. It does
-   * the same if the neighbour has another epoch, and has dropped the copy.
+   * <p>The versions of a key are offsets, and must not fall. So the plan is cancelled instead if
+   * this shard's log is now longer than the neighbour's was at planning time. The plan is also
+   * cancelled if the neighbour is in another epoch, and so has dropped the copy.
    *
    * @param leader the node that leads the shard
    * @param expectedVersion the version of the shard's metadata that the leader knew

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastEpoch the epoch of the last record of its log
  * @param endOffset the end of its log
  * @param into the neighbour
- * @param sinceEpoch the epoch of the neighbour in which it has the keys
+ * @param sinceEpoch the first epoch in which the neighbour owns the keys
  */
 public record MergedShard(
     int shard,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link Placement} that chooses a shard to be merged, and the neighbour for its keys.
  */
 final class Merges {
-  /** A shard is small up to this fraction of the split size. */
+  /** A shard counts as small up to the split size divided by this number. */
   private static final int SMALL = 16;
 
   /** A merge must not fill a disk beyond this share. */
@@ -84,7 +84,10 @@ final class Merges {
     return shard.hasLeader() && shard.pending() == null;
   }
 
-  /** No version of a key may fall, and no key may have fewer copies than before. */
+  /**
+   * True if the neighbour can take the shard's keys. No version of a key may fall, and no key may
+   * have fewer copies than before.
+   */
   private boolean canTake(ShardMetadata heir, ShardMetadata shard) {
     long bytes = facts.usage(shard).isEmpty() ? 0 : facts.usage(shard).bytes();
     return facts.usage(heir).committed() >= facts.usage(shard).committed()
@@ -93,8 +96,8 @@ final class Merges {
   }
 
   /**
-   * True if a shard of this size is small for the node. If the neighbour is divided because of it,
-   * both parts are far from small. So merges and divisions do not chase each other.
+   * True if a shard of this size is small for the node. If the merge causes the neighbour to be
+   * divided, both parts are far from small. So merges and divisions do not alternate endlessly.
    */
   private boolean fits(long bytes, int nodeId) {
     Placement.Disk disk = facts.disks().get(nodeId);

@@ -21,8 +21,8 @@ public sealed interface MetadataChange
   <R> R accept(Visitor<R> visitor);
 
   /**
-   * Returns a result for each kind of change. It does not compile until it handles every kind, and
-   * each family of changes declares its own.
+   * Returns a result for each kind of change. An implementation does not compile until it handles
+   * every kind. Each family of changes declares its methods in its own {@code Cases} interface.
    */
   interface Visitor<R>
       extends NodeChange.Cases<R>,

@@ -26,11 +26,13 @@ public interface MetadataQuorum extends AutoCloseable {
 
   /**
    * Calls the listener at once with the current metadata, and later with newer versions, in order.
-   * Versions may be missing. One thread at a time calls it, and it must not block.
+   * Versions may be skipped. One thread at a time calls it, and it must not block.
    */
   void listen(Consumer<ClusterMetadata> listener);
 
-  /** True if this node believes that it leads the quorum. Another one may lead it already. */
+  /**
+   * True if this node believes that it leads the quorum. Another node may already have taken over.
+   */
   boolean isController();
 
   /** Returns the node that leads the quorum as far as known, or {@link NodeMetadata#NONE}. */

@@ -26,22 +26,22 @@ public sealed interface NodeChange extends MetadataChange {
   }
 
   /**
-   * A process has started on a data directory. This ends every leadership of the node's earlier
-   * process, even if nobody has noticed that process end. What it had appended and not forced is
-   * gone, and its offsets must not be given out again in the same epoch. The node's places in ISRs
-   * stay, because all that it has acknowledged is on its disk.
+   * Registers a process that has started on a data directory. This ends every leadership of the
+   * node's previous process, even if nobody has noticed that it ended. Records that the previous
+   * process had appended but not forced are gone, and their offsets must not be reused in the same
+   * epoch. The node stays in its ISRs, because everything that it acknowledged is on its disk.
    *
-   * <p>A process that runs keeps its place. Another one with the same node id, perhaps on a copy of
-   * the data directory, has to wait until the first one has ended.
+   * <p>A running process is never displaced. A second process with the same node id, perhaps on a
+   * copy of the data directory, has to wait until the first one has ended.
    *
    * @param seenVersion the version of the cluster metadata that the process has seen. The change is
    *     refused if another process has registered as this node since: {@link Registration} must
-   *     check the data directory against that one first.
+   *     check the data directory against that process first.
    * @param release the release that the process runs. The first node of a cluster sets the
    *     cluster's level to the oldest that it knows.
    * @param zone see {@link NodePlace}
    * @param hasData true if its data directory has data of a shard. The cluster refuses a node with
-   *     data that it has never known: the data would be replaced by its own.
+   *     data that it has never known: the cluster's data would replace the node's.
    */
   record Register(
       int nodeId,
@@ -84,7 +84,7 @@ public sealed interface NodeChange extends MetadataChange {
       }
       NodeMetadata known = before.nodes().get(nodeId);
       if (known != null && known.process().equals(new ProcessId(nodeId, storeId, incarnation))) {
-        return new Applied(before); // it did not get the answer and asks again
+        return new Applied(before); // a retry after the answer was lost
       }
       if (known != null && known.registeredAtVersion() > seenVersion) {
         return refused(
@@ -127,15 +127,18 @@ public sealed interface NodeChange extends MetadataChange {
       return new Applied(withoutLeader(levelled, node, List.of()));
     }
 
-    /** False if the new process has the address of the old one, which then cannot run there. */
+    /**
+     * True if the old process has another address. With the same address, it cannot still be
+     * running.
+     */
     private boolean runsElsewhere(NodeMetadata known) {
       return !known.peerAddress().equals(NodeMetadata.peerAddress(endpoints));
     }
   }
 
   /**
-   * A process may now lead and come into ISRs. It has recovered its logs and has the metadata, or
-   * it was wrongly taken to have failed. A shard without a leader gets one if {@linkplain
+   * A process may now lead and enter ISRs. It has recovered its logs and has the metadata, or it
+   * was wrongly considered failed. A shard without a leader gets one if {@linkplain
    * ClusterMetadata#canElect enough of its in-sync replicas} run now.
    */
   record Ready(int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds)
@@ -165,9 +168,9 @@ public sealed interface NodeChange extends MetadataChange {
   }
 
   /**
-   * A process was silent for too long, or has said that it stops. This is a guess. If the process
-   * still runs it does no harm, because others lead in newer epochs. It stays in ISRs until their
-   * leaders take it out.
+   * A process was silent for too long, or has announced its shutdown. This is a guess. If the
+   * process still runs it does no harm, because others lead in newer epochs. It stays in ISRs until
+   * their leaders take it out.
    *
    * @param knownEnds the known ends of the other logs, which decide who leads instead
    */
@@ -236,7 +239,10 @@ public sealed interface NodeChange extends MetadataChange {
     }
   }
 
-  /** Applies a change of one process, unless another one has joined as the same node. */
+  /**
+   * Applies a change that concerns a process, unless a newer process has registered as the same
+   * node.
+   */
   private static ChangeResult applyIfNewest(
       ClusterMetadata before, ProcessId process, Function<NodeMetadata, ClusterMetadata> change) {
     NodeMetadata node = before.nodes().get(process.nodeId());

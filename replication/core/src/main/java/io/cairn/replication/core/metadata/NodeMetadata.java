@@ -11,8 +11,8 @@ import java.util.UUID;
  * @param storeId the id of its data directory. A wiped or another disk has another id.
  * @param incarnation identifies its newest process, see {@link ProcessId}
  * @param endpoints {@link #peerAddress} and {@link #clientAddress}, as far as they are known
- * @param alive true if it may be elected and come into an ISR. False from its registration until it
- *     is ready, and while it counts as failed.
+ * @param alive true if it may be elected and enter an ISR. False from its registration until it is
+ *     ready, and while it counts as failed.
  * @param registeredAtVersion the version of the cluster metadata that its registration made
  * @param release the release that its newest process runs
  * @param place decides which shards it gets
@@ -50,7 +50,7 @@ public record NodeMetadata(
         nodeId, storeId, incarnation, endpoints, alive, registeredAtVersion, release, value);
   }
 
-  /** Returns the address for other nodes; empty for a node by itself. */
+  /** Returns the address for other nodes; empty for a standalone node. */
   public String peerAddress() {
     return peerAddress(endpoints);
   }

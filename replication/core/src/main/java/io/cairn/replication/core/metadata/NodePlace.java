@@ -4,8 +4,8 @@ package io.cairn.replication.core.metadata;
  * The zone of a node, and whether it is leaving. {@link Placement} uses both to choose nodes for a
  * shard.
  *
- * @param zone names what may fail together, such as a rack; empty if the node has told none. The
- *     replicas of a shard are in different zones if there are enough.
+ * @param zone the failure domain, such as a rack; empty if the node has reported none. The replicas
+ *     of a shard are in different zones if there are enough.
  * @param leaving true if an operator wants to take the node away. Its shards then move elsewhere.
  */
 public record NodePlace(String zone, boolean leaving) {

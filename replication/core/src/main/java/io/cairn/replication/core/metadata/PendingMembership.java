@@ -3,13 +3,13 @@ package io.cairn.replication.core.metadata;
 import io.cairn.replication.core.Invariant;
 
 /**
- * A change of a shard's replicas that waits until the new one is in sync.
+ * A change of a shard's replicas that waits until the new replica is in sync.
  *
- * @param adding the new one, a learner until then
+ * @param adding the node that is added; a learner until it is in sync
  * @param removing the replica whose place it takes, or {@link NodeMetadata#NONE}
- * @param sinceVersion the version of the cluster metadata in which it was added. It may have held
- *     the shard before, and have deleted its copy. So its reports count only once it knows this
- *     version.
+ * @param sinceVersion the version of the cluster metadata in which the learner was added. The node
+ *     may have held the shard before, and have deleted its copy. So its reports count only once it
+ *     knows this version.
  */
 public record PendingMembership(int adding, int removing, long sinceVersion) {
   public PendingMembership {

@@ -25,13 +25,16 @@ import org.jspecify.annotations.Nullable;
  * data or leaders lowers a measure of imbalance, so the moves come to an end.
  */
 public final class Placement {
-  /** Replicas of a shard if the cluster has no setting. */
+  /** The number of replicas of each shard, unless a cluster setting overrides it. */
   public static final int DEFAULT_FACTOR = 3;
 
-  /** Moves at a time in the whole cluster, beside those that replace or empty a node. */
+  /**
+   * The maximum number of concurrent moves in the cluster. Moves that replace or drain a node are
+   * not limited by it.
+   */
   private static final int MAX_MOVES = 2;
 
-  /** A node with a fuller disk gives replicas away. */
+  /** A node gives replicas away if its disk is fuller than this share. */
   private static final double FULL = 0.85;
 
   /** No node gets a replica that would fill its disk beyond this share. */
@@ -80,9 +83,9 @@ public final class Placement {
    *
    * @param bytes about the size of its keys and values
    * @param load operations that the leader serves a second
-   * @param middle a key with about half of the requests before it; {@link Key#EMPTY} if there is
-   *     none, and null as long as that is unknown. A leader looks for one only if the shard keeps
-   *     it busy.
+   * @param middle a key that splits the requests about in half; {@link Key#EMPTY} if there is no
+   *     such key, and null while that is unknown. A leader looks for this key only if the shard
+   *     keeps it busy.
    * @param committed the offset below which its log is committed
    * @param isEmpty true if it has no key. Its bytes may still count what was deleted.
    */
@@ -149,7 +152,7 @@ public final class Placement {
     boolean isHeld = metadata.settings().get(ClusterSetting.PLACEMENT_HOLD) != 0;
     List<Runnable> rules =
         isHeld
-            ? List.of(this::cancelMerges, this::empty) // to drain a node is a command
+            ? List.of(this::cancelMerges, this::empty) // draining is a command
             : List.of(
                 this::cancel,
                 this::cancelMerges,
@@ -217,12 +220,12 @@ public final class Placement {
     boolean isPossible =
         metadata.nodes().values().stream()
             .anyMatch(node -> isWanted(node) && !shard.replicas().contains(node.nodeId()));
-    if (isPossible) { // else every node holds everything, which is as it should be
+    if (isPossible) { // else every usable node already has a replica
       move(shard, NodeMetadata.NONE, REPAIR_FULL);
     }
   }
 
-  /** Replaces a replica. If no other node can have it, the shard must have enough without it. */
+  /** Replaces a replica. If the shard has enough replicas without it, it is only removed. */
   private void replace(ShardMetadata shard, int leaving, double maxFill) {
     if (shard.replicas().size() > factor()) {
       changes.add(new RemoveReplica(shard.shard(), leaving));
@@ -315,7 +318,7 @@ public final class Placement {
 
   // Balance
 
-  /** Moves the replica that makes the nodes most alike, or notes that a disk is too full for it. */
+  /** Makes the move that best balances the data, or reports that the target's disk is too full. */
   private void spread() {
     DataBalance balance = new DataBalance(metadata, layout);
     Move best = balance.bestMoveOrNull(movable(true), TARGET_FULL);
@@ -365,10 +368,10 @@ public final class Placement {
 
   // Targets
 
-  /** Adds a replica on the best node, and notes why none can have it. */
+  /** Adds a replica on the best node, or reports why no node can take it. */
   private void move(ShardMetadata shard, int removing, double maxFill) {
     if (!shard.hasLeader()) {
-      return; // nobody could let the new replica in
+      return; // only a leader can admit the new replica to the ISR
     }
     List<String> reasons = new ArrayList<>();
     Integer target = layout.bestOrNull(shard, removing, maxFill, reasons);
@@ -387,7 +390,10 @@ public final class Placement {
     }
   }
 
-  /** Proposes a move, unless one of the two nodes has one already. */
+  /**
+   * Proposes a move, unless the target is already receiving a replica or the source is already
+   * giving one away.
+   */
   private boolean add(ShardMetadata shard, int adding, int removing) {
     if (layout.isReceiving(adding) || layout.isGiving(removing)) {
       return false;
@@ -398,7 +404,7 @@ public final class Placement {
   }
 
   /**
-   * The shards of which a replica may move now.
+   * Returns the shards whose replicas may move now.
    *
    * @param wholeOnly true if all their replicas must be in sync
    */

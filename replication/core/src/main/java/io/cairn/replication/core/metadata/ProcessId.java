@@ -5,7 +5,7 @@ import java.util.UUID;
 /**
  * Identifies a process of a node, which sends messages, acknowledges records and registers.
  *
- * @param incarnation a random number from the start of the process. So two processes on copies of
+ * @param incarnation a random number chosen when the process starts. So two processes on copies of
  *     one data directory differ.
  */
 public record ProcessId(int nodeId, UUID storeId, long incarnation) {

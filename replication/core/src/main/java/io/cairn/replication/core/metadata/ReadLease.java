@@ -4,14 +4,14 @@ import io.cairn.replication.core.Invariant;
 
 /**
  * The time for which a leader may answer STRONG reads without asking the followers. It counts from
- * the last round of questions that all who could be elected have answered. In return, a new leader
- * confirms nothing until the leases of earlier leaders have expired.
+ * the start of the last round that every electable replica has acknowledged. In return, a new
+ * leader confirms nothing until the leases of earlier leaders have expired.
  *
  * <p>See Gray and Cheriton, Leases (1989), and Ongaro, Consensus: Bridging Theory and Practice,
  * 6.4.1.
  *
  * @param millis 0 for no lease
- * @param longestMillis the longest lease that this cluster ever had. New leaders wait for this one,
+ * @param longestMillis the longest lease that this cluster ever had. New leaders wait this long,
  *     because an earlier leader may not know yet that the lease is shorter now.
  */
 public record ReadLease(int millis, int longestMillis) {

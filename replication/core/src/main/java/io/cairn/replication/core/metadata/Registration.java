@@ -6,10 +6,10 @@ import java.util.Set;
  * Decides whether a process may register as its node, or must end because its data directory is an
  * old copy or another process has taken its place.
  *
- * <p>A data directory has the numbers of all its starts. The cluster knows the newest start of the
- * node. If the directory has that one, it has all that the node ever promised. If not, the
- * directory went back in time, or it is a copy and the original has run since. Then some promises
- * are missing.
+ * <p>A data directory records the incarnations of all its starts, and the cluster knows the node's
+ * newest incarnation. If the directory contains that incarnation, it has everything that the node
+ * ever acknowledged. If not, the directory went back in time, or it is a copy and the original has
+ * run since. Then it lacks some of what was acknowledged.
  */
 public final class Registration {
 
@@ -18,11 +18,14 @@ public final class Registration {
     /** Propose {@link NodeChange.Register}. */
     MAY_REGISTER,
     REGISTERED,
-    /** End: a newer process has registered. */
+    /** The process must exit: a newer process has registered. */
     REPLACED,
-    /** End: the node has run on a newer copy of this data directory. */
+    /** The process must exit: the node has run on a newer copy of this data directory. */
     OLD_COPY,
-    /** End: another process runs as this node, or the cluster does not accept this one. */
+    /**
+     * The process must exit: another process runs as this node, or the cluster refuses this
+     * process.
+     */
     REFUSED
   }
 

@@ -6,7 +6,7 @@ import io.cairn.replication.core.Invariant;
  * The version of Cairn that a process runs, and the {@linkplain FeatureLevel feature levels} that
  * it knows.
  *
- * @param version for people, for example 1.2.0
+ * @param version the human-readable version, for example 1.2.0
  * @param oldestLevel the oldest level at which it works, at least 1
  * @param newestLevel the newest one, not less than the oldest
  */

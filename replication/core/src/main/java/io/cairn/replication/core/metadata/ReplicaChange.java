@@ -31,7 +31,7 @@ public sealed interface ReplicaChange extends MetadataChange {
    *
    * @param start its first key; no other shard has the same
    * @param lastEpoch the newest epoch in the log that the first replica already has; 0 if it has
-   *     none. If it has one, the others have to catch up before they are in sync.
+   *     none. If it has a log, the other replicas must catch up before they are in sync.
    */
   record CreateShard(int shard, Key start, List<Integer> replicas, long lastEpoch)
       implements ReplicaChange {
@@ -98,8 +98,8 @@ public sealed interface ReplicaChange extends MetadataChange {
   }
 
   /**
-   * Creates all shards of a new cluster at once, so that nobody takes a part of them for all. The
-   * cluster then has the newest feature level that all of its nodes know.
+   * Creates all shards of a new cluster at once, so that nobody sees an incomplete set of shards.
+   * The cluster then has the newest feature level that all of its nodes know.
    *
    * @param shards in the order of their numbers, which begin with 0
    */
@@ -191,7 +191,7 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
   }
 
-  /** Takes the shard from a node. If that one leads it, another in-sync replica leads instead. */
+  /** Removes a node's replica. If that node is the leader, another in-sync replica takes over. */
   record RemoveReplica(int shard, int removing) implements ReplicaChange {
     @Override
     public <R> R accept(Visitor<R> visitor) {

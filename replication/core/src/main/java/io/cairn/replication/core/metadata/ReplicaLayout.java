@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The nodes as one plan of {@link Placement} sees them: their data, disks, zones and moves. */
 final class ReplicaLayout {
-  /** A smaller shard counts as this large, so that nodes get equally many small ones. */
+  /** The minimum size assumed for a shard, in bytes, so that small shards are spread evenly. */
   private static final long MIN_WEIGHT = 64L << 20;
 
   private final ClusterMetadata metadata;
@@ -67,9 +67,11 @@ final class ReplicaLayout {
   }
 
   /**
-   * Returns the node that keeps the most zones apart, and then has the most room.
+   * Returns the best node for a new replica, or null. Prefers the node that spreads the shard over
+   * the most zones, then the node whose disk the shards would fill least.
    *
-   * @param reasons gets why others cannot have the replica. It stays empty if one can, later.
+   * @param reasons receives the reason for each node that cannot take the replica. It stays empty
+   *     if some node can take it, now or later.
    */
   @Nullable Integer bestOrNull(
       ShardMetadata shard, int removing, double maxFill, List<String> reasons) {
@@ -156,7 +158,10 @@ final class ReplicaLayout {
             .anyMatch(other -> other != nodeId && node(other).place().zone().equals(zone));
   }
 
-  /** Returns in how many zones a shard would be. A node without a zone has one of its own. */
+  /**
+   * Returns the number of zones that a shard would span after a move. A node without a zone counts
+   * as a zone of its own.
+   */
   int zones(ShardMetadata shard, int without, int with) {
     Set<String> zones = new TreeSet<>();
     for (int nodeId : shard.replicas()) {

@@ -6,13 +6,14 @@ import io.cairn.replication.core.record.Key;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which keys a shard has, and where they come from.
+ * The key range of a shard, its origin, and any planned division or merge.
  *
  * @param start its first key. It has the keys from here to the start of the next shard.
- * @param splitAt where it is to be divided; null for nowhere
- * @param mergePlan if it is to end; else null. One of the two plans is null.
+ * @param splitAt the key at which a division is planned; null if none is planned
+ * @param mergePlan the planned merge into a neighbour, or null. At most one of the two plans is
+ *     set.
  * @param origin null if the shard was not divided from another one
- * @param mergedEpoch the newest epoch with which it got the keys of a neighbour; 0 for none
+ * @param mergedEpoch the newest epoch in which it received the keys of a neighbour; 0 for none
  */
 public record ShardKeys(
     Key start,
@@ -44,8 +45,8 @@ public record ShardKeys(
   }
 
   /**
-   * A neighbour is to get the keys, because this shard is small and nobody uses it. The plan holds
-   * for one epoch of each shard.
+   * A plan to merge this shard into a neighbour, because the shard is small and unused. The plan
+   * holds for one epoch of each shard.
    *
    * @param epoch the epoch of this shard
    * @param into the neighbour
@@ -79,12 +80,12 @@ public record ShardKeys(
     return new ShardKeys(start, key, null, origin, mergedEpoch);
   }
 
-  /** Takes back another plan. */
+  /** Returns these keys with a planned merge, which replaces any earlier plan. */
   ShardKeys withMergePlan(@Nullable MergePlan plan) {
     return new ShardKeys(start, null, plan, origin, mergedEpoch);
   }
 
-  /** The shard has the keys of a neighbour too, from this epoch on. */
+  /** Returns these keys extended by those of a merged neighbour, from this epoch on. */
   ShardKeys withMerged(Key newStart, long epoch) {
     return new ShardKeys(newStart, splitAt, mergePlan, origin, epoch);
   }

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  *     that is committed on its disk. Failed ones stay until a leader takes them out. Only these can
  *     be elected.
  * @param forcedEpoch the newest epoch whose leader was forced with loss of data; 0 for none
- * @param checkedAtVersion a version of the cluster metadata. A leader had seen by then that each
- *     in-sync replica has all that is committed. A node that has registered later has restarted
- *     since, perhaps on an old copy of its disk.
+ * @param checkedAtVersion the version of the cluster metadata at which a leader had last verified
+ *     that each in-sync replica has everything committed. A node that has registered later has
+ *     restarted since, perhaps on an old copy of its disk.
  * @param version counts the changes of this shard's metadata
  */
 public record ShardMetadata(
@@ -189,7 +189,10 @@ public record ShardMetadata(
         version + 1);
   }
 
-  /** Changes the replicas, and ends the pending change. Only a leader in the new ISR stays. */
+  /**
+   * Changes the replicas, and ends the pending change. The leader stays only if it is in the new
+   * ISR.
+   */
   ShardMetadata withReplicas(List<Integer> newReplicas, List<IsrMember> newIsr) {
     boolean leaderStays = newIsr.stream().anyMatch(member -> member.nodeId() == leader);
     return new ShardMetadata(

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A step of the division of a shard. First somebody {@linkplain PlanSplit plans} it. Then its
- * leader brings the shard to rest, and {@linkplain Split divides} it. docs/cluster-protocol.md has
- * the rules.
+ * leader pauses writes until the log is fully committed, and {@linkplain Split divides} it.
+ * docs/cluster-protocol.md has the rules.
  */
 public sealed interface SplitChange extends MetadataChange {
 
-  /** The most shards of a cluster. */
+  /** The maximum number of shards in a cluster. */
   int MAX_SHARDS = 4_096;
 
   /** The part of {@link MetadataChange.Visitor} for these changes. */

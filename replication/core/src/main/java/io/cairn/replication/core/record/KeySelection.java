@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Some of the keys, as ranges in key order that neither overlap nor touch. */
+/** A set of keys, stored as sorted ranges that neither overlap nor touch. */
 public final class KeySelection {
 
   /**
@@ -98,7 +98,7 @@ public final class KeySelection {
         : Operation.changesOneKey(operation) && contains(Operation.key(operation));
   }
 
-  /** True if it has every key of the other one. */
+  /** True if this selection contains every key of the other selection. */
   public boolean containsAll(KeySelection other) {
     return other.ranges.stream().allMatch(this::containsAll);
   }
@@ -128,19 +128,19 @@ public final class KeySelection {
     return of(common);
   }
 
-  /** Returns the keys from this one on; none for null. */
+  /** Returns the selected keys at or after {@code first}; none if it is null. */
   public KeySelection from(@Nullable Key first) {
     return and(of(first == null ? List.of() : List.of(new Range(first, Key.EMPTY))));
   }
 
-  /** Returns the keys that at least one of both has. */
+  /** Returns the keys that either selection contains. */
   public KeySelection or(KeySelection other) {
     List<Range> all = new ArrayList<>(ranges);
     all.addAll(other.ranges);
     return of(all);
   }
 
-  /** Returns the keys that the other one does not have. */
+  /** Returns the keys of this selection that are not in the other selection. */
   public KeySelection without(KeySelection other) {
     List<Range> others = new ArrayList<>();
     Key start = Key.EMPTY;
@@ -167,8 +167,8 @@ public final class KeySelection {
   }
 
   /**
-   * Returns the keys that the shard has from this record on, or null if the record says nothing
-   * about it.
+   * Returns the keys that the shard has from this record on, or null if the record does not set the
+   * shard's range.
    */
   public static @Nullable KeySelection keptOrNull(LogRecord record) {
     if (record.type() == LogRecord.Type.EPOCH_START) {
@@ -207,7 +207,10 @@ public final class KeySelection {
     return false;
   }
 
-  /** Returns the rest of the first range that has a key from this one on; null if none has. */
+  /**
+   * Returns the first range that has keys at or after {@code from}, without its keys before {@code
+   * from}; null if there is no such range.
+   */
   public @Nullable Range restFrom(Key from) {
     for (Range range : ranges) {
       if (range.end().length() == 0 || from.compareTo(range.end()) < 0) {

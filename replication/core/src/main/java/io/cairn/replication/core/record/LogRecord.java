@@ -39,7 +39,10 @@ public final class LogRecord {
   /** The two types of records. */
   public enum Type {
     DATA(1),
-    /** The first record of an epoch; holds one no-operation. */
+    /**
+     * The first record of an epoch; holds a NO_OP, followed by a KEEP_RANGE if the cluster has ever
+     * had several shards.
+     */
     EPOCH_START(2);
 
     private static final Type[] BY_CODE = {null, DATA, EPOCH_START};

@@ -57,30 +57,30 @@ public final class Operation {
     DELETE(2),
     DELETE_RANGE(3),
     /**
-     * Changes nothing. The first operation of an epoch, or with a write id: the write never
-     * happens, because its condition was not met.
+     * Changes nothing. Either the first operation of an epoch, or, with a write id, a note that
+     * this write never happens because its condition was not met.
      */
     NO_OP(4),
     /**
-     * Changes no key. It was this time on the {@linkplain
-     * io.cairn.replication.core.replica.ShardClock shard's clock}, and every key that was to expire
-     * by then has expired.
+     * Changes no key. Records a time on the {@linkplain
+     * io.cairn.replication.core.replica.ShardClock shard's clock}. Every key that was due by that
+     * time has expired.
      */
     CLOCK(5),
     /**
-     * Changes no key, but an entry of the shard's own space, which clients never see: {@link
-     * io.cairn.replication.core.transaction.OpenTransactions}.
+     * Puts an entry into the shard's own space, an internal key space that clients never see:
+     * {@link io.cairn.replication.core.transaction.OpenTransactions}.
      */
     SYSTEM_PUT(6),
     SYSTEM_DELETE(7),
     /**
-     * The shard has the keys of this range only. What it had of others belongs to another shard by
-     * now, and is dropped. No change for anybody who watches keys.
+     * Sets the key range of the shard. Keys outside the range now belong to another shard, and are
+     * dropped. Change feeds do not report this as a change.
      */
     KEEP_RANGE(8),
     /**
-     * Puts a key of a neighbour that is being merged into this shard, with the version and the time
-     * that it has there. Only the store gets it. Nobody reads it before a {@link #KEEP_RANGE}
+     * Puts a key of a neighbour that is being merged into this shard, keeping its version and
+     * modification time. Only the store gets it. Nobody reads it before a {@link #KEEP_RANGE}
      * includes the key.
      */
     IMPORT(9);
@@ -103,7 +103,7 @@ public final class Operation {
     }
   }
 
-  /** Bytes that can be copied from a network buffer, without an array between. */
+  /** Bytes that can be copied from a network buffer, without an intermediate array. */
   public interface ByteSource {
     int length();
 
@@ -135,8 +135,8 @@ public final class Operation {
   /**
    * A put of a key that expires.
    *
-   * @param expiry when, in milliseconds on the shard's clock; or minus the time to live, which the
-   *     leader replaces. 0 for never.
+   * @param expiry the expiry time, in milliseconds on the shard's clock; 0 for never. A negative
+   *     value is the negated time to live, which the leader converts to an expiry time.
    */
   public static byte[] put(
       ByteSource key, ByteSource value, long expiry, long clientId, long sequence) {
@@ -264,7 +264,7 @@ public final class Operation {
    * Marks an encoded operation as offerable. If a failover cuts it off from a log, it may be
    * written again later, unless something newer has changed its key.
    *
-   * <p>Only for EVENTUAL writes without a condition. Of any other write, another leader may have
+   * <p>Only for EVENTUAL writes without a condition. For any other write, another leader may have
    * told the client that it was not applied.
    */
   public static void markOfferable(byte[] operation) {

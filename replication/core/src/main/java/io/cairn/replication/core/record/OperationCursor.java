@@ -158,7 +158,7 @@ public final class OperationCursor {
     return kind;
   }
 
-  /** True if the operation tells the time on the shard's clock: {@link #expiryMillis}. */
+  /** True if the operation carries a time on the shard's clock: {@link #expiryMillis}. */
   public boolean hasClock() {
     return kind == Operation.Kind.CLOCK || (kind == Operation.Kind.NO_OP && expiryMillis != 0);
   }

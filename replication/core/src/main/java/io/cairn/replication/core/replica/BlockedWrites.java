@@ -14,14 +14,14 @@ final class BlockedWrites {
    */
   record Blocked(Proposal proposal, int untilTick) {}
 
-  /** Two seconds: far more than a transaction takes while all nodes work. */
+  /** How long a write may wait: two seconds, far more than a transaction takes if no node fails. */
   private static final int PATIENCE_TICKS = 40;
 
   private List<Blocked> waiting = new ArrayList<>();
   private long memoryBytes;
   private int ticks;
 
-  /** Returns until when a write that comes now may wait. */
+  /** Returns the tick until which a write that arrives now may wait. */
   int untilTick() {
     return ticks + PATIENCE_TICKS;
   }

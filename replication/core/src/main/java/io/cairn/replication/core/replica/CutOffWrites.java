@@ -25,7 +25,10 @@ final class CutOffWrites {
   private final ShardClock clock;
   private final TreeMap<Key, OfferedWrite> waiting = new TreeMap<>();
 
-  /** The keys of the shard. Cut-off writes of other keys go to the file, but are not offered. */
+  /**
+   * The keys of the shard. Cut-off writes of other keys are saved to a file by the node, but are
+   * not offered.
+   */
   private KeySelection keys = KeySelection.ALL;
 
   /** The smallest offset at which the log was cut since {@link #waiting} was last empty. */
@@ -38,7 +41,7 @@ final class CutOffWrites {
   private int ticksUntilSent;
 
   /**
-   * @param number the number of the last offer before
+   * @param number the number after which the numbering of offers starts
    */
   CutOffWrites(ReplicaOptions options, ShardClock clock, long number) {
     this.options = options;
@@ -89,7 +92,10 @@ final class CutOffWrites {
     return operation;
   }
 
-  /** A range delete is not offered. By now it would delete other keys than it did. */
+  /**
+   * Adds a write, which replaces older writes of its keys. A range delete is not offered, because
+   * by now it would delete different keys.
+   */
   private void add(OfferedWrite write) {
     Operation.removeChanged(waiting, write.operation());
     if (!Operation.isRangeDelete(write.operation()) && keys.contains(write.key())) {
@@ -121,8 +127,8 @@ final class CutOffWrites {
   }
 
   /**
-   * Returns the next writes to offer, with different offsets, because the answer names them by
-   * their offsets. Writes of two epochs may have the same one.
+   * Returns the next writes to offer. Their offsets must differ, because the answer identifies them
+   * by offset. Writes of two epochs may have the same offset.
    */
   private List<OfferedWrite> first() {
     List<OfferedWrite> first = new ArrayList<>();

@@ -14,7 +14,7 @@ public sealed interface Effect {
   /** Calls the handler's method for this kind of effect. */
   void handTo(Handler handler);
 
-  /** Carries out effects. It does not compile until it handles every kind. */
+  /** Carries out effects. An implementation does not compile until it handles every kind. */
   interface Handler {
 
     /** To be handed to a {@link LogHandler}, perhaps on another thread. */
@@ -60,7 +60,7 @@ public sealed interface Effect {
     void onOfferSettled(OfferSettled settled);
   }
 
-  /** A change of the log, or news about what was cut off from it. */
+  /** A change of the log, or a report about writes that were cut off from it. */
   sealed interface ForLog extends Effect {
 
     /** Calls the handler's method for this kind of effect. */
@@ -72,7 +72,7 @@ public sealed interface Effect {
     }
   }
 
-  /** The answer to a call. It is carried out even after the replica has ended. */
+  /** The answer to a call. It is carried out even after the replica has stopped. */
   sealed interface Answer extends Effect {}
 
   /** Append the record, and report {@link Input.LogDurable} once it is forced to disk. */
@@ -84,8 +84,8 @@ public sealed interface Effect {
   }
 
   /**
-   * Cut off everything from this offset on, then report {@link Input.LogDurable}. It was never
-   * committed.
+   * Cut off the log from this offset on, then report {@link Input.LogDurable}. The removed records
+   * were never committed.
    *
    * @param lost the records that are cut off and still known, oldest first. Some of them may have
    *     been confirmed as EVENTUAL.
@@ -110,7 +110,8 @@ public sealed interface Effect {
    *
    * @param placed writes that are now committed as writes of the leader
    * @param superseded writes whose keys have a newer value
-   * @param outOfReach writes for which nobody can tell whether there is a newer value
+   * @param outOfReach writes for which the leader can no longer determine whether a newer value
+   *     exists
    */
   record OfferSettled(
       List<OfferedWrite> placed, List<OfferedWrite> superseded, List<OfferedWrite> outOfReach)
@@ -207,7 +208,7 @@ public sealed interface Effect {
 
   /**
    * Replace log and store by a snapshot of another in-sync replica, then build a new replica on
-   * them. This one takes no further part.
+   * them. The current replica takes no further part.
    *
    * @param lost the records that are not known to be committed, oldest first. Some of them may have
    *     been confirmed as EVENTUAL.
@@ -239,7 +240,9 @@ public sealed interface Effect {
     }
   }
 
-  /** The read may answer with what it saw (COMMITTED), or may look at the store now (APPLIED). */
+  /**
+   * Resume the read: it may return what it saw (COMMITTED), or may now read the store (APPLIED).
+   */
   record CompleteRead(ReadBarrier barrier) implements Answer {
     @Override
     public void handTo(Handler handler) {

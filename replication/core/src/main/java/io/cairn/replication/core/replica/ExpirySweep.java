@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the expired keys of a shard, while this node leads it. The store lists them in the order
- * of their deadlines. It proposes an empty write for each key. The replica deletes an expired key
- * before it judges that write ({@link Guard}).
+ * of their deadlines. The sweep proposes an empty write for each key. The replica deletes an
+ * expired key before it judges that write ({@link Guard}).
  *
- * <p>When all that was due is deleted, a mark in the log says so ({@link Operation.Kind#CLOCK}).
- * Then the stores forget the deadlines up to there, also those of keys that were written again. The
- * {@link ShardClock} needs the mark too, so there is one from time to time as long as anything is
- * to expire.
+ * <p>Once all due keys are deleted, the sweep logs a mark ({@link Operation.Kind#CLOCK}). The
+ * stores then drop the deadlines up to that time, including those of keys that were written again.
+ * The {@link ShardClock} needs the marks too, so one is logged periodically while any deadline
+ * remains.
  *
  * <p>One thread at a time.
  */
@@ -31,7 +31,7 @@ public final class ExpirySweep {
     /**
      * Returns the next deadlines of the store, earliest first.
      *
-     * @param after the last one that is done; null to begin
+     * @param after the last deadline that was handled; null to start with the earliest
      */
     List<Deadline> deadlines(@Nullable Deadline after, long untilMillis, int limit);
 
@@ -62,18 +62,19 @@ public final class ExpirySweep {
   /** The epoch in which this node leads; 0 if it does not. */
   private long epoch;
 
-  /** The last deadline that is done; null if none is in this epoch. */
+  /** The last deadline that was handled; null if none was handled in this epoch. */
   private @Nullable Deadline place;
 
-  /** The number of deadlines that are done and not forgotten yet. */
+  /** The number of deadlines handled since the last mark. */
   private long done;
 
   /** When the last mark was made, on the shard's clock; 0 for none in this epoch. */
   private long markedMillis;
 
   /**
-   * True if a key was due that a neighbour has copied here. It may belong to this shard in the next
-   * epoch. So its deadline must not be forgotten, and there is no mark until then.
+   * True if the sweep skipped a due key that a neighbour has copied here for a merge. The key may
+   * belong to this shard in the next epoch. Its deadline must be kept, so no mark is logged until
+   * then.
    */
   private boolean hasSkipped;
 
@@ -138,7 +139,10 @@ public final class ExpirySweep {
     }
   }
 
-  /** Does nothing if the key has been written again, so that it expires later or never. */
+  /**
+   * Proposes the deletion of a due key. Does nothing if the key has been written again, so that it
+   * expires later or never.
+   */
   private void expire(Key key, Due end, Runnable answered) {
     Look look = node.look(key);
     PendingTail.Entry found = look.found(0);

@@ -3,21 +3,21 @@ package io.cairn.replication.core.replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the folder of a shard is the one that its data directory had. A folder that is
- * missing (because its disk is not mounted), was emptied, or belongs to another data directory must
- * not be opened: its replica would have forgotten what it has acknowledged, and still count as in
- * sync.
+ * Decides whether the folder of a shard belongs to this data directory. A folder that is missing
+ * (because its disk is not mounted), was emptied, or belongs to another data directory must not be
+ * opened: its replica would have forgotten what it has acknowledged, and still count as in sync.
  *
- * <p>The data directory notes which shards it has kept data of, and each folder names its owner.
+ * <p>The data directory records which shards it has stored data for, and each folder names its
+ * owner.
  */
 public enum FolderCheck {
-  /** The folder is the one that was here. */
+  /** The folder belongs to this data directory. */
   SAME,
   /** The data directory has never held this shard: the folder may be made. */
   NEW,
-  /** End: the folder is missing or empty, and held data. */
+  /** The node must stop: the folder once held data, but is now missing or empty. */
   MISSING,
-  /** End: the folder belongs to another data directory. */
+  /** The node must stop: the folder belongs to another data directory. */
   FOREIGN;
 
   /**
@@ -25,7 +25,7 @@ public enum FolderCheck {
    *
    * @param owner id of the data directory that the folder names; null when it names none
    * @param self id of the data directory
-   * @param heldData true if the data directory has noted that it kept data of the shard
+   * @param heldData true if the data directory has recorded that it stored data for the shard
    */
   public static FolderCheck of(@Nullable String owner, String self, boolean heldData) {
     if (owner != null) {

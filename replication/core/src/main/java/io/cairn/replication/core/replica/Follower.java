@@ -10,24 +10,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's time as a follower in one epoch. It asks the leader where their logs part, cuts off
- * its own log there, and then appends what the leader sends. Checks I6 and I7.
+ * The follower role of a replica, for one epoch. It asks the leader where their logs diverge, cuts
+ * off its own log there, and then appends what the leader sends. Checks I6 and I7.
  */
 final class Follower {
   private final ReplicaContext context;
   private final ReplicaStatus status;
   private final LogState log;
 
-  /** Null if nobody leads, or this replica does not know who does. */
+  /** The leader; null if there is none, or if this replica does not know it. */
   private @Nullable ProcessId leader;
 
   /** The newest version of the cluster metadata that this replica knows. */
   private long metadataVersion;
 
-  /** The newest epoch whose leader was forced, which lost what others had; 0 for none. */
+  /** The newest epoch whose leader was forced with loss of data; 0 for none. */
   private long forcedEpoch;
 
-  /** The number of the newest Join. Only its answer counts. The numbers never start anew. */
+  /** The number of the newest Join. Only its answer counts. The numbering never restarts. */
   private long joinNumber;
 
   private boolean joined;
@@ -45,17 +45,20 @@ final class Follower {
   private long freshNanos;
   private long freshOffset;
 
-  /** How long it has heard nothing from the leader, however often it has joined again. */
+  /**
+   * The ticks since the last message from the leader. Unlike {@code silentTicks}, a new Join does
+   * not reset it.
+   */
   private int unheardTicks;
 
-  /** True if records were dropped because there is no room for them. */
+  /** True if records were dropped because the store is far behind or the disk is full. */
   private boolean turnedAway;
 
   /** How long to wait for an answer to a Join. Grows, because the connection may be that slow. */
   private int answerTicks = 1;
 
   /**
-   * @param joinNumber the number of the last Join before
+   * @param joinNumber the number of the last Join that this replica has sent
    */
   Follower(ReplicaContext context, long joinNumber) {
     this.context = context;
@@ -95,7 +98,10 @@ final class Follower {
     }
   }
 
-  /** Without a connection to its leader, it soon counts as isolated, even at rest. */
+  /**
+   * Without a connection to its leader, the follower soon counts as isolated, even if the shard is
+   * at rest.
+   */
   void onDisconnected(ProcessId peer) {
     if (peer.equals(leader)) {
       restTicks = 0;
@@ -118,7 +124,10 @@ final class Follower {
     }
   }
 
-  /** Only after joining: then this log is the same as the leader's up to where it was cut. */
+  /**
+   * Offers the cut-off writes to the leader. Call it only after joining: only then is this log the
+   * same as the leader's up to where it was cut.
+   */
   private void maybeOffer(Consumer<Effect> effects) {
     PeerMessage.Offer offer = context.cutOff().nextOfferOrNull(status.epoch());
     if (offer != null) {
@@ -133,7 +142,7 @@ final class Follower {
     }
   }
 
-  /** True if too much waits for the store. */
+  /** True if the records that are not yet in the store exceed their memory limit. */
   private boolean isFarBehind() {
     return log.unappliedBytes() > context.options().maxUnappliedBytes();
   }
@@ -209,7 +218,7 @@ final class Follower {
     for (int i = 0; i < records.size(); i++) {
       answer |= !maybeAppend(records.get(i), effects);
     }
-    if (freshNanos == 0) { // else the older one first, so that some are reached under load
+    if (freshNanos == 0) { // else keep the older report, or under load none might be reached
       freshNanos = append.freshNanos();
       freshOffset = append.highWatermark();
     }
@@ -221,7 +230,7 @@ final class Follower {
 
   /**
    * Returns false if the record was not appended: the log has it already, or lacks one before it,
-   * or there is no room for it.
+   * or there is no memory or disk space for it.
    */
   private boolean maybeAppend(LogRecord record, Consumer<Effect> effects) {
     if (record.endOffset() <= status.logEndOffset()
@@ -240,14 +249,17 @@ final class Follower {
         status.epoch());
     boolean isStart = record.type() == LogRecord.Type.EPOCH_START; // small, and reads need it
     if (isFarBehind() || (isDiskFull() && !isStart)) {
-      turnedAway = true; // it joins again once there is room, and gets the record then
+      turnedAway = true; // it joins again once it has space, and gets the record then
       return false;
     }
     log.appendReceived(record, effects);
     return true;
   }
 
-  /** Stays at or below the durable end, so that the store is never ahead of its own log. */
+  /**
+   * Raises the high watermark towards the leader's. It stays at or below the durable end, so that
+   * the store is never ahead of its own log.
+   */
   private void raiseHighWatermark(long leaders, Consumer<Effect> effects) {
     leaderHighWatermark = Math.max(leaderHighWatermark, leaders);
     long highWatermark = Math.min(leaderHighWatermark, status.durableEndOffset());
@@ -260,7 +272,7 @@ final class Follower {
     }
   }
 
-  /** More of the log is durable, or a cut is. */
+  /** Called when more of the log, or a cut, has become durable. */
   void onLogDurable(Consumer<Effect> effects) {
     if (joined) {
       raiseHighWatermark(leaderHighWatermark, effects);

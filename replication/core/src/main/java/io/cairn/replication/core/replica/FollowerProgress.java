@@ -9,8 +9,8 @@ import io.cairn.replication.core.record.LogRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far one other replica has come in this epoch, as its leader knows: how much of the log it
- * has, and which records are on their way to it.
+ * The leader's view of one follower in this epoch: how much of the log the follower has, and which
+ * records are on their way to it.
  *
  * <p>Holds at all times: acknowledged &lt;= next offset. What is in flight lies between the two.
  */
@@ -23,24 +23,27 @@ final class FollowerProgress {
   /** The process that has joined last; null if none has in this epoch. */
   private @Nullable ProcessId process;
 
-  /** Counts the replicas that the process has had before this one. */
+  /** The number of times that the follower's process has reopened the replica. */
   private int reopened;
 
-  /** False if it has to join, perhaps again, before it gets anything. */
+  /** False if the follower must join, or join again, before it is sent anything. */
   private boolean joined;
 
-  /** The version of the cluster metadata that it knew when it joined. */
+  /** The version of the cluster metadata that the follower knew when it joined. */
   private long metadataVersion;
 
   private boolean connectionLost;
 
-  /** Everything below is on its disk; 0 if it has acknowledged nothing in this epoch. */
+  /**
+   * Everything below this offset is on the follower's disk; 0 if it has acknowledged nothing in
+   * this epoch.
+   */
   private long ackedOffset;
 
-  /** It has lost something below, which it once had on its disk; 0 if it has lost nothing. */
+  /** The follower has lost committed records below this offset; 0 if it has lost nothing. */
   private long lostEndOffset;
 
-  /** The end of its log, with records that are not on its disk yet. */
+  /** The end of the follower's log, including records that are not on its disk yet. */
   private long ackedLogEndOffset;
 
   private long ackedRound;
@@ -58,13 +61,15 @@ final class FollowerProgress {
 
   private long inFlightBytes;
 
-  /** The log is being read for it from this offset on, or {@link #NOT_READING}. */
+  /**
+   * The start offset of the log read that is under way for the follower, or {@link #NOT_READING}.
+   */
   private long readingFromOffset = NOT_READING;
 
   private int ticksWithoutProgress;
 
-  // The target is what the leader had at some tick. A follower keeps up if it reaches one target
-  // after the other.
+  // The target is the leader's log end and round at an earlier tick. A follower keeps up if it
+  // reaches one target after the other.
   private long targetOffset;
   private long targetRound;
   private int ticksSinceTarget;
@@ -81,7 +86,7 @@ final class FollowerProgress {
     return nodeId;
   }
 
-  /** Only if it has joined. */
+  /** Returns the follower's process. Call it only after the follower has joined. */
   ProcessId process() {
     return Invariant.checkPresent(process, "a follower has joined");
   }
@@ -103,7 +108,9 @@ final class FollowerProgress {
     return process != null && process.member().equals(member);
   }
 
-  /** Everything below is on the disk that the ISR names. */
+  /**
+   * Returns the acknowledged offset, or 0 if the follower runs on another disk than the ISR names.
+   */
   long ackedOffset(IsrMember member) {
     return isOnDiskOf(member) ? ackedOffset : 0;
   }
@@ -112,7 +119,7 @@ final class FollowerProgress {
     return ackedOffset;
   }
 
-  /** The leader may still have to send the log from here on. */
+  /** Returns the first offset that the leader may still have to send. */
   long neededOffset() {
     return Math.min(Math.max(ackedOffset, ackedLogEndOffset), nextOffset);
   }
@@ -121,9 +128,12 @@ final class FollowerProgress {
     return isOnDiskOf(member) ? ackedRound : 0;
   }
 
-  // How new its data is
+  // Freshness of the follower's data
 
-  /** A round begins. Once it is confirmed, the leader is known to have led until now. */
+  /**
+   * Notes the follower's last reported time as a round begins. Once the round is confirmed, the
+   * leader is known to have still led at that time.
+   */
   void noteHeard() {
     notedNanos = heardNanos;
   }
@@ -139,7 +149,8 @@ final class FollowerProgress {
   // Joining
 
   /**
-   * @param commonEndOffset its log is the same as the leader's up to here, and ends here
+   * @param commonEndOffset the end of the follower's log after its cut; up to here it matches the
+   *     leader's
    */
   void onJoin(ProcessId from, PeerMessage.Join join, long commonEndOffset) {
     metadataVersion = join.metadataVersion();
@@ -162,17 +173,20 @@ final class FollowerProgress {
     sendAgainFrom(commonEndOffset);
   }
 
-  /** True if it has joined since it was added, so that it cannot have deleted what it has. */
+  /**
+   * True if the follower knew that it had been added when it joined. Then it cannot have deleted
+   * the log that it reported.
+   */
   boolean hasJoinedSince(PendingMembership added) {
     return metadataVersion >= added.sinceVersion();
   }
 
-  /** It was in sync, and its disk no longer has all that was committed. */
+  /** Notes that an in-sync follower no longer has all committed records on its disk. */
   void onCommittedLost(long highWatermark) {
     lostEndOffset = highWatermark;
   }
 
-  /** True until it has again what it had lost. */
+  /** True until the follower has recovered the committed records that it lost. */
   boolean lacksCommitted() {
     return ackedOffset < lostEndOffset;
   }
@@ -258,8 +272,8 @@ final class FollowerProgress {
   // Keeping up
 
   /**
-   * @param logEndOffset the leader's
-   * @param round the leader's newest
+   * @param logEndOffset the leader's log end offset
+   * @param round the leader's newest round
    */
   void onTick(long logEndOffset, long round) {
     if (joined && nextOffset > ackedLogEndOffset) {

@@ -46,7 +46,7 @@ final class Followers {
     clock = context.clock();
   }
 
-  /** Returns the progress of a node. It begins now if the node is new to this leader. */
+  /** Returns the progress of a node. Creates it if the node is new to this leader. */
   FollowerProgress progress(int nodeId) {
     return byNode.computeIfAbsent(
         nodeId, id -> new FollowerProgress(id, options, status.logEndOffset(), round));
@@ -57,8 +57,8 @@ final class Followers {
   }
 
   /**
-   * Forgets the nodes that have nothing to do with the shard any longer. Also forgets what a node
-   * had before it left the shard and was added again.
+   * Forgets the nodes that are no longer a replica or learner of the shard. Also forgets the old
+   * progress of a node that left the shard and was added again.
    */
   void onMetadata(ShardMetadata shard) {
     PendingMembership pending = shard.pending();
@@ -74,7 +74,7 @@ final class Followers {
 
   // What they have
 
-  /** Returns the end of what all other members have acknowledged to be on their disks. */
+  /** Returns the offset below which all other members have acknowledged the log as durable. */
   long ackedOffset(List<IsrMember> members) {
     long offset = Long.MAX_VALUE;
     for (IsrMember member : members) {
@@ -98,7 +98,7 @@ final class Followers {
     return acked;
   }
 
-  /** Returns the start of what joined followers may still have to read from the log. */
+  /** Returns the lowest offset that a joined follower may still need from the log. */
   long neededOffset() {
     long needed = Long.MAX_VALUE;
     for (FollowerProgress follower : byNode.values()) {
@@ -110,15 +110,18 @@ final class Followers {
   }
 
   /**
-   * True if the process has joined with a later replica. Messages of the one before may still
-   * arrive, and tell of a log that it has deleted.
+   * True if the process has since reopened its replica and joined again. Messages from the earlier
+   * replica may still arrive, but they describe a deleted log.
    */
   boolean hasReplaced(ProcessId process, int reopened) {
     FollowerProgress follower = byNode.get(process.nodeId());
     return follower != null && follower.isProcess(process) && reopened < follower.reopened();
   }
 
-  /** Returns false if the process is gone, or has to join again. */
+  /**
+   * Handles an acknowledgement. Returns false if it was ignored, because the sender was replaced or
+   * must join again.
+   */
   boolean onAck(ProcessId from, PeerMessage.Ack ack, Consumer<Effect> effects) {
     FollowerProgress follower = byNode.get(from.nodeId());
     if (follower == null
@@ -137,7 +140,10 @@ final class Followers {
     return true;
   }
 
-  /** Returns false if the connection was to a process that another one has replaced. */
+  /**
+   * Notes a lost connection. Returns false if the peer is unknown, or another process has replaced
+   * it.
+   */
   boolean onConnectionLost(ProcessId peer) {
     FollowerProgress follower = byNode.get(peer.nodeId());
     if (follower == null || (follower.isJoined() && !follower.isProcess(peer))) {
@@ -149,7 +155,7 @@ final class Followers {
 
   // What they get
 
-  /** Sends a new record of the log to the followers that have all before it. */
+  /** Sends a new record of the log to the followers that were sent all earlier records. */
   void send(LogRecord record, Consumer<Effect> effects) {
     for (FollowerProgress follower : byNode.values()) {
       if (follower.canTake(record)) {
@@ -177,7 +183,7 @@ final class Followers {
     if (follower == null || !follower.endRead(read.to(), read.fromOffset())) {
       return;
     }
-    // It may have acknowledged meanwhile that it has these records.
+    // The follower may have acknowledged meanwhile that it has these records.
     boolean isNext = follower.nextOffset() == read.fromOffset();
     if (isNext && read.records().isEmpty()) {
       follower.onSnapshotNeeded();
@@ -228,13 +234,13 @@ final class Followers {
   }
 
   /**
-   * Begins a round each tick, or less often if it would tell nothing new. A node may have hundreds
-   * of shards that wait for its disk or for a failed node. Between the rounds of a shard at rest
-   * there are seconds.
+   * Begins a round each tick, or less often if it would carry nothing new. This matters because a
+   * node may have hundreds of shards that wait for its disk or for a failed node. The rounds of a
+   * shard at rest are seconds apart.
    *
    * @param inSync the maximal ISR
-   * @param isLeased true if reads may need one each tick, while the shard is in use
-   * @return true if one has begun
+   * @param isLeased true if reads may need a round each tick, while the shard is in use
+   * @return true if a round has begun
    */
   boolean maybeBeginRound(List<IsrMember> inSync, boolean isLeased, Consumer<Effect> effects) {
     ticksSinceRound++;

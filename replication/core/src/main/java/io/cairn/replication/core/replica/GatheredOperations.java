@@ -19,9 +19,9 @@ final class GatheredOperations {
   /**
    * The index of the last operation on each key. Null until a write with a guard needs it.
    *
-   * <p>A hash table with open addressing, at most half full: a write with a guard asks it for each
-   * of its keys, and a tree took a tenth of its time. The upper half of a slot is the key's hash,
-   * the lower half the index.
+   * <p>A hash table with open addressing, at most half full. A write with a guard looks up each of
+   * its keys here; with a tree, those lookups took a tenth of the write's time. The upper half of a
+   * slot is the key's hash, the lower half the index.
    */
   private long @Nullable [] newest;
 
@@ -39,7 +39,7 @@ final class GatheredOperations {
 
   private void note(long[] table, int index) {
     if (2 * operations.size() > table.length) {
-      newest = null; // the next question makes a larger one
+      newest = null; // the next lookup builds a larger table
     } else if (Operation.changesOneKey(operations.get(index))) {
       Key key = Operation.key(operations.get(index));
       int hash = key.hashCode();
@@ -122,9 +122,9 @@ final class GatheredOperations {
   }
 
   /**
-   * Takes the first operations, as many as fit a record of this size, but no part of a transaction.
-   * Takes one in any case: another node may have offered a write that is larger than this node's
-   * limit.
+   * Removes the first operations and returns them as a record of at most this size. Never splits a
+   * transaction. Always takes at least one write: another node may have offered a write that is
+   * larger than this node's limit.
    */
   LogRecord takeRecord(
       int maxRecordBytes, long epoch, long baseOffset, int previousCrc, long nowMillis) {

@@ -7,11 +7,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes a write depend on the newest state of some keys: on conditions, or on old values.
  *
- * @param look made right before the proposal
+ * @param look the state of the keys, read just before the proposal
  * @param holdsLocks true if the write belongs to a transaction that has locked keys in other
- *     shards. It never waits for a locked key, or two of them could wait for each other.
- * @param largest the operations that the judge may return, or larger ones; empty if it never
- *     returns any. The first one has the write id. If there are several, they are a transaction.
+ *     shards. Such a write never waits for a locked key, because two transactions could deadlock.
+ * @param largest an upper bound on the operations that the judge may return; empty if the judge
+ *     never returns any. The first one has the write id. If there are several, they are a
+ *     transaction.
  */
 public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge judge) {
 
@@ -42,7 +43,10 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
     return !largest.isEmpty();
   }
 
-  /** Each key may be deleted first because it has expired. */
+  /**
+   * Returns the most memory that the write may need. This includes a delete for each key, in case
+   * the key has expired.
+   */
   long memoryBytes() {
     long bytes = 0;
     for (byte[] operation : largest) {

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The in-sync replicas (ISR) as their leader sees them: those that the cluster has agreed on, and
  * the changes that the leader proposes.
  *
- * <p>A proposal may arrive late, whatever was answered to it. So until the leader sees a newer
- * version of the metadata, any ISR that it has proposed may become the agreed one. All their
- * members count: they are the <b>maximal ISR</b> (KIP-497, KIP-966).
+ * <p>A proposal may still take effect late, whatever answer the leader got. So until the leader
+ * sees a newer version of the metadata, any ISR that it has proposed may become the agreed one. All
+ * their members count: they are the <b>maximal ISR</b> (KIP-497, KIP-966).
  */
 final class InSyncReplicas {
   private static final int MOST_PATIENCE = 16;
@@ -39,7 +39,7 @@ final class InSyncReplicas {
 
   private int ticksSinceProposal;
 
-  /** How long to wait for an effect. Grows, because the quorum may have much to do. */
+  /** How long to wait before repeating a proposal. Grows, because the quorum may be busy. */
   private int patienceTicks;
 
   InSyncReplicas(
@@ -81,7 +81,7 @@ final class InSyncReplicas {
   /**
    * Returns the change to propose now, or null. From here on its members are in the maximal ISR.
    *
-   * @param mayAdmit false if no replica may come in
+   * @param mayAdmit false if no replica may enter the ISR
    */
   @Nullable AlterIsr nextProposalOrNull(ClusterMetadata metadata, boolean mayAdmit) {
     List<ProcessId> wanted = wanted(metadata, mayAdmit);
@@ -124,7 +124,7 @@ final class InSyncReplicas {
 
   // Who should be in sync
 
-  /** Returns the members that may stay, then the replicas that may come in. */
+  /** Returns the members that may stay, then the replicas that may enter the ISR. */
   private List<ProcessId> wanted(ClusterMetadata metadata, boolean mayAdmit) {
     List<ProcessId> wanted = new ArrayList<>();
     for (IsrMember member : agreed.isr()) {
@@ -161,14 +161,18 @@ final class InSyncReplicas {
   }
 
   /**
-   * The first record of an epoch needs a new file, and so may those of hundreds of other shards.
+   * True if the follower still has extra time for the first record of the epoch. That record needs
+   * a new file, and hundreds of other shards may need one at the same time.
    */
   private boolean mayStillOpen(FollowerProgress follower) {
     return context.status().role() == ReplicaStatus.Role.OPENING_EPOCH
         && follower.lagTicks() <= openingTicks;
   }
 
-  /** Names the process only if the leader has seen that it has all that is committed. */
+  /**
+   * Returns the member's process. Its incarnation is {@code NOT_SEEN} until the leader has seen
+   * that the member has everything committed.
+   */
   private ProcessId processOf(IsrMember member, FollowerProgress follower) {
     return follower.isOnDiskOf(member) && hasCommitted(follower)
         ? follower.process()
@@ -190,8 +194,8 @@ final class InSyncReplicas {
   }
 
   /**
-   * The high watermark alone is not enough. In a new epoch the leader may know an older one than
-   * the leader before it.
+   * True if the follower has everything that is committed. The high watermark alone does not show
+   * that, because a new leader's may be lower than the previous leader's.
    */
   private boolean hasCommitted(FollowerProgress follower) {
     return follower.ackedOffset() >= context.status().highWatermark()
@@ -199,8 +203,8 @@ final class InSyncReplicas {
   }
 
   /**
-   * True if a learner would replace an in-sync replica that is still needed. Then the learner
-   * waits, or it could become the last copy itself.
+   * True if a learner would replace an in-sync replica that is still needed. The learner must then
+   * wait, because it could otherwise become the only copy.
    */
   private boolean leavesTooFew(
       List<ProcessId> wanted, PendingMembership pending, ClusterMetadata metadata) {

@@ -35,7 +35,10 @@ final class IncomingCopy {
     this.writes = writes;
   }
 
-  /** A slice that is dropped will be sent again. */
+  /**
+   * Keeps the slice for the next tick. If it displaces a waiting slice, the sender repeats that
+   * slice.
+   */
   void onSlice(ProcessId from, PeerMessage.Slice slice) {
     arrival = new Arrival(from, slice);
   }

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * The offer that a leader works on: writes that were cut off from another replica's log. The leader
  * writes them again, unless something newer has changed their keys.
  *
- * <p>Something newer is any operation in this log from the offset on where the other log was cut.
- * The leader reads its log from there, and compares what it accepts meanwhile.
+ * <p>An operation counts as newer if it lies in this log at or after the offset where the other log
+ * was cut. The leader reads its log from that offset, and also checks the operations that it
+ * accepts meanwhile.
  *
  * <p>It works on one offer at a time. The others are sent again until it is their turn.
  */

@@ -12,14 +12,14 @@ import java.util.List;
 public sealed interface Input {
 
   /**
-   * The next record of the log, which is durable. Only for a replica that recovers. The first one
-   * holds {@link Replica#recoverFromOffset}. That may be below the applied offset, because the
-   * records also fill the retry window.
+   * The next record of the log, which is durable. Only for a replica that recovers. The first such
+   * record contains {@link Replica#recoverFromOffset}. That may be below the applied offset,
+   * because the records also fill the retry window.
    */
   record Recovered(LogRecord record) implements Input {}
 
   /**
-   * The cluster has agreed on this metadata. Versions may be missing or come twice.
+   * The cluster has agreed on this metadata. Versions may be skipped or repeated.
    *
    * @param nowMillis see {@link Propose}
    * @param nowNanos see {@link Tick}
@@ -61,8 +61,8 @@ public sealed interface Input {
   record Committed(long endOffset) implements Input {}
 
   /**
-   * The writes that another shard had taken when this one was divided from it. Comes before the
-   * first metadata, and may not come at all.
+   * The retry window of the shard from which this shard was divided, as of the division. This input
+   * is optional, and comes before the first metadata.
    *
    * @param window belongs to this replica from now on
    */
@@ -80,7 +80,7 @@ public sealed interface Input {
    * The result of {@link Effect.ReadLog}.
    *
    * @param records consecutive records, of which the first begins at the offset; empty if the log
-   *     no longer has that one
+   *     no longer has that offset
    */
   record LogRead(ProcessId to, long fromOffset, List<LogRecord> records) implements Input {}
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A replica's time as the leader of one epoch. Decides what is committed, and which followers may
+ * The leader role of a replica, for one epoch. Decides what is committed, and which followers may
  * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
  * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping} and {@link
  * IncomingCopy}. Checks I3.
@@ -41,8 +41,8 @@ final class Leader {
   private ClusterMetadata metadata;
 
   /**
-   * False while an earlier leader may still read by its lease. Until then this one commits and
-   * confirms nothing. Once true, it stays true in this epoch.
+   * False while an earlier leader may still read by its lease. During that time this leader commits
+   * and confirms nothing. Once true, it stays true in this epoch.
    */
   private boolean mayConfirm;
 
@@ -99,8 +99,8 @@ final class Leader {
   }
 
   /**
-   * Lets writes wait while the shard is about to be divided or merged, and proposes that when it is
-   * at rest.
+   * Pauses writes while the shard is about to be divided or merged. Proposes the division or merge
+   * once nothing is in flight.
    */
   private void maybeReshape(boolean isTick, Consumer<Effect> effects) {
     ShardMetadata agreed = isr.agreed();
@@ -190,7 +190,9 @@ final class Leader {
     }
   }
 
-  /** True if somebody waits until what is committed is in the store. */
+  /**
+   * True if a read, or the opening of the epoch, waits for committed records to reach the store.
+   */
   boolean waitsForStore() {
     return status.role() == Role.OPENING_EPOCH || waiting.hasAppliedReads();
   }
@@ -208,7 +210,7 @@ final class Leader {
 
   void onPropose(Input.Propose propose, LogSpace space, Consumer<Effect> effects) {
     writes.onTime(propose, space);
-    maybeRelease(effects); // what has waited for a key comes first
+    maybeRelease(effects); // requests that waited for a locked key go first
     writes.onPropose(propose, effects);
     maybeRelease(effects);
   }
@@ -285,8 +287,8 @@ final class Leader {
   }
 
   /**
-   * Returns false if another process has taken this one's place. What the old one acknowledges is
-   * not on the disk of the new one, which may be elected.
+   * True if this is the node's registered process. Acknowledgements of a replaced process must not
+   * count: its records are not on the disk of the new process, which may be elected.
    */
   private boolean isRegistered(ProcessId process) {
     NodeMetadata node = metadata.nodes().get(process.nodeId());
@@ -323,7 +325,7 @@ final class Leader {
       reads.onAck();
       advance(effects);
       if (reshaping.isPausing()) {
-        maybeReshape(false, effects); // writes wait, so this does not wait for a tick
+        maybeReshape(false, effects); // writes are paused, so do not wait for the next tick
       }
     }
   }
@@ -336,7 +338,8 @@ final class Leader {
   }
 
   /**
-   * @param from another replica, or this one with what was cut off while it followed
+   * @param from another replica, or this replica if it offers writes that were cut off while it was
+   *     a follower
    */
   void onOffer(ProcessId from, PeerMessage.Offer offer, Consumer<Effect> effects) {
     if (status.role() == Role.LEADER && !reshaping.isPausing()) {
@@ -352,7 +355,7 @@ final class Leader {
     }
   }
 
-  /** Returns the start of what followers may still have to read from the log. */
+  /** Returns the lowest offset that a follower may still need from the log. */
   long neededOffset() {
     return followers.neededOffset();
   }

@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a leader answer STRONG reads only if nobody else led when they came. It knows that in one of
- * three ways:
+ * Lets a leader answer STRONG reads only if no other node was leader when they arrived. The leader
+ * knows that in one of three ways:
  *
  * <ul>
- *   <li>It is alone in sync, so nobody else can be elected.
+ *   <li>It is the only in-sync replica, so nobody else can be elected.
  *   <li>All others that could be elected have acknowledged a round that began after the read came.
  *       Reads that wait share a round.
  *   <li>It has a read lease, which such a round gave it in advance.
@@ -53,7 +53,7 @@ final class LeaderReads {
 
   private long leaseNanos;
 
-  /** The round whose confirmation tells the replicas how new their data is; null for none. */
+  /** The round whose confirmation shows the replicas how fresh their data is; null for none. */
   private @Nullable TimedRound freshnessRound;
 
   LeaderReads(
@@ -127,7 +127,10 @@ final class LeaderReads {
     }
   }
 
-  /** Keys were released. Later transactions on them do not matter: they came after the reads. */
+  /**
+   * Resumes the reads whose transactions have released their keys. Later transactions on those keys
+   * do not matter, because they came after the reads.
+   */
   void onReleased(Consumer<Effect> effects) {
     List<ReadBarrier> free = new ArrayList<>();
     for (Locked read : List.copyOf(locked)) {
@@ -181,7 +184,7 @@ final class LeaderReads {
   /**
    * With a lease, each tick begins a round while the shard is in use.
    *
-   * @param roundBegins true if this tick does
+   * @param roundBegins true if this tick has begun a round
    */
   void onTick(long nowNanos, boolean roundBegins) {
     if (sealed) {
@@ -206,8 +209,9 @@ final class LeaderReads {
   }
 
   /**
-   * Everything that was committed before a confirmed round is below the high watermark, because
-   * nobody else led until then. In a new epoch that is so once its first record is committed.
+   * Updates the freshness once its round is confirmed. No other node led before that round, so
+   * everything committed before it is below the high watermark. In a new epoch this holds only once
+   * the epoch's first record is committed.
    */
   private void maybeTellFreshness() {
     TimedRound asked = freshnessRound;
@@ -218,7 +222,10 @@ final class LeaderReads {
     }
   }
 
-  /** Also shortens or ends it, if the maximal ISR has a new member that must acknowledge too. */
+  /**
+   * Extends the lease from the newest acknowledged round. Shortens or ends the lease if the maximal
+   * ISR has a new member that has not acknowledged that round.
+   */
   void maybeExtendLease() {
     if (status.role() != Role.LEADER || rounds.isEmpty()) {
       return;

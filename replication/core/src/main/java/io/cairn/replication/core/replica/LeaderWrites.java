@@ -107,7 +107,7 @@ final class LeaderWrites {
   }
 
   /**
-   * @param untilTick how long it may wait for a locked key
+   * @param untilTick the tick until which the write may wait for a locked key
    */
   private void propose(Proposal proposal, int untilTick, Consumer<Effect> effects) {
     Invariant.check(
@@ -160,7 +160,7 @@ final class LeaderWrites {
     }
   }
 
-  /** True if a key of the write belongs to another shard, since this one was divided. */
+  /** True if a key of the write belongs to another shard, because this shard was divided. */
   private boolean isOutside(Proposal proposal) {
     if (hasEveryKey) {
       return false;
@@ -225,7 +225,7 @@ final class LeaderWrites {
     return ranges != null && !transactions.writersOf(ranges).isEmpty();
   }
 
-  /** Keys were released that may have blocked writes. */
+  /** Retries the blocked writes, after keys were released or a pause has ended. */
   void onReleased(Consumer<Effect> effects) {
     for (BlockedWrites.Blocked each : blocked.takeAll()) {
       propose(each.proposal(), each.untilTick(), effects);
@@ -274,10 +274,10 @@ final class LeaderWrites {
   }
 
   /**
-   * Gives the look the newest state of each key: of the gathered operations, else of the pending
-   * tail, else as it was found. An expired key is deleted first.
+   * Updates the look with the newest state of each key. The gathered operations take precedence,
+   * then the pending tail, then the state that the look found. An expired key is deleted first.
    *
-   * @return the offset of the newest operation that the state rests on
+   * @return the offset of the newest operation that the state depends on
    */
   private long bringUpToDate(Look look) {
     long newestOffset = ReadBarrier.NOTHING_PENDING;
@@ -327,7 +327,7 @@ final class LeaderWrites {
 
   /** Returns why a write that is certainly new is not accepted, or null. */
   private WriteResult.@Nullable Refusal refusalOrNull(Proposal proposal, boolean identified) {
-    if (Operation.isSystemDelete(proposal.operation())) { // granted when it was prepared
+    if (Operation.isSystemDelete(proposal.operation())) { // admitted when it was prepared
       return space == LogSpace.EXHAUSTED ? WriteResult.Refusal.DISK_FULL : null;
     }
     if (proposal.guard() != null && !proposal.guard().writes()) {
@@ -365,7 +365,10 @@ final class LeaderWrites {
     return used == 0 || used + bytes <= options.maxUnappliedBytes();
   }
 
-  /** The first attempt has this offset. The retry gets the same answer, once it is due. */
+  /**
+   * Handles a retry whose first attempt has this offset. The retry gets the same answer, once that
+   * offset can be confirmed.
+   */
   private void onRetry(Proposal proposal, long offset, Consumer<Effect> effects) {
     boolean strong = proposal.consistency() == Consistency.STRONG;
     if (offset < (strong ? confirmableEndOffset() : status.durableEndOffset())) {
@@ -392,7 +395,10 @@ final class LeaderWrites {
     return storeLags ? status.appliedOffset() : status.highWatermark();
   }
 
-  /** From here on the operation has its offset, but no record yet. */
+  /**
+   * Gives the operation its offset and adds it to the gathered operations. It is not in a record
+   * yet.
+   */
   private long assignOffset(byte[] operation, long clientId, long sequence) {
     if (Operation.isExpiring(operation)) {
       setExpiry(operation);
@@ -408,9 +414,9 @@ final class LeaderWrites {
 
   /**
    * Turns a time to live into the time at which the key expires. Rounds up, so that the key never
-   * lives too short. An increment comes with the time of the value before. If that time has passed,
-   * the key expires soon, but not at once. The sweep no longer looks for deadlines before the last
-   * tick ({@link ReplicaStatus.Due}).
+   * expires early. An increment keeps the expiry time of the previous value. If that time has
+   * passed, it is moved to just after the last tick, because the sweep no longer looks for earlier
+   * deadlines ({@link ReplicaStatus.Due}).
    */
   private void setExpiry(byte[] operation) {
     long expiry = Operation.expiry(operation);
@@ -442,7 +448,7 @@ final class LeaderWrites {
   /**
    * Accepts an offered write under its old write id, so that a client that tries it again finds it.
    *
-   * @param offered stays as it is, because this replica may have to offer it again
+   * @param offered is not modified, because this replica may have to offer it again
    * @return its offset
    */
   long acceptOffered(byte[] offered) {
@@ -465,7 +471,7 @@ final class LeaderWrites {
     }
   }
 
-  /** The followers get the record while it is being forced here. */
+  /** Appends a record and sends it, so that the followers get it while it is being forced here. */
   private void append(LogRecord record, Consumer<Effect> effects) {
     log.append(record, effects);
     followers.send(record, effects);

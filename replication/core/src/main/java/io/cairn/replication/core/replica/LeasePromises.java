@@ -11,8 +11,8 @@ import java.util.UUID;
  * The promises that this replica gave to leaders. With each acknowledgement it promises to confirm
  * nothing as a leader itself while that leader may still read by its lease.
  *
- * <p>A promise counts from the next tick on. So it ends rather too late than too early. The process
- * before this one may have given a promise, too, so one counts from the start of this process.
+ * <p>A promise counts from the next tick on. So it may end late, but never early. The node's
+ * previous process may also have given a promise, so every process assumes one at its start.
  */
 final class LeasePromises {
   private static final ProcessId UNKNOWN = new ProcessId(NodeMetadata.NONE, new UUID(0, 0), 0);
@@ -43,8 +43,9 @@ final class LeasePromises {
 
   /**
    * Ends the promise to a leader that now follows, and so no longer reads by its lease. Earlier
-   * leaders without a promise from this replica do not read by a lease either: this replica came in
-   * sync after their time, and a leader lets nobody in before their leases have expired.
+   * leaders without a promise from this replica do not read by a lease either: this replica entered
+   * the ISR after their epochs, and a leader admits no replica before the earlier leases have
+   * expired.
    */
   void release(ProcessId leader) {
     fresh.remove(leader);

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /**
  * The state of a replica's log, in any role: the records that are not yet durable, committed or
- * applied, the pending tail, the retry window, and all ends.
+ * applied, the pending tail, the retry window, and the end offsets.
  *
  * <p>Holds at all times: flushed, applied offset &lt;= handed to the store &lt;= high watermark
  * &lt;= durable end &lt;= log end. Checks I2, I4, I5, I6 and I9.
@@ -102,8 +102,9 @@ final class LogState {
   }
 
   /**
-   * Returns false if the records were read before the log was cut there. Then they are of an older
-   * epoch than what the log has now, or lie beyond its end.
+   * True if the log still contains these records. It does not if a cut removed them after they were
+   * read. Such records are of an older epoch than the log now has at their offsets, or lie beyond
+   * its end.
    */
   boolean holds(List<LogRecord> records) {
     for (LogRecord record : records) {
@@ -126,14 +127,14 @@ final class LogState {
     }
   }
 
-  /** The retry window, and the records that the log keeps for it, begin here. */
+  /** Starts the retry window, and the records that the log keeps for it, at this offset. */
   void recoverFrom(long offset) {
     retryWindow.restartAt(offset);
     kept.restartAt(offset);
   }
 
   /**
-   * A record that the log had at the start.
+   * Handles a record that recovery has read from the log.
    *
    * @param isNewToStore true if the store lacks a part of it
    * @param isCommitted true if it goes to the store at once. It need not be in the pending tail,
@@ -176,7 +177,10 @@ final class LogState {
     append(record, effects);
   }
 
-  /** Takes what a leader knows already when it makes a record. */
+  /**
+   * Adds a record's write ids, clock marks and transaction entries to the state. A leader skips
+   * this for its own records, because it knows them already.
+   */
   private void take(LogRecord record) {
     OperationCursor cursor = new OperationCursor().wrap(record);
     while (cursor.next()) {

@@ -9,8 +9,8 @@ import io.cairn.replication.core.replica.PendingTail.Entry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest state of some keys, found before a write that depends on it is proposed. So the
- * replica decides without reading the store.
+ * The newest state of some keys, read before proposing a write that depends on them. It lets the
+ * replica decide on the write without reading the store.
  *
  * <p>It covers every operation below its end offset. The replica finds those at or above it in the
  * pending tail, and brings the look up to date with them. If some of them have left the tail
@@ -33,7 +33,8 @@ public final class Look {
   /**
    * @param epoch {@link ReplicaStatus#epoch} from before the look
    * @param endOffset {@link ReplicaStatus#logEndOffset} from before the look
-   * @param found the newest state of each key; null if the store has it, or if nobody has it
+   * @param found the newest state of each key; null if the key has no pending operation, so that it
+   *     is in the store or does not exist
    */
   public Look(long epoch, long endOffset, Key[] keys, @Nullable Entry[] found) {
     this.epoch = epoch;
@@ -43,8 +44,8 @@ public final class Look {
   }
 
   /**
-   * Looks into the pending tail. For each key that is {@link #found} nowhere afterwards, the caller
-   * reads the store and adds the result with {@link #inStore}. Any thread.
+   * Looks into the pending tail. For each key for which {@link #found} then returns null, the
+   * caller reads the store and adds the result with {@link #inStore}. Any thread.
    */
   public static Look at(ReplicaStatus status, PendingTail tail, Key... keys) {
     Look look =
@@ -93,9 +94,9 @@ public final class Look {
   }
 
   /**
-   * Compares ranges with the log: nothing may have changed them since they were read. Reads files.
+   * Checks in the log whether the ranges have changed since they were read. Reads from disk.
    *
-   * @param sinceOffset everything below it was read
+   * @param sinceOffset the read of the ranges saw every operation below this offset
    */
   public void compare(KeySelection unchanged, long sinceOffset, ReplicaLog log) {
     ranges = unchanged;
@@ -115,7 +116,7 @@ public final class Look {
         next = record.endOffset();
       }
     } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
-      rangeChanged = true; // nobody can tell
+      rangeChanged = true; // unknown, so assume a change
     }
     if (!rangeChanged) {
       endOffset = Math.min(endOffset, next);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the keys of a shard that is to be merged to the leader of its neighbour, one slice at a
- * time. The shard serves meanwhile. The copy shows the state at one offset, so a write makes it
- * invalid.
+ * time. The shard keeps serving requests meanwhile. The copy shows the state at one offset, so a
+ * write makes it invalid.
  */
 final class OutgoingCopy {
   /** The neighbour takes one slice a tick, so a copy runs at 20 MiB a second at most. */
@@ -33,7 +33,7 @@ final class OutgoingCopy {
   /** The keys that the neighbour has yet to commit; null for none. */
   private KeySelection.@Nullable Range rest;
 
-  /** The slice without an answer; null while the next one is read. */
+  /** The slice that was sent and is not acknowledged yet; null while the next one is read. */
   private PeerMessage.@Nullable Slice sent;
 
   private long slices;

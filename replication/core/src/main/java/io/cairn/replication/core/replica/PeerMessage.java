@@ -19,14 +19,19 @@ public sealed interface PeerMessage {
   /** Calls the visitor's method for this kind of message. */
   <R> R accept(Visitor<R> visitor);
 
-  /** Passes the message to the role that it is for, or drops it if the replica has another one. */
+  /**
+   * Passes the message to the role that it is for, or drops it if the replica is in another role.
+   */
   void deliver(
       ProcessId from,
       @Nullable Leader leader,
       @Nullable Follower follower,
       Consumer<Effect> effects);
 
-  /** Returns a result for each kind of message. It does not compile until it handles every kind. */
+  /**
+   * Returns a result for each kind of message. An implementation does not compile until it handles
+   * every kind.
+   */
   interface Visitor<R> {
     R join(Join join);
 
@@ -82,12 +87,12 @@ public sealed interface PeerMessage {
   /**
    * A follower asks up to where its log is the same as the leader's.
    *
-   * @param number counts the questions of this follower. Only the answer to the newest one is used:
-   *     an older one could cut off what the follower has acknowledged since.
-   * @param highWatermark the follower's. If the logs differ below it, the leader lacks something
-   *     that was committed.
+   * @param number the sequence number of this Join. Only the answer to the newest Join is used: an
+   *     older answer could cut off what the follower has acknowledged since.
+   * @param highWatermark the follower's high watermark. If the logs differ below it, the leader
+   *     lacks something that was committed.
    * @param metadataVersion the newest version of the cluster metadata that the follower knows. An
-   *     older one can no longer make it delete its replica.
+   *     older version can no longer make the follower delete its replica.
    */
   record Join(
       long epoch,
@@ -98,9 +103,9 @@ public sealed interface PeerMessage {
       long metadataVersion)
       implements ToLeader {
     /**
-     * Joins and offers are numbered. The bits above these count how often the process has opened
-     * the replica. So an answer to an earlier replica, which had another log, is never taken for
-     * one to this.
+     * The number of low bits that count Joins or offers. The higher bits count how often the
+     * process has reopened the replica. So an answer to an earlier replica, which had another log,
+     * is never mistaken for an answer to the current replica.
      */
     static final int NUMBER_BITS = 40;
 
@@ -127,7 +132,7 @@ public sealed interface PeerMessage {
   /**
    * The answer to a {@link Join}.
    *
-   * @param number the number of the question
+   * @param number the number of the Join
    * @param commonEndOffset the follower cuts off its log from here on
    * @param snapshotNeeded true if the leader has already trimmed the next records that the follower
    *     needs
@@ -148,12 +153,12 @@ public sealed interface PeerMessage {
   /**
    * Consecutive records of the leader's log. A heartbeat has none.
    *
-   * @param highWatermark the leader's
+   * @param highWatermark the leader's high watermark
    * @param round the newest round in which the leader asks whether it still leads
    * @param clockMillis the time on the {@link ShardClock} at the leader's last tick; 0 if the
-   *     leader runs an older version, which does not tell
-   * @param freshNanos the {@link Ack#tickNanos} of an answer of this follower: what was committed
-   *     until then is below the high watermark. 0 if the leader does not know.
+   *     leader runs an older version, which does not send it
+   * @param freshNanos the {@link Ack#tickNanos} of an earlier Ack from this follower. Everything
+   *     committed by that time is below the high watermark. 0 if the leader does not know.
    * @param restTicks how long the leader may be silent because the shard is at rest
    */
   record Append(
@@ -192,9 +197,10 @@ public sealed interface PeerMessage {
    * A promise: the sender has everything below the durable end on its disk, and will not cut it off
    * in this epoch.
    *
-   * @param logEndOffset the leader continues here
+   * @param logEndOffset the end of the sender's log, from which the leader continues sending
    * @param round the newest round that the sender has seen
-   * @param tickNanos the time of the sender's last tick, on its own clock; 0 if it does not tell
+   * @param tickNanos the time of the sender's last tick, on its own clock; 0 if the sender does not
+   *     report it
    * @param reopened {@link Start#reopened} of the sender. The promise ends when the node deletes
    *     its replica.
    */
@@ -218,8 +224,8 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * A follower that has joined offers what was cut off from its log. These writes lose against
-   * anything newer.
+   * A follower that has joined offers what was cut off from its log. Any newer write of the same
+   * key wins over an offered write.
    *
    * @param number counts the offers of this follower. An offer that is repeated keeps its number.
    * @param cutOffset the follower's log was the same as the leader's up to here. A change of a key
@@ -244,11 +250,12 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * The leader has placed what it could of an offer.
+   * The answer to an {@link Offer}. It lists the offered writes that the leader has placed, that
+   * is, written again.
    *
    * @param number the number of the offer
-   * @param outOfReach true if the leader no longer knows what is newer than the offer, so that it
-   *     can place nothing
+   * @param outOfReach true if the leader no longer has the log to check for newer writes, and so
+   *     places nothing
    * @param placedOffsets offsets, as in the offer, of the writes that have no newer value. They are
    *     committed as writes of the leader.
    */
@@ -314,10 +321,10 @@ public sealed interface PeerMessage {
     }
   }
 
-  /** The receiver has sent a message of an older epoch than this one. */
+  /** The answer to a message from an older epoch. It carries the newer epoch. */
   record StaleEpoch(long epoch) implements PeerMessage {
 
-    /** Does nothing more, because the receiver has already noted the epoch. */
+    /** Does nothing, because the receiver has already noted the epoch. */
     @Override
     public void deliver(
         ProcessId from,

@@ -61,8 +61,8 @@ public final class PendingTail {
   static final Key NONE = Key.of(new byte[0]);
 
   /**
-   * Not sorted, because each write is added and removed, and only scans need an order. A cut of the
-   * log replaces the map.
+   * The newest entry of each key. Not sorted, because each write is added and removed, and only
+   * scans need an order. A cut of the log replaces the map.
    */
   private volatile ConcurrentHashMap<Key, Entry> entries = new ConcurrentHashMap<>();
 
@@ -113,7 +113,7 @@ public final class PendingTail {
     return new Entry(cursor.offset(), deleted, modifiedMillis, cursor.expiryMillis(), value);
   }
 
-  /** Drops the older ranges that the new one covers. */
+  /** Adds a range delete, and drops the older ranges that it covers. */
   private void addRange(long modifiedMillis) {
     Key end = new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength());
     DeletedRange added = new DeletedRange(cursor.offset(), modifiedMillis, key(), end);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     it can fall in a crash. Not used without a client id.
  * @param firstAttempt true if the client has never sent this write before
  * @param guard null if the write does not depend on the state of any key. Else the write is STRONG,
- *     because a decision that rests on uncommitted data is worth nothing.
+ *     because a decision that is based on uncommitted data is worth nothing.
  * @param context identifies the request for the caller; the replica never looks at it
  */
 public record Proposal(
@@ -68,7 +68,10 @@ public record Proposal(
         context);
   }
 
-  /** Returns the operations of the write, or larger ones. */
+  /**
+   * Returns the operations of the write. With a guard, returns their upper bound, {@link
+   * Guard#largest}.
+   */
   public List<byte[]> operations() {
     return guard == null ? List.of(operation) : guard.largest();
   }

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  *     epoch, what the read saw may have been cut off, and another operation may have its offset.
  * @param offset COMMITTED: the newest offset that the read saw in the pending tail, or {@link
  *     #NOTHING_PENDING}. Not used for APPLIED.
- * @param keys APPLIED: it also waits for the transactions over several shards that are prepared
- *     when it comes and may write one of these keys; null to wait for none
+ * @param keys APPLIED: the keys to be read. The barrier also waits for transactions that are
+ *     already prepared when it arrives and may write one of these keys. Null to wait for no
+ *     transaction.
  * @param context identifies the request for the caller; the replica never looks at it
  */
 public record ReadBarrier(
@@ -24,11 +25,11 @@ public record ReadBarrier(
 
   /** The two kinds of barriers. */
   public enum Kind {
-    /** For a read that has looked. Waits until what it saw is committed. */
+    /** For a read that has already looked up its keys. Waits until what it saw is committed. */
     COMMITTED,
     /**
-     * For a read that has not looked yet. Waits until the store has all that was in the log when
-     * the barrier came.
+     * For a read that has not looked up its keys yet. Waits until the store has all that was in the
+     * log when the barrier came.
      */
     APPLIED
   }
@@ -37,7 +38,7 @@ public record ReadBarrier(
     return new ReadBarrier(Kind.COMMITTED, epoch, offset, null, context);
   }
 
-  /** Waits for no transaction. */
+  /** Returns an APPLIED barrier that does not wait for prepared transactions. */
   public static ReadBarrier applied(Object context) {
     return new ReadBarrier(Kind.APPLIED, 0, NOTHING_PENDING, null, context);
   }

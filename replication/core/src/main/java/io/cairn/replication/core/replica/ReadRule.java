@@ -3,8 +3,8 @@ package io.cairn.replication.core.replica;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether a STRONG read may answer at once with what it saw. The node and the simulator ask
- * here, for single keys and for several.
+ * Decides whether a STRONG read may answer at once with what it saw. The node and the simulator
+ * both use this rule, for reads of one key or of several.
  *
  * <p>A read takes three steps, in this order:
  *
@@ -33,7 +33,7 @@ public final class ReadRule {
    */
   public static boolean mayAnswer(
       ReplicaStatus status, long epoch, boolean ledAlone, long offset, LongSupplier clock) {
-    // The epoch last: if it is still the same, so was the high watermark's.
+    // Read the epoch last: if it is unchanged, the high watermark was read in that epoch too.
     return (ledAlone || status.hasLease(clock))
         && offset < status.highWatermark()
         && status.epoch() == epoch;

@@ -10,7 +10,7 @@ import io.cairn.replication.core.record.LogRecord;
 final class Recovery {
   private final Start start;
 
-  /** True once there was a record. */
+  /** True once the first record has been read. */
   private boolean begun;
 
   private long endOffset;

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * One replica of a shard as a state machine. It turns inputs into effects, and the same inputs
  * always give the same effects.
  *
- * <p>A process makes it at its start and feeds it the records of its log ({@link Input.Recovered}).
- * Then it follows or leads, as the cluster agrees ({@link Input.MetadataChanged}). A shard with a
- * single replica follows the same rules. They are in docs/protocol.md and docs/cluster-protocol.md.
+ * <p>A process creates the replica at startup and feeds it the records of its log ({@link
+ * Input.Recovered}). Then it follows or leads, as the cluster agrees ({@link
+ * Input.MetadataChanged}). A shard with a single replica follows the same rules. They are in
+ * docs/protocol.md and docs/cluster-protocol.md.
  *
  * <p>One thread at a time calls {@link #step} and carries out the effects in their order. Any
  * thread may read {@link #status} and {@link #pendingTail}.
@@ -41,7 +42,8 @@ public final class Replica {
   private final LeasePromises promises = new LeasePromises();
   private final Recovery recovery;
 
-  // The role decides which of the two exists. None does before recovery and after the end.
+  // The role decides which of the two exists. Neither exists during recovery or after the replica
+  // has stopped.
   private @Nullable Leader leader;
   private @Nullable Follower follower;
 
@@ -170,7 +172,10 @@ public final class Replica {
     }
   }
 
-  /** Only reads and writes that were on their way still have an effect: they are refused. */
+  /**
+   * Handles an input after the replica has stopped. Refuses reads and writes, and ignores
+   * everything else.
+   */
   private void onInputWhenOver(Input input, Consumer<Effect> effects) {
     if (input instanceof Input.Propose propose) {
       refuse(propose, refusal(), effects);
@@ -290,7 +295,10 @@ public final class Replica {
     leader.open(nowMillis, effects);
   }
 
-  /** Also ends a leadership. Only a failed disk ends it in another way. */
+  /**
+   * Becomes a follower in this epoch, and steps down first if this replica leads. The only other
+   * way to stop leading is a disk failure.
+   */
   private void becomeFollower(long epoch, Consumer<Effect> effects) {
     if (leader != null) {
       leader.end(
@@ -388,8 +396,9 @@ public final class Replica {
   // The end
 
   /**
-   * Under load a follower always has records that it does not know to be committed. They are not
-   * lost if its leader wrote them: the leader has forced those that it confirmed.
+   * Stops the replica, and reports the uncommitted records that may be lost. Under load a follower
+   * always has records that it does not know to be committed. Those from its current leader are not
+   * lost, because that leader has forced every record that it confirmed.
    */
   private void withdraw(Consumer<Effect> effects) {
     boolean anotherLeads = status.leader() != NodeMetadata.NONE && status.leader() != self.nodeId();

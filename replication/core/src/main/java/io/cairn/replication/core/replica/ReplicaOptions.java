@@ -46,8 +46,8 @@ public record ReplicaOptions(
   /**
    * Limits between replicas. Times are in ticks ({@link Input.Tick}).
    *
-   * @param isrLagTicks a replica leaves the ISR if after this time it has not acknowledged the log
-   *     end from the beginning of the time, or has not answered at all
+   * @param isrLagTicks a replica leaves the ISR if it takes longer than this to acknowledge what
+   *     the leader had at an earlier tick, or to answer at all
    * @param isrRejoinTicks a replica comes back into the ISR after it has kept up for this time
    * @param silenceTicks a follower joins its leader again if it has heard nothing for this time
    * @param proposalTicks a proposed ISR that had no effect is proposed again after this time
@@ -80,7 +80,7 @@ public record ReplicaOptions(
 
     /**
      * Returns the time between rounds while nothing is written. It is short enough that followers
-     * do not take the leader for silent.
+     * do not consider the leader silent.
      */
     int quietRoundTicks() {
       return Math.max(1, silenceTicks / 2);

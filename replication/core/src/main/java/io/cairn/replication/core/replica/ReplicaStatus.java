@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The role of a replica, and how far its log and store are. Any thread may read it; only the thread
- * that steps the replica writes, except in {@link #onKeys}.
+ * The role of a replica, and the progress of its log and store. Any thread may read it; only the
+ * thread that steps the replica writes, except in {@link #onKeys}.
  *
  * <p>{@code appliedOffset <= highWatermark <= durableEndOffset <= logEndOffset}. All ends are
  * exclusive.
@@ -34,7 +34,7 @@ public final class ReplicaStatus {
     WITHDRAWN,
     /**
      * Takes no further part, because the log or the store has failed. A violated invariant does not
-     * lead here: it is thrown, and its catcher must stop the node.
+     * cause this role: it throws an error, and the code that catches the error must stop the node.
      */
     HALTED;
 
@@ -145,7 +145,10 @@ public final class ReplicaStatus {
     return missing;
   }
 
-  /** Returns null if this replica does not lead. Changes with each tick. */
+  /**
+   * Returns the time up to which keys are due to expire; null if this replica does not lead.
+   * Changes with each tick.
+   */
   public @Nullable Due dueOrNull() {
     return due;
   }
@@ -164,8 +167,8 @@ public final class ReplicaStatus {
   }
 
   /**
-   * Everything below is committed. It never falls while the process lives, so clients get it as
-   * their {@link Proposal#seenOffset}.
+   * Returns the offset below which everything is committed. It never falls while the process lives,
+   * so clients get it as their {@link Proposal#seenOffset}.
    */
   public long highWatermark() {
     return highWatermark;
@@ -190,7 +193,7 @@ public final class ReplicaStatus {
 
   /**
    * True if this replica may answer a STRONG read by its lease: no other replica confirms anything
-   * yet. Ask only after the read has looked.
+   * yet. Call it only after the read has looked up its keys.
    *
    * @param clock the clock of the ticks, in nanoseconds; not read if there is no lease
    */
@@ -200,10 +203,10 @@ public final class ReplicaStatus {
   }
 
   /**
-   * True if the replica knows of everything that was committed until some time ago. Ask before the
-   * read looks.
+   * True if the replica's data is at most this stale: it knows every write that was committed
+   * earlier. Call it before the read looks up its keys.
    *
-   * @param maxStalenessNanos how long ago
+   * @param maxStalenessNanos how old the data may be
    * @param nowNanos now, on the clock of the ticks
    */
   public boolean isFresh(long maxStalenessNanos, long nowNanos) {
@@ -216,7 +219,7 @@ public final class ReplicaStatus {
     return lacksInSync;
   }
 
-  /** True if the cluster has agreed that this node holds the shard. It does not for a learner. */
+  /** True if the cluster has agreed that this node holds the shard. False for a learner. */
   public boolean holdsShard() {
     return holdsShard;
   }
@@ -237,14 +240,17 @@ public final class ReplicaStatus {
     };
   }
 
-  /** The keys of a merged neighbour are not in the pending tail, so the store must have them. */
+  /**
+   * Refuses reads until the store has the keys of a merged neighbour, because those keys are never
+   * in the pending tail.
+   */
   private WriteResult.@Nullable Refusal mergeRefusalOrNull() {
     return appliedEpoch < mergedEpoch.get() ? WriteResult.Refusal.NOT_SERVING : null;
   }
 
   /**
-   * The shard has these keys. The node reports that before it passes on a request for them, which
-   * may be before the replica gets the metadata. Any thread.
+   * Notes the shard's keys. The node calls this before it passes on a request for them, which may
+   * be before the replica gets the metadata. Any thread.
    */
   public void onKeys(ShardKeys keys) {
     mergedEpoch.accumulateAndGet(keys.mergedEpoch(), Math::max);
@@ -332,7 +338,7 @@ public final class ReplicaStatus {
     due = value;
   }
 
-  /** Forgets what is missing if this node was the one that had it. */
+  /** Clears the report of missing operations if it came from the given node. */
   void notMissing(int nodeId) {
     Missing known = missing;
     if (known != null && known.nodeId() == nodeId) {

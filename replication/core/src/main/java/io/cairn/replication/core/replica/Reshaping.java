@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's part when its shard gives keys away: some of them in a division, all of them in a
- * merge. A merge begins with an {@link OutgoingCopy}. Then it lets new writes wait until all others
- * are committed and answered. Then every in-sync replica has the whole log, and both parts of a
- * division can begin with it. Only then does it propose the {@link SplitChange.Split} or the {@link
- * MergeChange.Merge}.
+ * merge. A merge begins with an {@link OutgoingCopy}. In both cases the leader pauses new writes
+ * until all earlier writes are committed and answered. At that point every in-sync replica has the
+ * whole log, so both parts of a division can start from it. Only then does the leader propose the
+ * {@link SplitChange.Split} or the {@link MergeChange.Merge}.
  *
  * <p>The proposal may arrive late. So from then on no write may be accepted until the metadata
  * shows another version of the shard, which makes the proposal void, or another epoch.

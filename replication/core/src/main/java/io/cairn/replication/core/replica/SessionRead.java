@@ -9,12 +9,13 @@ import org.jspecify.annotations.Nullable;
  * returns only what is committed. So a client's reads never go back in time, whichever nodes
  * answer.
  *
- * <p>What the client has seen proves more than the replica itself may know: everything below that
- * offset is committed. So a follower need not wait until it hears so from its leader.
+ * <p>The offset that the client has seen proves that everything below it is committed, even if the
+ * replica does not know that yet. So a follower need not wait for its leader's high watermark.
  *
- * <p>Without clocks that agree, a replica cannot tell how old its data is. So it sends the time of
- * its own clock with each answer to its leader, and hears it again when the leader is sure that it
- * still led then. What it knew with that message is at most that old.
+ * <p>Without synchronized clocks, a replica cannot compute how old its data is. So it sends its own
+ * clock's time with each acknowledgement. The leader echoes that time once it is sure that it still
+ * led then. The high watermark in that message covers everything that was committed by the echoed
+ * time.
  *
  * <p>A read begins here, then looks into the pending tail and the store, and then asks {@link
  * #mayAnswer}. If that says no, the leader can still answer it like a STRONG read.
@@ -59,7 +60,7 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
   /**
    * True if the read may answer with what it saw.
    *
-   * @param offset the newest one that it saw in the pending tail, or {@link
+   * @param offset the newest offset that the read saw in the pending tail, or {@link
    *     ReadBarrier#NOTHING_PENDING}
    */
   public boolean mayAnswer(long offset) {

@@ -3,14 +3,15 @@ package io.cairn.replication.core.replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time of a shard, by which its keys expire. Only the leader decides by it. It runs like the
- * leader's monotonic clock, so setting a wall clock changes nothing.
+ * The clock by which the keys of a shard expire. Only the leader uses it to decide on expiry. It
+ * runs like the leader's monotonic clock, so setting a wall clock changes nothing.
  *
- * <p>Each Append tells the followers the time, and a new leader continues from there. What it knows
- * is behind by a tick and the way of the message at most. So after a failover keys live a little
- * longer, and never shorter. A process that has heard no time since its start continues from the
- * newest mark in the log, by the wall time that has passed since. Each epoch begins with a mark,
- * because the time may have gone back a little. The {@linkplain ExpirySweep sweep} adds others.
+ * <p>Each Append carries the time to the followers, and a new leader continues from the last time
+ * it received. That time lags by at most one tick plus the message delay. So after a failover keys
+ * live a little longer, and never shorter. A process that has received no time since its start uses
+ * the newest mark in the log, plus the wall time that has passed since that mark. Each epoch begins
+ * with a mark, because the time may have gone back a little. The {@linkplain ExpirySweep sweep}
+ * adds others.
  *
  * <p>Only the thread that steps the replica sets it. Any thread may read it.
  */
@@ -61,7 +62,7 @@ public final class ShardClock {
     return expiryMillis == 0 ? 0 : Math.max(1, expiryMillis - at(nanos));
   }
 
-  /** Returns the time at the last tick. A leader decides by this one whether a key has expired. */
+  /** Returns the time at the last tick. The leader uses it to decide whether a key has expired. */
   long atTick() {
     return tickMillis;
   }
@@ -89,7 +90,7 @@ public final class ShardClock {
   }
 
   /**
-   * The process has just started. Until a leader tells its time, the time continues from the newest
+   * The process has just started. Until a leader sends its time, the time continues from the newest
    * mark in the log.
    *
    * @param wallMillis now, in milliseconds since 1970
@@ -102,8 +103,8 @@ public final class ShardClock {
   }
 
   /**
-   * This replica leads from now on. The time never falls below that of the last mark, because what
-   * expires by then is no longer looked for.
+   * This replica leads from now on. The time never falls below that of the last mark, because the
+   * sweep no longer looks for deadlines up to that mark.
    *
    * @param nanos now, on the monotonic clock
    */

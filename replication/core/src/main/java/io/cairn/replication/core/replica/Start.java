@@ -13,12 +13,12 @@ import java.util.List;
  * @param logEndOffset the end of the recovered log, all of which is on disk
  * @param lastRecordCrc the CRC of the log's last record; 0 if there has never been one
  * @param epochHistory see {@link ReplicaLog#epochHistory}
- * @param appliedOffset the store's
- * @param flushedOffset the store's
+ * @param appliedOffset the store's applied offset
+ * @param flushedOffset the store's flushed offset
  * @param highWatermark everything below is known to be committed. This is the applied offset, or
  *     the log end if no other node could ever have led the shard.
- * @param reopened how often the same process has opened the replica before. Answers to those
- *     earlier replicas are not for this one.
+ * @param reopened how often the same process has opened the replica before. It lets the replica
+ *     ignore answers meant for those earlier instances.
  * @param clock the newest mark in the store, or {@link ShardClock.Mark#NONE}
  * @param transactions what the store knows of transactions over several shards
  */

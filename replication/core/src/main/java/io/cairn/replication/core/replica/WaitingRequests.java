@@ -74,7 +74,7 @@ final class WaitingRequests {
     return !unconfirmedReads.isEmpty();
   }
 
-  /** Nobody else led when the reads up to this round came. */
+  /** Confirms the reads up to this round: no other node was leader when they arrived. */
   void confirmReads(long round, Consumer<Effect> effects) {
     for (Unconfirmed first = unconfirmedReads.peek();
         first != null && first.round <= round;
@@ -132,7 +132,7 @@ final class WaitingRequests {
     }
   }
 
-  /** No other method confirms a write. */
+  /** Confirms a write. Every confirmation goes through this method. */
   void confirm(Proposal proposal, long offset, boolean duplicate, Consumer<Effect> effects) {
     Invariant.check(
         offset < status.durableEndOffset(),

@@ -6,7 +6,7 @@ public sealed interface WriteResult {
   /** Calls the handler's method for this kind of result. */
   void handTo(Handler handler);
 
-  /** Takes a result. It does not compile until it handles every kind. */
+  /** Handles a result. An implementation does not compile until it handles every kind. */
   interface Handler {
     void onConfirmed(Confirmed confirmed);
 
@@ -64,7 +64,7 @@ public sealed interface WriteResult {
     }
   }
 
-  /** The write may have been applied, or may still be. Nobody can tell. */
+  /** The outcome is unknown: the write may have been applied, or may still be applied. */
   record Unknown(UnknownReason reason) implements WriteResult {
     @Override
     public void handTo(Handler handler) {
@@ -75,9 +75,10 @@ public sealed interface WriteResult {
   /**
    * The guard has decided to write nothing. The caller must not report that before it has waited
    * for a {@link ReadBarrier#committed} with this epoch and offset, as for a STRONG read: the state
-   * that decided may not be committed, or another node may lead by now.
+   * that the guard saw may not be committed, or another node may lead by now.
    *
-   * @param offset of the operation that decided, or {@link ReadBarrier#NOTHING_PENDING}
+   * @param offset the offset of the newest operation that the decision depends on, or {@link
+   *     ReadBarrier#NOTHING_PENDING}
    */
   record NotMet(long epoch, long offset) implements WriteResult {
     @Override
@@ -99,7 +100,10 @@ public sealed interface WriteResult {
 
   /** The reason why a write or read was not accepted. */
   enum Refusal {
-    /** The replica recovers its log, or opens its epoch: try again soon. */
+    /**
+     * The replica cannot serve now, for example during recovery, a rebuild or a merge: try again
+     * soon.
+     */
     NOT_SERVING,
     /** Another node leads the shard. */
     NOT_LEADER,
@@ -114,7 +118,10 @@ public sealed interface WriteResult {
      * or beyond the log's end. Nothing was applied: ask for a new offset and send again.
      */
     SEEN_OFFSET_TOO_OLD,
-    /** A transaction over several shards has locked a key and is not decided yet. */
+    /**
+     * A transaction over several shards has locked a key and is not decided yet, or writes are
+     * paused for a division or merge.
+     */
     LOCKED,
     /** The shard was divided, and the key belongs to the other part now. */
     MOVED

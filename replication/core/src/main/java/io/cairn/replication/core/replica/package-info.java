@@ -10,7 +10,8 @@
  *       at the start.
  *   <li>While it follows: {@code Follower}.
  *   <li>While it leads: {@code Leader} with {@code LeaderWrites}, {@code LeaderReads}, {@code
- *       Followers}, {@code InSyncReplicas} and {@code IncomingOffer}.
+ *       Followers}, {@code InSyncReplicas}, {@code IncomingOffer}, {@code Reshaping} and {@code
+ *       IncomingCopy}.
  * </ul>
  */
 @NullMarked

@@ -19,9 +19,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions over several shards that a shard's log knows: what is prepared here and locks
- * keys, and what this shard has decided and others may not have heard yet. Their entries are in the
- * shard's own space ({@link Operation.Kind#SYSTEM_PUT}), so every replica has them before it leads.
+ * The transactions over several shards that are open in a shard's log. These are the parts that are
+ * prepared here and lock keys, and this shard's decisions that other shards may not have received
+ * yet. Their entries are in the shard's own space ({@link Operation.Kind#SYSTEM_PUT}), so every
+ * replica has them before it leads.
  *
  * <p>Only the thread that steps the replica changes it. Any thread may call the public methods that
  * say so.
@@ -45,7 +46,10 @@ public final class OpenTransactions {
   /** The other shards in which each decided transaction writes. */
   private final Map<TransactionId, List<Integer>> decided = new ConcurrentSkipListMap<>();
 
-  /** The parts that lock keys: until their ends are in the log, where readers see the writes. */
+  /**
+   * The parts that lock keys. A part holds its locks until its end is in the log, where readers see
+   * its writes.
+   */
   private final Map<TransactionId, TransactionPart> locking = new ConcurrentSkipListMap<>();
 
   private final Map<Key, TransactionId> writers = new ConcurrentSkipListMap<>();
@@ -81,7 +85,7 @@ public final class OpenTransactions {
   /**
    * Returns the operation that decides to commit. The writes in the deciding shard follow it.
    *
-   * @param shards the others in which the transaction writes
+   * @param shards the other shards in which the transaction writes
    */
   public static byte[] decide(
       TransactionId id, Collection<Integer> shards, long clientId, long sequence) {
@@ -134,7 +138,9 @@ public final class OpenTransactions {
     return locking.containsKey(id);
   }
 
-  /** Returns null if the transaction is not prepared here, or has ended. */
+  /**
+   * Returns this shard's part of the transaction; null if it is not prepared here, or has ended.
+   */
   public @Nullable TransactionPart preparedOrNull(TransactionId id) {
     return prepared.get(id);
   }
@@ -143,7 +149,10 @@ public final class OpenTransactions {
     return List.copyOf(prepared.keySet());
   }
 
-  /** Returns null if this shard has not decided to commit, or has forgotten it. */
+  /**
+   * Returns the other shards in which the transaction writes; null if this shard has not decided to
+   * commit, or has forgotten the decision.
+   */
   public @Nullable List<Integer> decisionOrNull(TransactionId id) {
     return decided.get(id);
   }
@@ -154,7 +163,9 @@ public final class OpenTransactions {
 
   // What the replica asks
 
-  /** True if an operation may not be accepted now. */
+  /**
+   * True if an operation must wait, because it conflicts with the locks of a prepared transaction.
+   */
   public boolean block(byte[] operation) {
     if (none) {
       return false;

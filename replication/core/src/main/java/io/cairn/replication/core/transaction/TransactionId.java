@@ -27,7 +27,7 @@ public record TransactionId(int shard, long epoch, long number)
   }
 
   /**
-   * @param key the id is at its end
+   * @param key a key that ends with the id
    */
   static TransactionId endOf(Key key) {
     ByteBuffer buffer = ByteBuffer.wrap(key.array(), key.position() + key.length() - BYTES, BYTES);

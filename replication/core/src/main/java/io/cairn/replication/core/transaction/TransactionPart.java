@@ -8,16 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One shard's part of a transaction over several shards. From the moment at which it is prepared
- * until it has ended, nobody else changes the keys on which it rests, or touches those that it
- * writes.
+ * One shard's part of a transaction over several shards. While the part is prepared, nobody else
+ * changes the keys that it depends on, or touches the keys that it writes.
  *
  * <p>In the log it is three lists, of keys, ranges and operations. Each begins with its length
  * (i32), and so does each item; a range is two keys. All numbers are big-endian.
  *
- * @param reads the keys on which the transaction rests
- * @param unchanged further keys on which it rests
- * @param writes puts and deletes, encoded by {@link Operation}; those of ranges come first
+ * @param reads the keys that the transaction depends on
+ * @param unchanged the key ranges that it depends on
+ * @param writes puts and deletes, encoded by {@link Operation}; range deletes come first
  */
 public record TransactionPart(List<Key> reads, KeySelection unchanged, List<byte[]> writes) {
 

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Feeds with all kinds of keys, beginnings and delays have exactly what they should. */
+/** Feeds deliver exactly the right changes, whatever their keys, start positions and delays. */
 class FeedProperties {
 
   private static final byte[] LETTERS = {0, 'a', 'b', (byte) 0xff};
@@ -268,7 +268,10 @@ class FeedProperties {
     }
   }
 
-  /** Another shard was merged into it, and the feed has a place of its own for those keys. */
+  /**
+   * Another shard was merged into the feed's shard. The feed has a separate position for the merged
+   * keys.
+   */
   @Property(tries = 200)
   void aFeedEndsWhereItsShardGetsKeysThatItWants(@ForAll long seed) {
     Random random = new Random(seed);

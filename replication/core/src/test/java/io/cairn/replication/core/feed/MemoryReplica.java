@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** A replica with a log and a store in memory. A test decides when each of them moves on. */
 final class MemoryReplica implements FeedSource {
 
-  /** All records that there ever were. */
+  /** All records ever appended, including trimmed ones. */
   final List<LogRecord> records = new ArrayList<>();
 
   /**

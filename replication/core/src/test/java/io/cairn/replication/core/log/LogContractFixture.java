@@ -18,7 +18,7 @@ abstract class LogContractFixture {
    */
   protected abstract ReplicaLog open();
 
-  /** Returns a record with so many operations that continues the log in its last epoch. */
+  /** Returns a record with {@code count} operations. It continues the log in its last epoch. */
   static LogRecord next(ReplicaLog log, int count, String text) {
     return next(log, Math.max(1, log.lastEpoch()), count, text);
   }

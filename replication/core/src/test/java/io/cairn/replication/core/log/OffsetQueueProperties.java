@@ -12,7 +12,7 @@ import net.jqwik.api.constraints.Size;
 /** Compares the offset queue with a queue of the JDK. */
 class OffsetQueueProperties {
 
-  /** A positive step adds so many items, a negative one removes them. */
+  /** A positive step adds that many items, a negative one removes them. */
   @Property(tries = 300)
   void isAQueue(@ForAll @Size(max = 40) List<@IntRange(min = -200, max = 200) Integer> steps) {
     OffsetQueue<Long> queue = new OffsetQueue<>();

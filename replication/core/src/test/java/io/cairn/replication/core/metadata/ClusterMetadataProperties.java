@@ -85,7 +85,7 @@ class ClusterMetadataProperties {
           .containsAll(shard.isr().stream().map(IsrMember::nodeId).toList());
       if (old != null) {
         checkSuccessor(after, change, old, shard);
-        if (after.isSameFor(shard.shard(), before)) { // its replicas are not told
+        if (after.isSameFor(shard.shard(), before)) { // its replicas are not notified
           assertThat(shard).isEqualTo(old);
           assertThat(after.keysOf(shard).ranges()).isEqualTo(before.keysOf(old).ranges());
           assertThat(after.isChecked(shard)).isEqualTo(before.isChecked(old));
@@ -95,7 +95,7 @@ class ClusterMetadataProperties {
     }
   }
 
-  /** Each key has one shard, and only divisions and merges change which. */
+  /** Each key has one shard, and only divisions and merges move a key to another shard. */
   private static void checkKeys(
       ClusterMetadata before, MetadataChange change, ClusterMetadata after) {
     if (after.shards().keySet().equals(before.shards().keySet())) {
@@ -136,7 +136,7 @@ class ClusterMetadataProperties {
     ShardMetadata heir = before.shards().get(gone.into());
     assertThat(heir).isNotNull();
     assertThat(gone.sinceEpoch()).isEqualTo(heir.epoch() + 1);
-    boolean waits = // for a leader, since an earlier merge
+    boolean waits = // the heir still waits for a leader after an earlier merge
         before.former().merged().stream()
             .anyMatch(each -> each.into() == heir.shard() && each.sinceEpoch() > heir.epoch());
     for (int first = 0; first < 256; first++) {

@@ -104,7 +104,7 @@ class ClusterMetadataTest {
     assertThat(cluster.isr()).containsExactly(1, 2, 3);
   }
 
-  /** The controller leaves out the end of a node while it is in doubt about it. */
+  /** The controller leaves out the log end of a node that it suspects of having failed. */
   @Test
   void afterAPowerCutOfAllNobodyLeadsBeforeTheLogsCanBeCompared() {
     powerCutOfAll();

@@ -8,7 +8,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * After any events, each change has a reason, and without new events the metadata becomes right.
+ * After any events, each proposed change is justified. Once the events stop, the metadata shows
+ * which nodes really run.
  */
 class FailureDetectorProperties {
   private static final int TIMEOUT_TICKS = 8;

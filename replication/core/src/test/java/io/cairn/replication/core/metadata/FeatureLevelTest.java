@@ -110,7 +110,7 @@ class FeatureLevelTest {
     start(3, 2, NEW);
     rise.onMetadata(cluster.metadata);
     assertThat(rise.tick(4)).isNull();
-    start(3, 3, OLD); // it goes back
+    start(3, 3, OLD); // the node is downgraded
     rise.onMetadata(cluster.metadata);
     assertThat(rise.tick(4)).isNull();
     start(3, 4, NEW);

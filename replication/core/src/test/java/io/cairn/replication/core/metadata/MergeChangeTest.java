@@ -81,7 +81,9 @@ class MergeChangeTest {
     assertThat(cluster.metadata.shards()).containsOnlyKeys(0, 1, 3);
   }
 
-  /** The versions of keys would fall, or another shard lies between by now. */
+  /**
+   * A plan no longer fits if the versions of keys would fall, or if the planned neighbour is gone.
+   */
   @Test
   void aPlanThatNoLongerFitsIsTakenBack() {
     plan(1, 0);

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 
-/** The metadata of a small cluster, changed in few words. */
+/** The metadata of a small cluster, with short helpers to change it. */
 final class MetadataFixture {
   static final int SHARD = 0;
   ClusterMetadata metadata = ClusterMetadata.empty();
@@ -24,7 +24,7 @@ final class MetadataFixture {
     return fixture;
   }
 
-  /** The same with one shard on nodes 1, 2 and 3, led by 1 in epoch 1. */
+  /** Like {@link #ofNodes}, plus one shard on nodes 1, 2 and 3, led by 1 in epoch 1. */
   static MetadataFixture ofNodesWithShard(int count) {
     MetadataFixture fixture = ofNodes(count);
     fixture.apply(new ReplicaChange.CreateShard(SHARD, List.of(1, 2, 3), 0));

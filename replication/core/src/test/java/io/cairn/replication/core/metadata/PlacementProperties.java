@@ -271,7 +271,7 @@ class PlacementProperties {
     assertThat(plan().changes()).isEmpty();
   }
 
-  /** As when all of the load is on the first shard of a cluster. */
+  /** This happens, for example, when all of the load is on the first shard of a cluster. */
   @Test
   void aShardThatKeepsItsLeaderBusyIsDivided() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
@@ -405,7 +405,7 @@ class PlacementProperties {
     assertThat(plan().obstacles()).isEmpty();
   }
 
-  /** It once counted as a large disk, so that replicas moved to each node that started. */
+  /** An unknown disk once counted as large, so replicas moved to every node that started. */
   @Test
   void aNodeWhoseDiskIsUnknownGetsNothing() {
     for (int nodeId = 1; nodeId <= 5; nodeId++) {
@@ -450,7 +450,7 @@ class PlacementProperties {
                 + " network or the power.");
   }
 
-  /** A lost node that comes back has everything, so its replacement need not go on. */
+  /** A lost node that comes back has everything, so its replacement need not continue. */
   @Test
   void aReplacementIsTakenBackWhenTheNodeReturns() {
     for (int nodeId = 1; nodeId <= 4; nodeId++) {

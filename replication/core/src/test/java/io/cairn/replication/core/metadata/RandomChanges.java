@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Random changes of cluster metadata: right ones and stale ones. */
+/** Random changes of cluster metadata: valid ones and stale ones. */
 public final class RandomChanges {
   private RandomChanges() {}
 
@@ -93,7 +93,10 @@ public final class RandomChanges {
     return random.nextInt(5) == 0 ? null : Key.of(new byte[] {(byte) random.nextInt(256)});
   }
 
-  /** Mostly one that fits, so that the cluster can be upgraded now and then. */
+  /**
+   * Returns a release that usually knows the cluster's level, so that the cluster can be upgraded
+   * now and then.
+   */
   private static Release release(Random random, ClusterMetadata metadata) {
     int oldest = Math.max(1, metadata.level() + 1 - random.nextInt(3));
     return new Release("1." + oldest, oldest, oldest + 1);

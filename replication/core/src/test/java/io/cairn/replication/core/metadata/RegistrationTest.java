@@ -14,7 +14,7 @@ class RegistrationTest {
   private static final int NODE = 3;
   private static final long DISK = 3;
 
-  /** How often it tries again while another process runs as its node. */
+  /** How often a process retries while another process runs as its node. */
   private static final int TIMES = 2;
 
   private final MetadataFixture cluster = MetadataFixture.ofNodes(2);

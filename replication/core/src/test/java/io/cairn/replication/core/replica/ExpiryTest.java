@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Keys that expire, and the clock by which they do. */
+/** Key expiry and the shard's clock. */
 class ExpiryTest {
   private static final ProcessId SELF = TestMetadata.process(1);
   private static final long WALL = 1_700_000_000_000L;
@@ -98,7 +98,7 @@ class ExpiryTest {
     tick(1_000);
     putIfAbsent("2", 1_000);
     assertThat(newest().value()).hasToString("1");
-    assertThat(results).hasSize(1); // the first millisecond is never counted twice
+    assertThat(results).hasSize(1); // expiry is rounded up, so the key still exists
 
     tick(1_050);
     putIfAbsent("3", 1_050);
@@ -159,13 +159,13 @@ class ExpiryTest {
     assertThat(clock.at(nanos(180))).isEqualTo(8_500);
   }
 
-  /** Its own time may be ahead of that of the leader before, by which keys were to expire. */
+  /** The new leader's own time may be ahead of the previous leader's, which set the deadlines. */
   @Test
   void aNewLeaderContinuesFromWhatItHeardLast() {
     ShardClock clock = new ShardClock(ShardClock.Mark.NONE);
     clock.begin(8_000, nanos(100));
     clock.onTick(nanos(150));
-    clock.onHeard(8_020); // of another leader, while the time here goes on
+    clock.onHeard(8_020); // from another leader, while the local time keeps running
     clock.lead(nanos(190));
     assertThat(clock.at(nanos(190))).isEqualTo(8_020);
   }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Writes that depend on the newest state of their key, on a leader by itself. */
+/** Writes that depend on the newest state of their key, on a leader without followers. */
 class GuardTest {
   private static final ProcessId SELF = TestMetadata.process(1);
 

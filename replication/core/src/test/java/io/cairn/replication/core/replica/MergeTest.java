@@ -49,7 +49,7 @@ class MergeTest {
         .orElseThrow();
   }
 
-  /** Tells the replica, and lets log and store follow. */
+  /** Gives the replica the current metadata, then reports its whole log as durable and applied. */
   private void agree() {
     step(new Input.MetadataChanged(metadata, 0, nowNanos));
     long end = replica.status().logEndOffset();
@@ -143,7 +143,7 @@ class MergeTest {
     agree();
   }
 
-  /** The other shard may have done it already, and its log is gone. */
+  /** The other shard may have applied the write already, and its log is gone. */
   @Test
   void aWriteThatIsSentAgainMayHaveGoneToTheOtherShard() {
     mergeBack();

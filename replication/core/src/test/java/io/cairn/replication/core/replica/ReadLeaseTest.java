@@ -133,7 +133,8 @@ class ReadLeaseTest {
   }
 
   /**
-   * Returns the second node as the next leader. It acknowledged to the first one until 1,000 ms.
+   * Returns the second node as the next leader. It sent acknowledgements to the first leader until
+   * 1,000 ms.
    */
   private Replica next() {
     Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
@@ -170,7 +171,9 @@ class ReadLeaseTest {
     return effects.stream().anyMatch(Effect.CompleteWrite.class::isInstance);
   }
 
-  /** It confirms no EVENTUAL write either, although that needs only its own disk. */
+  /**
+   * The next leader does not even confirm EVENTUAL writes, although they need only its own disk.
+   */
   @Test
   void theNextLeaderConfirmsNothingBeforeWhatItHasPromisedIsOver() {
     Replica next = next();
@@ -211,7 +214,7 @@ class ReadLeaseTest {
     assertThat(effects).anyMatch(Effect.ProposeIsr.class::isInstance);
   }
 
-  /** It does not know what the process before it has promised. */
+  /** A new process does not know what the node's previous process has promised. */
   @Test
   void aProcessThatHasJustBegunWaits() {
     Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());

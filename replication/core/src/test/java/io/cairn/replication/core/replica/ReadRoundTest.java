@@ -110,7 +110,7 @@ class ReadRoundTest {
     assertThat(roundsIn(50)).isBetween(10, 11);
   }
 
-  /** Its node may have to begin a new file for each of them. */
+  /** The follower's node may have to start a new file for each shard. */
   @Test
   void aFollowerHasLongerForANewEpochIfThereAreManyShards() {
     ClusterMetadata many = TestMetadata.of(2, 2, ONE.nodeId(), ALL, ALL);
@@ -149,7 +149,7 @@ class ReadRoundTest {
     assertThat(roundsIn(rest / 2)).isBetween(rest / 10 - 1, rest / 10 + 1);
   }
 
-  /** It would join again if the leader were silent for longer than it said. */
+  /** The follower would join again if the leader were silent for longer than announced. */
   @Test
   void aFollowerExpectsTheSilenceOfAShardAtRest() {
     Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());

@@ -110,8 +110,8 @@ class ReplacementTest {
   }
 
   /**
-   * Node 4 is taken out and added again, which the leader hears at once. Meanwhile the node may
-   * have deleted its replica, or be about to.
+   * Node 4 is removed and added again, and the leader learns of both in one metadata update.
+   * Meanwhile the node may have deleted its replica, or be about to.
    */
   @Test
   void onlyWithWhatItHasSinceItWasAdded() {

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a prepared part locks. The simulator tests the rest. */
+/** Tests which keys a prepared part locks. The simulator tests the rest. */
 class OpenTransactionsTest {
   private static final TransactionId ID = new TransactionId(1, 2, 3);
 

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A client with a map of the shards that may be old. Makes one request at a time, and sends it
  * again with the same write id until it has an answer.
  *
- * <p>Each letter is a register. The letter with {@link #CONSTANT} is written once, and the letter
- * with {@link #EXPIRING} has a time to live.
+ * <p>Each letter is a register. A letter with the suffix {@link #CONSTANT} is a key that is written
+ * once. With the suffix {@link #EXPIRING}, it is a key with a time to live.
  */
 final class Client {
   static final List<String> LETTERS = List.of("a", "b", "c", "d", "e", "f", "g", "h");
@@ -57,7 +57,7 @@ final class Client {
     simulation.schedule(1, this::next);
   }
 
-  /** Writes the constant keys. */
+  /** Returns a client that writes the constant keys. */
   static Client filling(ElasticSimulation simulation) {
     Client client = new Client(simulation, 100);
     LETTERS.forEach(each -> client.script.add(client.strong(each + CONSTANT, Action.write(each))));
@@ -72,14 +72,17 @@ final class Client {
     return new Client(simulation, id);
   }
 
-  /** Stays with a former leader for as long as that one answers reads. */
+  /** Returns a client that only reads. It stays with a former leader as long as it gets answers. */
   static Client reading(ElasticSimulation simulation) {
     Client client = new Client(simulation, 102);
     client.onlyReads = true;
     return client;
   }
 
-  /** Reads each register, so that a lost write makes the history impossible. */
+  /**
+   * Returns a client that reads each register, so that a lost write makes the history fail its
+   * check.
+   */
   static Client readingAll(ElasticSimulation simulation) {
     Client client = new Client(simulation, 101);
     LETTERS.forEach(each -> client.script.add(client.strong(each, Action.read())));
@@ -156,7 +159,7 @@ final class Client {
       boolean toAny = !shard.hasLeader() || (isRead && invocation.level() == Consistency.EVENTUAL);
       Host host = simulation.host(toAny ? chance.pick(shard.replicas()) : shard.leader());
       boolean first = doubtful++ == 0;
-      // After a division, a client may take the offset of one part for that of the other.
+      // After a division, a client may mistake the seen offset of one part for that of the other.
       int seenShard = chance.perMille(100) ? chance.pick(map.shardsByKey()).shard() : shard.shard();
       seenOffset = first ? seen.getOrDefault(seenShard, 0L) : seenOffset;
       long offset = seenOffset;
@@ -172,7 +175,7 @@ final class Client {
               write(replica, offset, first);
             }
           });
-      // Now and then the client pauses for so long that its keys change their shard meanwhile.
+      // Now and then the client pauses for so long that its keys move to another shard.
       simulation.schedule(
           chance.between(10_000, chance.perMille(20) ? 6_000_000 : 150_000), this::maybeRepeat);
     }

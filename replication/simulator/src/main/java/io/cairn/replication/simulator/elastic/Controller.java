@@ -134,7 +134,7 @@ final class Controller {
     return older.keySet();
   }
 
-  /** An operator divides a shard, moves a leader, or drains a node or takes that back. */
+  /** An operator divides a shard, moves a leader, drains a node, or cancels the drain. */
   void operate() {
     Key key = Client.anyKey(chance);
     ShardMetadata shard = ownerOf(metadata, key);
@@ -149,14 +149,17 @@ final class Controller {
         });
   }
 
-  /** Takes back a drain that leaves too few nodes to replace a removed replica. */
+  /** Cancels a drain that leaves too few nodes to replace a removed replica. */
   void endFaults() {
     if (simulation.hosts.size() == Placement.DEFAULT_FACTOR) {
       apply(new NodeChange.Leave(DRAINED_NODE, false));
     }
   }
 
-  /** The node may hear of its removal when the leader counts on it again. */
+  /**
+   * Removes a replica and adds it again at once. The node may learn of the removal only when the
+   * leader already relies on it again.
+   */
   private void removeAndAddAgain(ShardMetadata shard) {
     int nodeId = chance.pick(shard.replicas());
 

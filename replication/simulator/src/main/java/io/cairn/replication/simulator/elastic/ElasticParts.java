@@ -46,12 +46,12 @@ public class ElasticParts {
     return status.readRefusalOrNull(level) == null;
   }
 
-  /** Decides, after a read has looked, whether the key still belongs to the shard. */
+  /** Decides, after a read has looked up its key, whether the key still belongs to the shard. */
   boolean stillHas(int shard, int owner) {
     return shard == owner;
   }
 
-  /** Decides the same for the part of a scan. */
+  /** Decides whether the shard still has all keys of the range that a scan reads from it. */
   boolean stillHasAll(KeySelection shard, KeySelection part) {
     return shard.containsAll(part);
   }
@@ -59,7 +59,7 @@ public class ElasticParts {
   /**
    * Returns where a scan continues; empty at the end of all keys.
    *
-   * @param lookedUntil how far the node has looked
+   * @param lookedUntil the end of the range that the node has scanned
    * @param knownEnd where the shard ends by the client's map
    */
   Key continuation(Key lookedUntil, Key knownEnd) {

@@ -24,7 +24,7 @@ public final class ElasticSimulation {
 
   private static final int FOUNDERS = 3;
 
-  /** The events that a run counts, so that a test can tell that much has happened. */
+  /** The events that a run counts, so that a test can check that enough has happened. */
   public enum Event {
     WRITE,
     READ,

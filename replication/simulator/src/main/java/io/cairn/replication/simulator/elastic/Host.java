@@ -48,7 +48,9 @@ final class Host {
   final int id;
   private final Map<Integer, Folder> folders = new TreeMap<>();
 
-  /** By shard, the version of the metadata for which it was deleted. Only for a check. */
+  /**
+   * For each deleted shard, the metadata version that caused the deletion. Only used by a check.
+   */
   private final Map<Integer, Long> deletedAt = new TreeMap<>();
 
   private final Map<Integer, HostedReplica> replicas = new TreeMap<>();
@@ -97,7 +99,7 @@ final class Host {
     return table.shards().isEmpty() ? null : replicas.get(Controller.ownerOf(table, key).shard());
   }
 
-  /** Returns the node's monotonic clock, which begins anywhere. */
+  /** Returns the node's monotonic clock, which has an arbitrary origin. */
   long nanos() {
     return 1_000 * simulation.nowMicros() + 1_000_000_000_000L * id;
   }
@@ -241,7 +243,8 @@ final class Host {
   }
 
   /**
-   * Opens one missing shard at a time. Then requests find them, and last the replicas hear of it.
+   * Opens one missing shard at a time. Then routes requests by the new metadata, and finally passes
+   * it to the replicas.
    */
   private void adopt(ClusterMetadata metadata) {
     for (ShardMetadata agreed : metadata.shards().values()) {
@@ -270,7 +273,8 @@ final class Host {
             ? null
             : replicas.get(origin.shard());
     if (origin == null || parent == null || !parent.endsAt(origin)) {
-      // After a restart the metadata may be older than the disk. The empty replica goes again.
+      // After a restart the metadata may be older than the disk. The empty replica is deleted
+      // later.
       boolean isOutdated = version < deletedAt.getOrDefault(agreed.shard(), 0L);
       if (isOutdated && origin != null && agreed.isr().contains(self.member())) {
         simulation.log(() -> "n" + id + " hears of a shard that it has deleted");
@@ -293,7 +297,8 @@ final class Host {
   }
 
   /**
-   * Tells the replicas in the order of their numbers, so a divided shard comes before the new one.
+   * Passes the metadata to the replicas in order of shard number, so a divided shard gets it before
+   * the new shard does.
    */
   private void tell(ClusterMetadata metadata) {
     for (HostedReplica replica : List.copyOf(replicas.values())) {

@@ -102,7 +102,9 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
     }
   }
 
-  /** Requests find their shards by newer metadata. */
+  /**
+   * Updates the replica's key range after the host has begun to route requests by newer metadata.
+   */
   void onTable() {
     ShardMetadata agreed = host.table().shards().get(shard);
     if (agreed != null) {

@@ -40,7 +40,7 @@ final class Ledger {
   /** The offset of the last change, by key. */
   private final Map<String, Long> changed = new HashMap<>();
 
-  // By value, because each is written once
+  // Keyed by value, because each value is written only once
   private final Map<String, Long> versions = new HashMap<>();
   private final Map<String, Long> livesUntilMicros = new HashMap<>();
 
@@ -122,7 +122,10 @@ final class Ledger {
     }
   }
 
-  /** True if the key was divided from this shard, and its new shard has committed something. */
+  /**
+   * True if a division moved the key from this shard to a new one that has since committed a
+   * record.
+   */
   boolean isTakenOver(Key key, int shard) {
     ShardMetadata owner = Controller.ownerOf(simulation.controller.metadata(), key);
     ShardKeys.Origin origin = owner.keys().origin();

@@ -18,8 +18,8 @@ public record Answer(
     /** It was not applied and never will be. */
     FAILED,
     /**
-     * It may take effect at any time after its invocation, or never. Also for a STRONG write that
-     * was applied below its level.
+     * It may take effect at any time after its invocation, or never. Also used for a STRONG write
+     * that was applied, but did not reach that consistency level.
      */
     UNKNOWN
   }

@@ -51,7 +51,7 @@ public final class ConvergenceChecker {
   private ConvergenceChecker() {}
 
   /**
-   * @param states the entries of each node by their keys, by node id
+   * @param states for each node id, the node's entries by key
    */
   public static Result check(Map<Integer, ? extends Map<String, Entry>> states) {
     SortedMap<Integer, String> digests = new TreeMap<>();

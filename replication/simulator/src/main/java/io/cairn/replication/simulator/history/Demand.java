@@ -15,7 +15,7 @@ final class Demand {
   /** For each state, the required operations that need it, in the order of their returns. */
   private final int[][] needing;
 
-  /** For each state, the operations that leave it, in the order of their invocations. */
+  /** For each state, the operations that produce it, in the order of their invocations. */
   private final int[][] bringing;
 
   private final BitSet[] openNeeding;
@@ -109,7 +109,7 @@ final class Demand {
   }
 
   /**
-   * True if an operation that leaves the state was invoked before the first one that needs it had
+   * True if an operation that produces the state was invoked before the first one that needs it had
    * returned.
    */
   private boolean comesInTime(int state, int needingPlace) {

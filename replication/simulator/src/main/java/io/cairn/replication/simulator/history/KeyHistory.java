@@ -47,7 +47,7 @@ final class KeyHistory {
   /** The state that the operation must not find. */
   final int[] refuses;
 
-  /** The state that it leaves. */
+  /** The state after the operation. */
   final int[] after;
 
   final int[] kinds;
@@ -127,7 +127,10 @@ final class KeyHistory {
     return seen;
   }
 
-  /** EVENTUAL answers promise nothing about the order. */
+  /**
+   * True for a STRONG operation with a known result. EVENTUAL answers promise nothing about the
+   * order.
+   */
   static boolean isRequired(OperationRecord operation) {
     return operation.level() == Consistency.STRONG && operation.answer().isOk();
   }

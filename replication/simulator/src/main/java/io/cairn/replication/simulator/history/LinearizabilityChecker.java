@@ -17,9 +17,9 @@ import java.util.SortedMap;
  * <p>Clients should write each value only once, because then violations are found fast. If many
  * clients write few values at the same time, the checker may not come to a decision.
  *
- * <p>Each key is checked separately. For operations on single keys that is equivalent. A CLEAR
- * counts as a delete of each key in its range. So the checker does not notice if it took effect on
- * one key earlier than on another.
+ * <p>Each key is checked separately. For operations on single keys, that is equivalent to checking
+ * the whole history. A CLEAR counts as a delete of each key in its range. So the checker does not
+ * notice if it took effect on one key earlier than on another.
  */
 public final class LinearizabilityChecker {
   private static final long DEFAULT_MAX_CONFIGURATIONS = 1_000_000;

@@ -11,9 +11,9 @@ import java.util.Map;
 
 /**
  * Searches for an order of the operations of one key that explains all answers and respects real
- * time. It places one operation after the other, depth first. It never visits a configuration
- * twice, which is the set of placed operations with the resulting state. This is the algorithm of
- * Wing and Gong, with Lowe's memory of configurations.
+ * time. It places one operation after the other, depth first. A configuration is the set of placed
+ * operations with the resulting state; none is visited twice. This is the algorithm of Wing and
+ * Gong, with Lowe's memory of configurations.
  *
  * <p>These rules make it fast:
  *
@@ -96,8 +96,9 @@ final class Search {
   private int[] longest = new int[0];
 
   /**
-   * @param leavesNeededStates true to search without the last rule. That is slower, but the order
-   *     then ends at the impossible read itself, which gives a better explanation.
+   * @param leavesNeededStates true to search without the last rule of the class comment. That is
+   *     slower, but the order then ends at the impossible read itself, which gives a better
+   *     explanation.
    */
   Search(KeyHistory history, long maxConfigurations, boolean leavesNeededStates) {
     this.history = history;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * of the log, with all that it read and wrote, and these places must be in the order of real time.
  *
  * <p>A version is the offset of its write. So the place of a transaction that wrote is known, and
- * nothing has to be searched. One that only read gets the first place that fits: a later one would
- * only leave less room for those that begin after it.
+ * nothing has to be searched. A read-only transaction gets the first place that fits, because a
+ * later place would only leave less room for transactions that begin after it.
  */
 public final class SerializabilityChecker {
 
@@ -34,7 +34,7 @@ public final class SerializabilityChecker {
    *
    * @param reads the version of each key that it read
    * @param place the offset of its first write, or {@link #NOWHERE}
-   * @param writes the number of offsets that it takes there
+   * @param writes the number of consecutive offsets that its writes occupy
    */
   public record Transaction(
       long invokeTime, long returnTime, SortedMap<String, Long> reads, long place, int writes) {
@@ -63,7 +63,10 @@ public final class SerializabilityChecker {
       byKey.computeIfAbsent(key, k -> new TreeMap<>()).put(offset, exists);
     }
 
-    /** The writes at this offset and before it belong to one transaction. */
+    /**
+     * Notes that the write at this offset belongs to the same transaction as the write just before
+     * it.
+     */
     public void join(long offset) {
       inside.add(offset);
     }
@@ -91,7 +94,7 @@ public final class SerializabilityChecker {
     byInvocation.sort(Comparator.comparingLong(Transaction::invokeTime));
     PriorityQueue<Placed> unreturned =
         new PriorityQueue<>(Comparator.comparingLong(Placed::returnTime));
-    long earliest = 0; // behind everything that had returned before
+    long earliest = 0; // the first place after all transactions that have returned
     for (Transaction transaction : byInvocation) {
       while (!unreturned.isEmpty() && unreturned.peek().returnTime < transaction.invokeTime) {
         earliest = Math.max(earliest, unreturned.remove().end);

@@ -44,8 +44,8 @@ public final class SessionChecker {
                 .filter(o -> o.answer().source() != null)
                 .filter(o -> o.isConfirmedWrite() || isCheckedRead(o))
                 .toList());
-    // Operations of the same time are concurrent, so a read comes before a write that returned
-    // then.
+    // Events at the same time are concurrent, so a read sorts before a write that returned at the
+    // moment the read began.
     inOrder.sort(
         Comparator.comparingLong(SessionChecker::time).thenComparing(o -> !o.action().isRead()));
 
@@ -92,9 +92,9 @@ public final class SessionChecker {
   }
 
   /**
-   * Returns true if a delete may be the reason why a key was absent. It must be possible that it is
-   * newer than the write. That is also possible for one that was confirmed in a newer epoch,
-   * because an earlier attempt of it may have been cut off.
+   * Returns true if a delete may be the reason why a key was absent. For that, the delete must
+   * possibly be newer than the write. A delete that was confirmed in a newer epoch always
+   * qualifies, because an earlier attempt of it may have been cut off.
    */
   private static boolean mayExplain(
       OperationRecord delete, OperationRecord read, OperationRecord write) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that transactions over several logs are strictly serializable. Versions are offsets, so
- * the order in which a key was written is known, and nothing has to be searched: there must be no
- * cycle of transactions of which each must come before the next. One comes before another if
+ * the order in which a key was written is known, and nothing has to be searched. The relation
+ * "comes before" between transactions must have no cycle. One transaction comes before another if
  *
  * <ul>
  *   <li>it wrote a version that the other read or replaced,
@@ -60,7 +60,7 @@ public final class SeveralLogsChecker {
    * Returns a text about a cycle, or null.
    *
    * @param changes of each key, in the order of its log
-   * @param writers the number of all writers, with the transactions
+   * @param writers the total number of writers, including the transactions
    */
   public static @Nullable String violationOrNull(
       Map<String, List<Change>> changes, List<Transaction> transactions, int writers) {
@@ -99,7 +99,7 @@ public final class SeveralLogsChecker {
     }
   }
 
-  /** Returns what is wrong with the version itself, or null. */
+  /** Adds the edges of a read. Returns why the version cannot have been read, or null. */
   private @Nullable String addRead(int reader, long version, List<Change> ofKey) {
     int place = version == ABSENT ? onlyAbsenceOrMinusTwo(ofKey) : indexOf(version, ofKey);
     if (place == -2) {
@@ -127,8 +127,8 @@ public final class SeveralLogsChecker {
   }
 
   /**
-   * Returns the change after which a key did not exist, -1 if that was before the first one, or -2
-   * if there were several such times: then nobody can tell which one was read.
+   * Returns -1 if the key was absent only before its first change. Returns -2 if it was ever
+   * deleted, because it is then unknown which absence a read saw.
    */
   private static int onlyAbsenceOrMinusTwo(List<Change> ofKey) {
     boolean deleted = ofKey.stream().anyMatch(change -> !change.exists());

@@ -37,7 +37,7 @@ import java.util.function.UnaryOperator;
 
 /** Bugs in divisions and merges. */
 public enum ElasticBug implements PlantedBug {
-  /** The old shard begins its next epoch before the new one is made of it. */
+  /** The old shard begins its next epoch before the new shard is created from it. */
   NEW_EPOCH_BEFORE_THE_FORK(
       "I13: ",
       new ElasticParts() {
@@ -93,7 +93,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** The first shard does not notice that others have got keys of it. */
+  /** The first shard does not notice that some of its keys now belong to other shards. */
   LEADER_WITHOUT_A_RANGE(
       "I11: ",
       metadata(
@@ -134,7 +134,7 @@ public enum ElasticBug implements PlantedBug {
         void step(Replica replica, Input input, Consumer<Effect> effects) {
           replica.step(input, effects);
           if (input instanceof Input.EarlierWrites) {
-            replica.step(new Input.Tick(0), effects); // its promise counts from long ago
+            replica.step(new Input.Tick(0), effects); // backdates the lease promise
           }
         }
       }),
@@ -186,7 +186,10 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A replica that was removed and added again counts with the data that it is about to delete. */
+  /**
+   * A replica that was removed and added again counts as in sync because of data that it is about
+   * to delete.
+   */
   REMOVED_REPLICA_COUNTS_WITH_WHAT_IT_HAD(
       "I4: node ",
       inputs(
@@ -327,7 +330,7 @@ public enum ElasticBug implements PlantedBug {
     return expected;
   }
 
-  /** A cluster with one shard does not have the bug. */
+  /** Returns unchanged parts, because a cluster with one shard does not have the bug. */
   @Override
   public Parts parts() {
     return new Parts();
@@ -382,7 +385,7 @@ public enum ElasticBug implements PlantedBug {
       }
 
       /**
-       * Adds the version that the proposal lacks, while there is only one shard that it can mean.
+       * Fills in the shard version that the proposal lacks, as long as shard 0 is the only shard.
        */
       @Override
       ChangeResult apply(ClusterMetadata known, MetadataChange change) {

@@ -15,7 +15,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The checker says the same as a search through all orders, on small histories. */
+/** The checker agrees with a search through all orders, on small histories. */
 class SeveralLogsCheckerProperties {
   private static final String[] KEYS = {"0/a", "1/a", "1/b"};
   private static final long ABSENT = SeveralLogsChecker.ABSENT;
@@ -39,7 +39,7 @@ class SeveralLogsCheckerProperties {
         transactions.add(new Transaction(begin, begin + 1 + random.nextInt(12), reads));
       }
       for (List<Change> ofKey : changes.values()) {
-        if (random.nextBoolean() && ofKey.size() > 1) { // the order of the log is another one
+        if (random.nextBoolean() && ofKey.size() > 1) { // swaps the first and last writer
           Change first = ofKey.get(0);
           Change last = ofKey.get(ofKey.size() - 1);
           ofKey.set(0, new Change(first.offset(), true, last.writer()));
