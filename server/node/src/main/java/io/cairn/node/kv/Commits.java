@@ -10,6 +10,7 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitAnswer;
 import io.cairn.peer.v1.CommitRequest;
+import io.cairn.replication.core.commit.Coordinator;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -96,7 +97,12 @@ public final class Commits implements AutoCloseable {
 
   private void tickShards() {
     shards.values().forEach(ShardCommit::onTick);
-    shards.values().removeIf(commit -> !commit.shard.isHeld() && isMerged(commit.shard.number()));
+    shards.values().removeIf(this::isGone);
+  }
+
+  /** True if the shard was merged, and no client waits for a transaction that it coordinates. */
+  private boolean isGone(ShardCommit commit) {
+    return !commit.shard.isHeld() && isMerged(commit.shard.number()) && commit.coordinator.isIdle();
   }
 
   /**
@@ -247,10 +253,12 @@ public final class Commits implements AutoCloseable {
   public void onMessage(int from, Commit message) {
     message.getAnswersList().forEach(answer -> run(() -> calls.onAnswer(answer)));
     for (CommitRequest request : message.getRequestsList()) {
-      if (request.hasPrepare()) {
-        prepare(from, request);
-      } else {
-        run(() -> endOrTell(from, request));
+      switch (request.getRequestCase()) {
+        case PREPARE -> prepare(from, request);
+        case END -> run(() -> end(from, request));
+        case ASK -> run(() -> tell(from, request));
+        case REQUEST_NOT_SET ->
+            LOG.warn("Node {} sent an unknown kind of request about a transaction", from);
       }
     }
   }
@@ -290,23 +298,28 @@ public final class Commits implements AutoCloseable {
    * Handles a request to end a prepared part, or to report a transaction's outcome. A request to
    * end is answered once the end is committed. It gets no answer if that is not possible now.
    */
-  private void endOrTell(int from, CommitRequest request) {
-    TransactionId id = fromWire(request.getTransaction());
-    ShardCommit shard = of(request.getShard());
-    Consumer<Outcome> answer =
-        outcome ->
-            calls.answer(
-                from,
-                CommitAnswer.newBuilder()
-                    .setNumber(request.getNumber())
-                    .setOutcome(toWire(outcome))
-                    .build());
-    if (request.hasEnd()) {
-      Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;
-      shard.participant.end(id, request.getEnd(), () -> answer.accept(wanted));
-    } else {
-      answer.accept(shard.coordinator.outcome(id));
-    }
+  private void end(int from, CommitRequest request) {
+    Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;
+    of(request.getShard())
+        .participant
+        .end(
+            fromWire(request.getTransaction()),
+            request.getEnd(),
+            () -> answer(from, request, wanted));
+  }
+
+  private void tell(int from, CommitRequest request) {
+    Coordinator coordinator = of(request.getShard()).coordinator;
+    answer(from, request, coordinator.outcome(fromWire(request.getTransaction())));
+  }
+
+  private void answer(int to, CommitRequest request, Outcome outcome) {
+    calls.answer(
+        to,
+        CommitAnswer.newBuilder()
+            .setNumber(request.getNumber())
+            .setOutcome(toWire(outcome))
+            .build());
   }
 
   private void prepareHere(

@@ -149,7 +149,7 @@ final class DistributedTxn implements Coordinator.Transaction {
   }
 
   void begin() {
-    Shard shard = commits.of(deciding).shard;
+    Shard shard = table.of(TxnKeys.deciding(whole).toByteArray()); // this node may not hold it
     WriteResult.Refusal refusal = shard.status().readRefusalOrNull(Consistency.STRONG);
     if (refusal != null) {
       fail(commits.around().answers().of(refusal, shard)); // it names the leader

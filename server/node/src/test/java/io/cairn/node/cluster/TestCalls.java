@@ -73,7 +73,7 @@ final class TestCalls {
     return value.getData().toStringUtf8();
   }
 
-  private static <T> T withStub(CairnNode node, Function<KvGrpc.KvBlockingStub, T> call) {
+  static <T> T withStub(CairnNode node, Function<KvGrpc.KvBlockingStub, T> call) {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
             .usePlaintext()

@@ -2,15 +2,25 @@ package io.cairn.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
+import io.cairn.node.CairnNode;
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.v1.TxnRequest;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -137,6 +147,41 @@ class TransactionsOverShardsTest {
         assertThat(store.keys()).containsExactly(account(5));
       }
     }
+  }
+
+  @Test
+  void aNodeWithoutTheDecidingShardNamesItsLeader() {
+    try (TestCluster cluster = new TestCluster(directory, 1, SPLIT)) {
+      cluster.startAll();
+      cluster.awaitInSync(1);
+      cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
+      CairnNode empty = cluster.start(2, "peer-listen", cluster.newPeerAddress(), "split-keys", "");
+      TxnRequest overTwoShards =
+          TxnRequest.newBuilder()
+              .addGets(ByteString.copyFromUtf8(account(7)))
+              .addGets(ByteString.copyFromUtf8(account(4)))
+              .build();
+      cluster.awaitAlive(2, true);
+      await().until(() -> empty.shards().isEmpty());
+
+      FailureStatus refusal =
+          await()
+              .atMost(Duration.ofSeconds(60))
+              .until(
+                  () -> refusalOf(empty, overTwoShards),
+                  status -> status.failure() != Failure.NOT_SERVING);
+
+      assertThat(refusal.failure()).isEqualTo(Failure.NOT_LEADER);
+      assertThat(refusal.metadata()).containsEntry("leader-node", "1");
+    }
+  }
+
+  private static FailureStatus refusalOf(CairnNode node, TxnRequest request) {
+    StatusRuntimeException refused =
+        catchThrowableOfType(
+            StatusRuntimeException.class,
+            () -> TestCalls.withStub(node, stub -> stub.txn(request)));
+    return FailureStatus.read(refused.getStatus(), refused.getTrailers());
   }
 
   /** Each transaction replaces the one key that there is by another one, in any shard. */

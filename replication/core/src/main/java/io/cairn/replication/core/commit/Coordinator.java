@@ -200,7 +200,7 @@ public final class Coordinator {
     if (run == null) {
       return;
     }
-    switch (outcome(result)) {
+    switch (Decision.outcomeOf(result)) {
       case COMMITTED -> {
         List<Integer> writing = new ArrayList<>();
         run.transaction
@@ -220,18 +220,49 @@ public final class Coordinator {
     }
   }
 
-  private static Outcome outcome(WriteResult result) {
-    if (result instanceof WriteResult.Confirmed done) {
-      return done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
+  /** Finds out what the result of the decision's write means for this attempt. */
+  private static final class Decision implements WriteResult.Handler {
+    private Outcome outcome = Outcome.UNDECIDED;
+
+    static Outcome outcomeOf(WriteResult result) {
+      Decision decision = new Decision();
+      result.handTo(decision);
+      return decision.outcome;
     }
-    if (result instanceof WriteResult.BelowLevel done) {
-      return done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
+
+    @Override
+    public void onConfirmed(WriteResult.Confirmed done) {
+      outcome = done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
     }
-    if (result instanceof WriteResult.Unknown unknown
-        && unknown.reason() != WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW) {
-      return Outcome.UNDECIDED;
+
+    @Override
+    public void onBelowLevel(WriteResult.BelowLevel done) {
+      outcome = done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
     }
-    return Outcome.ABORTED;
+
+    @Override
+    public void onUnknown(WriteResult.Unknown unknown) {
+      outcome =
+          switch (unknown.reason()) {
+            case OUTSIDE_RETRY_WINDOW -> Outcome.ABORTED; // this attempt has written nothing
+            case STOPPED, LEADERSHIP_LOST -> Outcome.UNDECIDED;
+          };
+    }
+
+    @Override
+    public void onRefused(WriteResult.Refused refused) {
+      outcome = Outcome.ABORTED;
+    }
+
+    @Override
+    public void onNotMet(WriteResult.NotMet notMet) {
+      outcome = Outcome.ABORTED;
+    }
+
+    @Override
+    public void onLookAgain(WriteResult.LookAgain again) {
+      outcome = Outcome.ABORTED;
+    }
   }
 
   /**
@@ -260,6 +291,11 @@ public final class Coordinator {
             endings.remove(id);
           }
         });
+  }
+
+  /** True if no transaction waits for votes or for its decision. */
+  public boolean isIdle() {
+    return running.isEmpty();
   }
 
   /** Call it with each tick. */
