@@ -40,12 +40,6 @@ final class Leader {
 
   private ClusterMetadata metadata;
 
-  /**
-   * False while an earlier leader may still read by its lease. During that time this leader commits
-   * and confirms nothing. Once true, it stays true in this epoch.
-   */
-  private boolean mayConfirm;
-
   Leader(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {
     this.context = context;
     this.metadata = metadata;
@@ -73,7 +67,9 @@ final class Leader {
   void open(long nowMillis, Consumer<Effect> effects) {
     status.role(Role.OPENING_EPOCH);
     writes.openEpoch(nowMillis, effects);
-    mayConfirm = context.promises().areOver(metadata.readLease().waitNanos());
+    if (earlierLeasesHaveExpired()) {
+      writes.onEarlierLeasesExpired();
+    }
     applyMetadata();
     maybePropose(effects);
   }
@@ -145,7 +141,7 @@ final class Leader {
    * may still read by its lease.
    */
   private void maybePropose(Consumer<Effect> effects) {
-    IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, mayConfirm);
+    IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, writes.mayConfirm());
     if (change != null) {
       reads.onMaximalIsr(); // before anybody else can hear of the change
       effects.accept(new Effect.ProposeIsr(change));
@@ -156,7 +152,7 @@ final class Leader {
 
   /** Raises the high watermark as far as the maximal ISR allows, and answers what waited for it. */
   private void advance(Consumer<Effect> effects) {
-    if (!mayConfirm) {
+    if (!writes.mayConfirm()) {
       return;
     }
     long highWatermark = Math.min(status.durableEndOffset(), followers.ackedOffset(isr.maximal()));
@@ -177,17 +173,21 @@ final class Leader {
   }
 
   private void completeEventualWrites(Consumer<Effect> effects) {
-    if (mayConfirm) {
+    if (writes.mayConfirm()) {
       waiting.completeEventualWrites(status.durableEndOffset(), effects);
     }
   }
 
   private void maybeConfirm(Consumer<Effect> effects) {
-    if (!mayConfirm && context.promises().areOver(metadata.readLease().waitNanos())) {
-      mayConfirm = true;
+    if (!writes.mayConfirm() && earlierLeasesHaveExpired()) {
+      writes.onEarlierLeasesExpired();
       advance(effects);
       completeEventualWrites(effects);
     }
+  }
+
+  private boolean earlierLeasesHaveExpired() {
+    return context.promises().areOver(metadata.readLease().waitNanos());
   }
 
   /**

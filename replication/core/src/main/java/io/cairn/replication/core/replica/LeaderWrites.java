@@ -44,6 +44,7 @@ final class LeaderWrites {
   private LogSpace space = LogSpace.AVAILABLE;
   private boolean paused;
   private boolean sealed;
+  private boolean mayConfirm;
   private long nowMillis;
 
   /** Now, on the shard's clock. */
@@ -371,7 +372,9 @@ final class LeaderWrites {
    */
   private void onRetry(Proposal proposal, long offset, Consumer<Effect> effects) {
     boolean strong = proposal.consistency() == Consistency.STRONG;
-    if (offset < (strong ? confirmableEndOffset() : status.durableEndOffset())) {
+    if (strong
+        ? offset < confirmableEndOffset()
+        : mayConfirm && offset < status.durableEndOffset()) {
       waiting.confirm(proposal, offset, true, effects);
     } else if (hasMemoryFor(proposal.memoryBytes())) {
       waiting.addRetry(offset, proposal);
@@ -383,6 +386,18 @@ final class LeaderWrites {
   private static void refuse(
       Proposal proposal, WriteResult.Refusal refusal, Consumer<Effect> effects) {
     effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.Refused(refusal)));
+  }
+
+  /**
+   * False while an earlier leader may still read by its lease. Until then this leader commits and
+   * confirms nothing. Once true, it stays true in this epoch.
+   */
+  boolean mayConfirm() {
+    return mayConfirm;
+  }
+
+  void onEarlierLeasesExpired() {
+    mayConfirm = true;
   }
 
   /**

@@ -188,6 +188,31 @@ class ReadLeaseTest {
   }
 
   @Test
+  void theNextLeaderConfirmsNoRetryEarlierThanItsFirstAttempt() {
+    Replica next = next();
+    long clientId = 7;
+    byte[] put =
+        Operation.put(
+            Operation.ByteSource.of("k".getBytes(UTF_8)),
+            Operation.ByteSource.of("w".getBytes(UTF_8)),
+            clientId,
+            1);
+    for (boolean isFirst : List.of(true, false)) {
+      Proposal attempt = new Proposal(put, Consistency.EVENTUAL, clientId, 1, 0, isFirst, isFirst);
+      step(next, new Input.Propose(List.of(attempt), 0, 0));
+      assertThat(confirmed()).isFalse();
+      while (next.status().durableEndOffset() < next.status().logEndOffset()) {
+        step(next, new Input.LogDurable(0, next.status().logEndOffset(), 0));
+      }
+    }
+    tick(next, 1_000 + WAIT_MILLIS);
+    assertThat(effects)
+        .filteredOn(Effect.CompleteWrite.class::isInstance)
+        .extracting(complete -> ((Effect.CompleteWrite) complete).result())
+        .contains(new WriteResult.Confirmed(2, false), new WriteResult.Confirmed(2, true));
+  }
+
+  @Test
   void itWaitsNoLongerWhenTheOldLeaderFollows() {
     Replica next = next();
     step(next, new Input.LogDurable(0, next.status().logEndOffset(), 0));
