@@ -62,6 +62,12 @@ final class ConfigReader {
             number(Settings.WRITE_MEMORY),
             number(Settings.FLUSH_AFTER),
             integer(Settings.READ_THREADS));
+    NodeConfig.Replication replication = replication();
+    NodeConfig.Feed feed =
+        new NodeConfig.Feed(
+            integer(Settings.MAX_SUBSCRIPTIONS),
+            integer(Settings.MAX_RANGES),
+            number(Settings.MAX_UNSENT));
     Path dataDirectory = pathOrNull(Settings.DATA_DIR);
     if (dataDirectory == null) {
       problems.add("data-dir must name a directory.");
@@ -81,11 +87,8 @@ final class ConfigReader {
         limits,
         log,
         storage,
-        replication(),
-        new NodeConfig.Feed(
-            integer(Settings.MAX_SUBSCRIPTIONS),
-            integer(Settings.MAX_RANGES),
-            number(Settings.MAX_UNSENT)),
+        replication,
+        feed,
         cluster,
         drainTimeoutMillis);
   }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class NodeConfigLoaderTest {
   @TempDir Path directory;
@@ -265,6 +266,19 @@ class NodeConfigLoaderTest {
 
   private Path yaml(String text) throws IOException {
     return Files.writeString(directory.resolve("cairn.yaml"), text);
+  }
+
+  static List<Setting> numbers() {
+    return Settings.ALL.stream().filter(setting -> setting.kind().hasRange()).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("numbers")
+  void noSettingTakesItsDefaultForAWrongValue(Setting setting) {
+    assertThat(problems(Map.of(setting.key(), "plenty"), Map.of(), null))
+        .singleElement()
+        .asString()
+        .startsWith(setting.key() + " (plenty, from flag) ");
   }
 
   private static List<String> problems(
