@@ -196,17 +196,6 @@ final class PeerLink implements AutoCloseable {
     return false;
   }
 
-  /** Ends the open stream, so that the link reconnects. */
-  void breakOff(String reason) {
-    ClientCallStreamObserver<PeerMessage> open;
-    synchronized (this) {
-      open = stream;
-    }
-    if (open != null) {
-      open.cancel(reason, null);
-    }
-  }
-
   @Override
   public void close() {
     ClientCallStreamObserver<PeerMessage> open;
@@ -240,9 +229,16 @@ final class PeerLink implements AutoCloseable {
     }
 
     void expectGreeting() {
+      if (!greeted) {
+        cancel("nobody has answered for " + GREETING_MILLIS + " ms");
+      }
+    }
+
+    /** Ends this attempt, so that the link reconnects. */
+    private void cancel(String reason) {
       ClientCallStreamObserver<PeerMessage> made = requests;
-      if (!greeted && made != null) {
-        made.cancel("nobody has answered for " + GREETING_MILLIS + " ms", null);
+      if (made != null) {
+        made.cancel(reason, null);
       }
     }
 
@@ -258,7 +254,7 @@ final class PeerLink implements AutoCloseable {
         process =
             PeerCodec.process(answer.getNodeId(), answer.getStoreId(), answer.getIncarnation());
       } catch (IllegalArgumentException malformed) {
-        breakOff(String.valueOf(malformed.getMessage()));
+        cancel("its greeting is malformed: " + malformed.getMessage());
         return;
       }
       greeted = true;

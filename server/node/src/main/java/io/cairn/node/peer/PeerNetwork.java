@@ -8,17 +8,12 @@ import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.grpc.BindableService;
 import io.grpc.Channel;
-import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
-import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -53,21 +48,19 @@ public final class PeerNetwork implements AutoCloseable {
     void onUnreachable(int nodeId);
   }
 
-  private static final int MAX_MESSAGE_BYTES = 256 << 20;
+  static final int MAX_MESSAGE_BYTES = 256 << 20;
 
   /** The time between pings. It is short, because a node that hangs keeps its connections open. */
-  private static final long KEEP_ALIVE_SECONDS = 2;
+  static final long KEEP_ALIVE_SECONDS = 2;
 
   /**
    * The timeout of a ping. It is long, because the answer queues behind all other messages, and a
    * busy node must keep its connections.
    */
-  private static final long ANSWER_SECONDS = 8;
-
-  /** The connect timeout. At an address without a machine, nothing refuses the connection. */
-  private static final int CONNECT_MILLIS = 2_000;
+  static final long ANSWER_SECONDS = 8;
 
   private final NodeConfig.@Nullable Tls tls;
+  private final PeerChannels channels;
   private final ScheduledExecutorService timer;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
@@ -85,6 +78,7 @@ public final class PeerNetwork implements AutoCloseable {
       Listener listener) {
     this.hello = hello;
     this.tls = tls;
+    channels = new PeerChannels(tls);
     this.timer = timer;
     this.listener = listener;
   }
@@ -129,26 +123,6 @@ public final class PeerNetwork implements AutoCloseable {
         .trustManager(tls.peerCa().toFile())
         .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
         .build();
-  }
-
-  /**
-   * The credentials with which a node calls others.
-   *
-   * @throws NodeStartException if the files cannot be used
-   */
-  public static ChannelCredentials credentials(NodeConfig.@Nullable Tls tls) {
-    if (tls == null || tls.peerCa() == null) {
-      return InsecureChannelCredentials.create();
-    }
-    try {
-      return TlsChannelCredentials.newBuilder()
-          .keyManager(tls.certificate().toFile(), tls.key().toFile())
-          .trustManager(tls.peerCa().toFile())
-          .build();
-    } catch (IOException unusable) {
-      throw new NodeStartException(
-          "The TLS files cannot be used: " + unusable.getMessage() + ".", unusable);
-    }
   }
 
   /**
@@ -202,14 +176,7 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   public ManagedChannel newChannel(String address) {
-    return NettyChannelBuilder.forTarget(address, credentials(tls))
-        .directExecutor()
-        .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-        .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
-        .keepAliveWithoutCalls(true)
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-        .build();
+    return channels.open(address);
   }
 
   /** Returns false if there is no open stream to exactly this process. */

@@ -81,7 +81,36 @@ class PeerLinkTest {
     }
   }
 
-  private final class Silent extends PeerGrpc.PeerImplBase {
+  @Test
+  void aMalformedGreetingIsNamedAsTheProblem() throws IOException {
+    String name = InProcessServerBuilder.generateName();
+    Silent malformed =
+        new Silent() {
+          @Override
+          public StreamObserver<PeerMessage> stream(StreamObserver<Hello> answers) {
+            answers.onNext(Hello.getDefaultInstance());
+            return super.stream(answers);
+          }
+        };
+    Server server = InProcessServerBuilder.forName(name).addService(malformed).build().start();
+    ScheduledExecutorService timer = new HastyTimer();
+    try (PeerLink link =
+        new PeerLink(
+            2,
+            List.of("two:7401"),
+            address -> InProcessChannelBuilder.forName(name).build(),
+            Hello.newBuilder().setNodeId(1).build(),
+            timer,
+            new Listener())) {
+      link.connect();
+      await().until(() -> link.problems().toString().contains("its greeting is malformed"));
+    } finally {
+      timer.shutdownNow();
+      server.shutdownNow();
+    }
+  }
+
+  private class Silent extends PeerGrpc.PeerImplBase {
     @Override
     public StreamObserver<PeerMessage> stream(StreamObserver<Hello> answers) {
       streams.incrementAndGet();
