@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-server-client</artifactId>
   <name>Cairn Java client</name>
+  <description>The Java client of Cairn, a durable, replicated key-value store</description>
 
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId></dependency>

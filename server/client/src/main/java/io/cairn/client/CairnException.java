@@ -3,6 +3,7 @@ package io.cairn.client;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.WriteOutcome;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -50,21 +51,12 @@ public class CairnException extends RuntimeException {
     if (isRetryable(status.failure(), status.writeOutcome())) {
       return new UnavailableException(status, cause);
     }
-    return switch (status.failure()) {
-      case KEY_EMPTY,
-          KEY_TOO_LARGE,
-          VALUE_TOO_LARGE,
-          TOO_MANY_KEYS,
-          ANSWER_TOO_LARGE,
-          INVALID_RANGE,
-          INVALID_WRITE_ID,
-          INVALID_CONSISTENCY,
-          INVALID_CURSOR,
-          INVALID_TRANSACTION,
-          NOT_TEXT ->
-          new InvalidRequestException(status, cause);
-      default -> new CairnException(status, cause);
-    };
+    boolean isInvalid =
+        status.failure().code() == Status.Code.INVALID_ARGUMENT
+            || status.failure() == Failure.ANSWER_TOO_LARGE;
+    return isInvalid
+        ? new InvalidRequestException(status, cause)
+        : new CairnException(status, cause);
   }
 
   /** Returns this failure with an unknown outcome, for a write that only some shards applied. */

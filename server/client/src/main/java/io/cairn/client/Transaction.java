@@ -2,6 +2,8 @@ package io.cairn.client;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -87,8 +89,25 @@ public final class Transaction {
       long number = stored == null ? 0 : Long.parseLong(new String(stored, US_ASCII));
       return Long.toString(Math.addExact(number, delta)).getBytes(US_ASCII);
     } catch (NumberFormatException | ArithmeticException impossible) {
-      throw new IllegalStateException("increment of what is not a whole number", impossible);
+      throw noSum(impossible);
     }
+  }
+
+  private static long sum(long first, long second) {
+    try {
+      return Math.addExact(first, second);
+    } catch (ArithmeticException overflow) {
+      throw noSum(overflow);
+    }
+  }
+
+  private static CairnException noSum(RuntimeException cause) {
+    return CairnException.of(
+        FailureStatus.ofRead(
+            Failure.NOT_A_NUMBER,
+            "A value that the transaction increments is not a whole number of at most 64 bits, or"
+                + " the sum would not be one."),
+        cause);
   }
 
   /** Returns the entries of a range, in key order. They are held in memory. */
@@ -146,7 +165,7 @@ public final class Transaction {
     requireOpen();
     Pending own = writes.get(key);
     if (own instanceof Add add) {
-      write(key, new Add(Math.addExact(add.delta, delta), add.options));
+      write(key, new Add(sum(add.delta, delta), add.options));
     } else if (own instanceof Set set) {
       write(key, new Set(sum(set.value, delta), set.value == null ? options : set.options));
     } else if (isCleared(key)) {

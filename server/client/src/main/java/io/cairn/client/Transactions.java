@@ -35,9 +35,10 @@ final class Transactions {
         T value = work.apply(transaction);
         result = () -> value;
         returned = true;
-      } catch (CairnException failed) {
-        throw failed;
       } catch (RuntimeException thrown) {
+        if (thrown instanceof CairnException failed && failed.reason() != Failure.NOT_A_NUMBER) {
+          throw failed; // a call has failed, whatever the function had read
+        }
         result = // rethrown only if the function's reads were consistent
             () -> {
               throw thrown;

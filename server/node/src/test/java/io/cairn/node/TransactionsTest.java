@@ -13,6 +13,7 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Lock;
+import io.cairn.client.TextTransaction;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
@@ -34,6 +35,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -133,6 +135,42 @@ class TransactionsTest {
       assertThat(noNumber.reason()).isEqualTo(Failure.NOT_A_NUMBER);
       assertThat(noNumber).hasMessageContaining("word");
       assertThat(store.exists("a")).isFalse();
+    }
+  }
+
+  /** The client adds the numbers itself if the function reads the key, or has written it. */
+  @Test
+  void aSumThatTheClientCannotMakeFailsAsOnTheNode() {
+    try (CairnNode node = TestNodes.start(directory, Map.of());
+        DistributedKVStore store = connect(node, true)) {
+      store.put("word", "one");
+      List<Consumer<TextTransaction>> functions =
+          List.of(
+              tx -> {
+                tx.increment("word", 1);
+                tx.get("word");
+              },
+              tx -> {
+                tx.put("other", "two");
+                tx.increment("other", 1);
+              },
+              tx -> {
+                tx.increment("other", Long.MAX_VALUE);
+                tx.increment("other", 1);
+              });
+      for (Consumer<TextTransaction> function : functions) {
+        CairnException failed =
+            catchThrowableOfType(
+                CairnException.class,
+                () ->
+                    store.transact(
+                        tx -> {
+                          function.accept(tx);
+                          return 0;
+                        }));
+        assertThat(failed.reason()).isEqualTo(Failure.NOT_A_NUMBER);
+      }
+      assertThat(store.keys()).containsExactly("word");
     }
   }
 
