@@ -244,6 +244,24 @@ class DistributionIT {
     assertThat(err).isEmptyFile();
   }
 
+  /**
+   * The command signals its parent, {@code cairn lock}. The output ends only when sleep has ended.
+   */
+  @Test
+  void aSignalEndsTheCommandOfALockAndFreesTheLock() throws Exception {
+    Path err = folder.resolve("lock.err");
+    String out =
+        pipeline(
+            err,
+            """
+            "$0" lock signalled --ttl 10m --endpoints "$1" -- sh -c 'sleep 600 & kill $PPID; wait'
+            "$0" lock signalled --wait 0 --endpoints "$1" -- echo free
+            """,
+            shared);
+    assertThat(err).isEmptyFile();
+    assertThat(out).isEqualTo("free\n");
+  }
+
   @Test
   void aValueComesThroughAPipe() throws Exception {
     Path err = folder.resolve("pipe.err");

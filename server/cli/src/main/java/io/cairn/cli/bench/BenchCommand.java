@@ -3,6 +3,7 @@ package io.cairn.cli.bench;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.Interruption;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
@@ -129,7 +130,7 @@ public final class BenchCommand extends ClientCommand {
     }
     try (ClientTarget target = new ClientTarget(clients, keys, data.scanLength)) {
       BenchRun run = BenchRun.ofThisThread(pace.plan(), data.workload(consistency.level), target);
-      BenchInterruption interruption = new BenchInterruption(run, patience());
+      Interruption interruption = new Interruption(run::stop, patience());
       try {
         BenchResult result = measure(run);
         report(result);

@@ -5,6 +5,7 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.Interruption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Lock;
 import java.io.IOException;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -32,7 +35,8 @@ import picocli.CommandLine.Parameters;
       "  cairn lock db -- sh -c 'migrate --token $CAIRN_LOCK_TOKEN'"
     })
 public final class LockCommand extends ClientCommand {
-  private static final long PATIENCE_SECONDS = 5;
+  /** How long the command has to end, before it is killed. */
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   @Parameters(index = "0", paramLabel = "NAME", description = "A key that has no other use.")
   String name;
@@ -65,34 +69,52 @@ public final class LockCommand extends ClientCommand {
   @Override
   protected int run(CairnClient client) throws IOException, InterruptedException {
     byte[] key = new BytesOption().parse("NAME", name);
-    try (Lock lock = wait == null ? client.lock(key, ttl) : client.tryLock(key, ttl, wait)) {
-      if (lock == null) {
-        throw CliException.failed("Somebody else has the lock " + name + ".");
-      }
+    Lock lock = wait == null ? client.lock(key, ttl) : client.tryLock(key, ttl, wait);
+    if (lock == null) {
+      throw CliException.failed("Somebody else has the lock " + name + ".");
+    }
+    CompletableFuture<Void> signalled = new CompletableFuture<>();
+    Interruption interruption =
+        new Interruption(() -> signalled.complete(null), PATIENCE.multipliedBy(2));
+    try (lock) {
       ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
       builder.environment().put("CAIRN_LOCK_TOKEN", Long.toString(lock.token()));
-      return run(builder.start(), lock);
+      return await(builder.start(), lock, signalled);
+    } finally {
+      interruption.end();
     }
   }
 
-  private int run(Process process, Lock lock) throws InterruptedException {
-    Thread end = new Thread(process::destroy); // also when this command is ended by a signal
-    Runtime.getRuntime().addShutdownHook(end);
+  /** Waits until the command has ended. Ends it after a signal, or when the lock is lost. */
+  private int await(Process process, Lock lock, CompletableFuture<Void> signalled)
+      throws InterruptedException {
     try {
-      CompletableFuture.anyOf(process.onExit(), lock.whenLost()).get();
+      CompletableFuture.anyOf(process.onExit(), lock.whenLost(), signalled).get();
     } catch (ExecutionException impossible) {
       throw new IllegalStateException(impossible);
-    } finally {
-      Runtime.getRuntime().removeShutdownHook(end);
     }
     if (!process.isAlive()) {
       return process.exitValue();
     }
-    shell().err().println("cairn: the lock " + name + " is lost, so the command is ended.");
-    process.destroy();
-    if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-      process.destroyForcibly().waitFor();
+    if (!signalled.isDone()) {
+      shell().err().println("cairn: the lock " + name + " is lost, so the command is ended.");
     }
+    end(process);
     return ExitCode.FAILED;
+  }
+
+  /** Ends the command and the processes that it has started, which work under the lock too. */
+  private static void end(Process process) throws InterruptedException {
+    List<ProcessHandle> all =
+        Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+    all.forEach(ProcessHandle::destroy);
+    try {
+      CompletableFuture.allOf(
+              all.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new))
+          .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException stillRunning) {
+      all.forEach(ProcessHandle::destroyForcibly);
+      process.waitFor();
+    }
   }
 }

@@ -1,29 +1,30 @@
-package io.cairn.cli.bench;
+package io.cairn.cli.shell;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets Ctrl-C end a run early and still print its result. The process then exits after {@link
- * #end}.
+ * Lets a command finish in order after Ctrl-C or SIGTERM. The signal stops the command's work, and
+ * the process exits after {@link #end}.
  */
-final class BenchInterruption {
+public final class Interruption {
 
   private final CountDownLatch ended = new CountDownLatch(1);
   private final Thread hook;
 
   /**
-   * @param patience the longest time that the process waits for the result
+   * @param stop makes the command's work end soon; runs on another thread
+   * @param patience the longest time that the process waits for {@link #end}
    */
-  BenchInterruption(BenchRun run, Duration patience) {
+  public Interruption(Runnable stop, Duration patience) {
     hook =
         new Thread(
             () -> {
-              run.stop();
+              stop.run();
               awaitEnd(patience);
             },
-            "cairn-bench-interrupted");
+            "cairn-interrupted");
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
@@ -36,7 +37,8 @@ final class BenchInterruption {
     }
   }
 
-  void end() {
+  /** Reports that the command has finished. Call it also if no signal came. */
+  public void end() {
     ended.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
