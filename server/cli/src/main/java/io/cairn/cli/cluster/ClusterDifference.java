@@ -51,6 +51,7 @@ final class ClusterDifference {
         .filter(node -> !left.containsKey(node.getNodeId()))
         .forEach(node -> sentences.add("Node " + node.getNodeId() + " is forgotten."));
     before.getNodesList().stream()
+        .filter(node -> left.containsKey(node.getNodeId()))
         .filter(node -> isLeaving(left.get(node.getNodeId())) != node.getLeaving())
         .forEach(
             node ->

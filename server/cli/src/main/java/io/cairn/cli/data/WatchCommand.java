@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -218,15 +219,17 @@ public final class WatchCommand extends ClientCommand {
     }
   }
 
-  /**
-   * Replaces the cursor file atomically: if the process crashes, it holds the old or the new
-   * cursor.
-   */
+  /** Replaces the cursor file. After a crash or a power cut, it holds a complete cursor. */
   private void writeCursor(byte[] cursor) throws IOException {
     Path file = cursorFile;
     if (file != null) {
       Path next = file.resolveSibling(file.getFileName() + ".next");
-      Files.writeString(next, Base64.getEncoder().encodeToString(cursor) + "\n");
+      Files.writeString(
+          next,
+          Base64.getEncoder().encodeToString(cursor) + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.DSYNC);
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     }
   }

@@ -54,4 +54,17 @@ class ClusterDifferenceTest {
     assertThat(sentences(SHARD.toBuilder().setLeader(0), SHARD.toBuilder()))
         .containsExactly("Shard 0: node 1 leads it.");
   }
+
+  @Test
+  void aDrainedNodeThatIsForgottenGetsNoShardsAgain() {
+    DescribeResponse without = cluster(SHARD.toBuilder());
+    NodeDescription.Builder fourth = NodeDescription.newBuilder().setNodeId(4);
+    DescribeResponse staying = without.toBuilder().addNodes(fourth).build();
+    DescribeResponse leaving = without.toBuilder().addNodes(fourth.setLeaving(true)).build();
+
+    assertThat(ClusterDifference.sentences(leaving, staying))
+        .containsExactly("Node 4 may hold shards again.");
+    assertThat(ClusterDifference.sentences(leaving, without))
+        .containsExactly("Node 4 is forgotten.");
+  }
 }
