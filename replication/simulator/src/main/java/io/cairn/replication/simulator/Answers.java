@@ -209,15 +209,6 @@ final class Answers {
     return reads.isEmpty() ? null : "a read was never answered (" + reads.size() + " wait)";
   }
 
-  /** Forgets all open requests, because the process has ended and cannot answer them. */
-  void onEndOfLife() {
-    writes.clear();
-    reads.clear();
-    notAppended.clear();
-    notAppendedCount = 0;
-    notAppendedBytes = 0;
-  }
-
   int waitingReads() {
     return reads.size();
   }

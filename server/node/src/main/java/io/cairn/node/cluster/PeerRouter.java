@@ -123,16 +123,22 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
   @Override
   public void propose(int shard, MetadataChange change) {
     if (isNew(shard, change)) {
-      LOG.info(
-          "Shard {}: {}",
-          shard,
-          change instanceof SplitChange.Split
-              ? "its log is at rest, so it can be divided"
-              : change instanceof MergeChange.Merge
-                  ? "a neighbour has a copy of its keys, so it can end"
-                  : "it has changed or could not be copied, so it is not merged now");
+      LOG.info("Shard {}: {}", shard, reasonFor(change));
     }
     proposeToQuorum(shard, change);
+  }
+
+  private static String reasonFor(MetadataChange change) {
+    if (change instanceof SplitChange.Split) {
+      return "its log is at rest, so it can be divided";
+    }
+    if (change instanceof MergeChange.Merge) {
+      return "a neighbour has a copy of its keys, so it can end";
+    }
+    if (change instanceof MergeChange.PlanMerge merge && merge.plan() == null) {
+      return "it has changed or could not be copied, so it is not merged now";
+    }
+    return "its leader proposes " + change;
   }
 
   /**
