@@ -14,7 +14,7 @@
 # Where clients call. Port 0: any free one.
 #listen: 127.0.0.1:7400
 
-# host:port that clients are told for this node. Empty: the address of listen; if that is 0.0.0.0, the host by which other nodes call it.
+# host:port that clients get as this node's address. Empty: the address of listen; if that is 0.0.0.0, the host by which other nodes call it.
 #advertise: ""
 
 # HTTP address of /metrics, /livez and /readyz. It has no TLS, so use it only in networks that you trust. The word off: none.
@@ -38,13 +38,13 @@
 # Name of the cluster, the same on all of its nodes and on no others.
 #cluster.name: ""
 
-# The 1, 3 or 5 nodes that agree on the cluster's metadata and hold its shards at first: node-id=host:peer-port/metadata-port, separated by commas. The same on all nodes. Empty: a node by itself.
+# The 1, 3 or 5 nodes that agree on the cluster's metadata and hold its shards at first: node-id=host:peer-port/metadata-port, separated by commas. The same on all nodes. Empty: a standalone node.
 #cluster.members: ""
 
 # host:port where other nodes call this one. Empty: as in cluster.members. One of cluster.members may listen on 0.0.0.0.
 #peer-listen: ""
 
-# What may fail together with this node, such as its rack or data centre. The replicas of a shard are in different zones if there are enough. Empty: nothing.
+# The node's failure domain, such as its rack or data centre. The replicas of a shard are in different zones if there are enough. Empty: no zone.
 #cluster.zone: ""
 
 # After this time without a word from a node, it is taken to have failed: others take over what it leads. Up to 8 times as long for nodes with hundreds of shards.
@@ -175,6 +175,6 @@
 # 1 to 256
 #storage.read-threads: 4
 
-# Longest time of a stop, for others to lead, for calls to end and for the stores. Then the node cuts off the rest and ends.
+# Longest time that a stop waits for new leaders, running calls and the stores. Then the node cuts off the rest and ends.
 # 0ms to 10m
 #drain-timeout: 5s

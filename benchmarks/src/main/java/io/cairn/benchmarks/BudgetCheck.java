@@ -51,7 +51,7 @@ final class BudgetCheck {
     out.printf(ROW, "benchmark", "time", "allocated", "baseline", "actual", "budget", "");
     Round round = measure(budgets, brief);
     for (int i = 1; i < measurements && !round.again.isEmpty(); i++) {
-      out.println("again and for longer, what was over its budget or too good to be true:");
+      out.println("measuring again, for longer, what was over budget or implausibly fast:");
       round = measure(round.again, thorough);
     }
     int broken = round.broken;

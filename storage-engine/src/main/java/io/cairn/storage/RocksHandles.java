@@ -108,7 +108,7 @@ final class RocksHandles {
       if (db.getLatestSequenceNumber() != 0) {
         throw new StoreException(
             Category.FAILED,
-            "store " + path + ": it says no format; it was written by another program");
+            "store " + path + ": it has no format version; it was written by another program");
       }
       db.put(
           meta, writeOptions, StoreFormat.FORMAT_KEY, bytes(Integer.toString(StoreFormat.VERSION)));

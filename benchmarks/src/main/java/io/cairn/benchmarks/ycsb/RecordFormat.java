@@ -95,6 +95,6 @@ final class RecordFormat {
         return length;
       }
     }
-    throw new MalformedException("a record of YCSB breaks off at byte " + position);
+    throw new MalformedException("a YCSB record is truncated at byte " + position);
   }
 }

@@ -249,7 +249,7 @@ class CommandsOnNodeTest {
     assertThat(run("watch", "a", "--prefix", "b").exitCode()).isEqualTo(ExitCode.USAGE);
     Result damaged = run("watch", "--cursor-file", place.toString());
     assertThat(damaged.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(damaged.err()).contains("no cursor");
+    assertThat(damaged.err()).contains("not a cursor");
   }
 
   @Test

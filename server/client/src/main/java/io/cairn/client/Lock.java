@@ -130,7 +130,7 @@ public final class Lock implements AutoCloseable {
       Changes releases, @Nullable VersionedValue holder, long leftNanos) {
     if (holder != null && holder.ttlMillis() == 0) {
       throw new IllegalStateException(
-          "The key of the lock has a value that never expires, so it is no lock: use another name,"
+          "The key of the lock has a value that never expires, so it is not a lock: use another name,"
               + " or delete the key.");
     }
     long holderMillis = holder == null ? JITTER_MILLIS : holder.ttlMillis();

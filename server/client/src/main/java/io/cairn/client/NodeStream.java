@@ -162,8 +162,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
             answer.hasFailure()
                 ? Failures.worded(FailureStatus.read(answer.getFailure()), node.name())
                 : FailureStatus.ofRead(
-                    Failure.UNRECOGNISED,
-                    node.name() + " answered something else than it was asked.");
+                    Failure.UNRECOGNISED, node.name() + " sent the wrong kind of answer.");
         caller.onFailure(node, failure, null, true);
       }
     }

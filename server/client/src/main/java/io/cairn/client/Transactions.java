@@ -85,7 +85,7 @@ final class Transactions {
                   + (conflicts + 1)
                   + " times in "
                   + TimeUnit.NANOSECONDS.toMillis(spentNanos)
-                  + " ms: nothing was written. Read less in it, or take a lock before."),
+                  + " ms: nothing was written. Read fewer keys, or take a lock first."),
           null);
     }
     try {

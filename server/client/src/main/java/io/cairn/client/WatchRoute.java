@@ -129,8 +129,7 @@ final class WatchRoute {
         && (excluded.containsAll(map.replicas(map.heirOf(shard))) || waitedLong)) {
       return failure.failure().isRetryable()
           ? FailureStatus.ofRead(
-              Failure.FEED_TRIMMED,
-              "No node that can be reached has the changes behind the cursor.")
+              Failure.FEED_TRIMMED, "No node that can be reached has the changes after the cursor.")
           : failure;
     }
     return null;

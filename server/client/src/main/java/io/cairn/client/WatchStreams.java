@@ -304,7 +304,7 @@ final class WatchStreams implements AutoCloseable {
     try {
       return FeedCursor.parseFrom(bytes);
     } catch (InvalidProtocolBufferException damaged) {
-      throw fail(invalidCursor("These bytes are no cursor."));
+      throw fail(invalidCursor("These bytes are not a cursor."));
     }
   }
 
@@ -361,7 +361,7 @@ final class WatchStreams implements AutoCloseable {
     route.onFailure(
         FailureStatus.ofRead(
             Failure.NOT_SERVING,
-            "No node that was asked knows all shards of the cursor. Is it of this cluster?"),
+            "No node that was asked knows all shards of the cursor. Does it belong to this cluster?"),
         0);
     learn();
   }

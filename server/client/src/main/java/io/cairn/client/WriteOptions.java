@@ -42,7 +42,8 @@ record WriteOptions(ConsistencyLevel level, long ttlMillis) {
 
   private static void refuseSecond(@org.jspecify.annotations.Nullable Object first, Object second) {
     if (first != null) {
-      throw new IllegalArgumentException("give one of the options " + first + " and " + second);
+      throw new IllegalArgumentException(
+          "give only one of the options " + first + " and " + second);
     }
   }
 }

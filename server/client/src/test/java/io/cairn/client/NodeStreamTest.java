@@ -289,7 +289,7 @@ class NodeStreamTest {
     byHand.answer(byHand.operations().get(0)); // as if it were a get
 
     assertThat(exists.handle((value, error) -> String.valueOf(error)).join())
-        .contains("answered something else than it was asked");
+        .contains("sent the wrong kind of answer");
   }
 
   @Test

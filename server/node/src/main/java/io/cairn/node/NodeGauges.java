@@ -40,7 +40,7 @@ final class NodeGauges {
 
   private void offsets(Shard shard) {
     int number = shard.number();
-    String meaning = "Offsets of the shard; all are ends, none is included";
+    String meaning = "An offset in the shard's log; end offsets are exclusive";
     metrics.shardGauge(
         number, "cairn.log.start.offset", "", meaning, shard, s -> s.log().startOffset());
     metrics.shardGauge(
@@ -133,7 +133,7 @@ final class NodeGauges {
     metrics.shardGauges(
         number,
         "cairn.follower.lag.seconds",
-        "On the leader: since when the follower lacks something",
+        "On the leader: how long the follower has been behind",
         "follower",
         () -> perFollower(shard, NodeGauges::lagSeconds));
   }

@@ -116,7 +116,7 @@ class TransactionsTest {
         DistributedKVStore store = connect(node, true)) {
       assertRefused(store, new Txn(), "has nothing to do");
       assertRefused(store, new Txn().put("a", "1").delete("a"), "writes a key twice");
-      assertRefused(store, new Txn().put("a", "1").clear(KeyRange.all()), "behind other writes");
+      assertRefused(store, new Txn().put("a", "1").clear(KeyRange.all()), "after other writes");
       assertRefused(store, new Txn().put("", "1"), "key is empty");
       Txn many = new Txn();
       for (int i = 0; i < 1_001; i++) {

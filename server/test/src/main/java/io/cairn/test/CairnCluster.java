@@ -184,7 +184,7 @@ public final class CairnCluster implements AutoCloseable {
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadlineNanos > 0 || Thread.currentThread().isInterrupted()) {
         throw new IllegalStateException(
-            "Waited " + PATIENCE_SECONDS + " s in vain for " + what + ".\n" + logs());
+            "Timed out after " + PATIENCE_SECONDS + " s waiting for " + what + ".\n" + logs());
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

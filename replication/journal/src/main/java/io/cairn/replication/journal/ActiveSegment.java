@@ -270,7 +270,7 @@ final class ActiveSegment implements AutoCloseable {
         long start = target.writePosition();
         Invariant.check(
             start >= position && start + Entry.PREFIX_BYTES + bytes.length <= filledEnd,
-            "an entry lies behind the last one, in what is filled",
+            "an entry lies after the last one, in the filled part",
             start,
             filledEnd);
         refresh(start, start + Entry.PREFIX_BYTES + bytes.length);
@@ -390,7 +390,7 @@ final class ActiveSegment implements AutoCloseable {
         disk.force(channel, file, false);
       } catch (IOException e) {
         Invariant.checkPresent(owner, "a log writes this segment")
-            .fail("force of what the shared journal has failed: " + e, e);
+            .fail("forcing the records that are in the shared journal failed: " + e, e);
         return false;
       }
       forcedEnd = end;

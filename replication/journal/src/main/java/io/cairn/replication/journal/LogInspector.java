@@ -199,7 +199,7 @@ public final class LogInspector {
       String text =
           "torn tail: an entry that is not whole, and "
               + cursor.recordsBeyond()
-              + " records behind it, never counted";
+              + " records after it, never counted";
       tell(visitor, segment, cursor.endPosition(), false, text);
     }
   }

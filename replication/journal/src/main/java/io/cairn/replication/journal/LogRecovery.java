@@ -167,7 +167,7 @@ final class LogRecovery {
             String.format(
                 Locale.ROOT,
                 "segment %s is damaged at position %d of %s: the records of the offsets [%d, %d)"
-                    + " were on disk and are not readable any more",
+                    + " were on disk and are no longer readable",
                 segment.name(),
                 cursor.endPosition(),
                 file,
@@ -175,7 +175,7 @@ final class LogRecovery {
                 durable));
       }
       LOG.info(
-          "recovered segment {}: {} records to offset {}, {} records behind a torn one dropped",
+          "recovered segment {}: {} records to offset {}, {} records after a torn one dropped",
           segment.name(),
           records,
           cursor.nextOffset(),

@@ -26,11 +26,11 @@ final class MetadataFile {
     byte[] bytes = Files.readAllBytes(file);
     if (bytes.length < HEADER_BYTES
         || !Arrays.equals(MAGIC, 0, MAGIC.length, bytes, 0, MAGIC.length)) {
-      throw unreadable(file, "it does not begin as one of this version of Cairn does");
+      throw unreadable(file, "this version of Cairn does not know its header");
     }
     byte[] content = Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length);
     if (ByteBuffer.wrap(bytes).getInt(MAGIC.length) != crc(content)) {
-      throw unreadable(file, "it is damaged, its checksum does not fit");
+      throw unreadable(file, "it is damaged, its checksum does not match");
     }
     try {
       return MetadataCodec.decodeMetadata(content);

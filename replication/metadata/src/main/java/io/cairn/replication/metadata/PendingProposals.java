@@ -23,7 +23,9 @@ final class PendingProposals {
     if (waiting.size() >= LIMIT) {
       fail(
           result,
-          "not applied: " + LIMIT + " changes of the cluster metadata wait already: try again",
+          "not applied: "
+              + LIMIT
+              + " changes of the cluster metadata are already waiting: try again",
           null);
       return result;
     }
@@ -42,7 +44,7 @@ final class PendingProposals {
   }
 
   private static void failOnClose(CompletableFuture<ChangeResult> result) {
-    fail(result, "this node stops; the change may have been applied", null);
+    fail(result, "this node is stopping; the change may have been applied", null);
   }
 
   static void fail(

@@ -294,7 +294,7 @@ final class RatisMember implements AutoCloseable {
   }
 
   private static @Nullable Void logged(Throwable failure) {
-    LOG.warn("a connection to a member of the metadata quorum was not closed in order", failure);
+    LOG.warn("a connection to a member of the metadata quorum was not closed cleanly", failure);
     return null;
   }
 
@@ -320,7 +320,7 @@ final class RatisMember implements AutoCloseable {
       rpc.close();
       server.close();
     } catch (IOException e) {
-      LOG.warn("the metadata quorum was not closed in order", e);
+      LOG.warn("the metadata quorum was not closed cleanly", e);
     }
     aside.shutdownNow();
   }

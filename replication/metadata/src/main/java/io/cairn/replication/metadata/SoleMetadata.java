@@ -62,7 +62,7 @@ public final class SoleMetadata implements MetadataQuorum {
       try {
         thread.execute(() -> carryOut(change, result));
       } catch (RejectedExecutionException e) {
-        PendingProposals.fail(result, "not applied: this node stops", e);
+        PendingProposals.fail(result, "not applied: this node is stopping", e);
       }
     }
     return result;

@@ -65,7 +65,8 @@ record Mix(List<Share> shares) {
   private static Share share(String text, String part, ConsistencyLevel defaultLevel) {
     Matcher matcher = SHARE.matcher(part);
     if (!matcher.matches()) {
-      throw wrong(text, "has '" + part + "', which is no share such as get=95 or get@eventual=95");
+      throw wrong(
+          text, "has '" + part + "', which is not a share such as get=95 or get@eventual=95");
     }
     String word = matcher.group(1).toLowerCase(Locale.ROOT);
     OperationKind kind = OperationKind.ofWordOrNull(word);

@@ -58,9 +58,7 @@ final class ClusterDifference {
                 sentences.add(
                     "Node "
                         + node.getNodeId()
-                        + (node.getLeaving()
-                            ? " may hold shards again."
-                            : " is to hold no shard.")));
+                        + (node.getLeaving() ? " may hold shards again." : " is being drained.")));
     if (before.getLevel() != after.getLevel()) {
       sentences.add("The cluster is at feature level " + after.getLevel() + ".");
     }

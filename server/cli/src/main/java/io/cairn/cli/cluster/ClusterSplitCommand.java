@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "split",
     description = {
-      "Divide a shard: a new one gets this key and those behind it. Each shard can then have a leader and replicas of its own.",
+      "Divide a shard: a new one gets this key and those after it. Each shard can then have a leader and replicas of its own.",
       "All nodes continue to serve, and copy nothing. Writes to the shard wait for a moment.",
       "If the shard's leader cannot do it now, it tries again, also after Ctrl-C; --cancel takes that back."
     },
@@ -62,7 +62,7 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
             ? before.getShardsList().stream().allMatch(shard -> shard.getSplitAt().isEmpty())
             : hasShardFrom(before, key);
     if (done) {
-      return nothingToDo(cancel ? "No division waits." : "A shard begins with this key.");
+      return nothingToDo(cancel ? "No division is pending." : "A shard begins with this key.");
     }
     client.change(
         ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(key)).build());

@@ -97,7 +97,7 @@ final class ClusterStatusCommand extends ClientCommand {
           .omittingInsignificantWhitespace()
           .print(message);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a message of cairn.v1 has no field that is not JSON", e);
+      throw new IllegalStateException("cannot print the message as JSON", e);
     }
   }
 
@@ -174,7 +174,7 @@ final class ClusterStatusCommand extends ClientCommand {
         + ", "
         + answer
         + (view.agreed().getController() == node.getNodeId() ? ", controller" : "")
-        + (node.getLeaving() ? ", is drained" : "");
+        + (node.getLeaving() ? ", draining" : "");
   }
 
   private static void printShards(DataOut out, ClusterView view) {

@@ -33,7 +33,10 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
     HOLD
   }
 
-  @Parameters(arity = "0..1", paramLabel = "finish|hold", description = "Nothing: only show.")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "finish|hold",
+      description = "Leave it out to show the state.")
   @Nullable Action action;
 
   @Override

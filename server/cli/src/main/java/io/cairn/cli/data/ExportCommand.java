@@ -87,7 +87,7 @@ public final class ExportCommand extends ClientCommand {
     if (known == null || known == RowFormat.LINES) {
       throw CliException.usage(
           known == null
-              ? "The name '" + file + "' does not tell its format; give --format tsv or jsonl."
+              ? "The name '" + file + "' does not show its format; give --format tsv or jsonl."
               : "The format lines has no values, so it cannot be exported; `cairn keys` lists keys.");
     }
     return known;
@@ -119,7 +119,7 @@ public final class ExportCommand extends ClientCommand {
         shell()
             .err()
             .printf(
-                "%s of the keys expire, which a TSV file cannot tell: use --format jsonl to keep"
+                "%s of the keys expire, which a TSV file cannot store: use --format jsonl to keep"
                     + " that.%n",
                 Units.count(totals.expiring));
       }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
       "  cairn get --raw photo > photo.jpg         the bytes and nothing else",
       "  cairn get -o json greeting                with the version and time of the last change",
       "  cairn get --hex 00ff                      a key that is not text",
-      "  cairn get --max-staleness 2s greeting     from any replica, at most so old"
+      "  cairn get --max-staleness 2s greeting     from any replica, at most this old"
     })
 public final class GetCommand extends ClientCommand {
 

@@ -100,7 +100,7 @@ public final class ImportCommand extends ClientCommand {
     RowFormat known = format == null ? RowFormat.ofFileNameOrNull(file) : format;
     if (known == null) {
       throw CliException.usage(
-          "The name '" + file + "' does not tell its format; give --format tsv, jsonl or lines.");
+          "The name '" + file + "' does not show its format; give --format tsv, jsonl or lines.");
     }
     return known;
   }

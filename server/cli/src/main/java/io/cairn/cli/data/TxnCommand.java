@@ -112,7 +112,8 @@ public final class TxnCommand extends ClientCommand {
 
   private static byte[] alone(byte[] key, @Nullable String rest) throws BadRowException {
     if (rest != null) {
-      throw new BadRowException("'" + rest + "' is too much; a space in a key is written \\x20");
+      throw new BadRowException(
+          "'" + rest + "' is unexpected here; a space in a key is written \\x20");
     }
     return key;
   }

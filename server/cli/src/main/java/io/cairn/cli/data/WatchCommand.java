@@ -215,7 +215,7 @@ public final class WatchCommand extends ClientCommand {
     try {
       return Base64.getDecoder().decode(Files.readString(file).strip());
     } catch (IllegalArgumentException damaged) {
-      throw CliException.failed(file + " holds no place of a watch.", damaged);
+      throw CliException.failed(file + " is not a cursor file.", damaged);
     }
   }
 

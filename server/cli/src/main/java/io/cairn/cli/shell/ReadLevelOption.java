@@ -24,7 +24,7 @@ public final class ReadLevelOption {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "Any replica may answer whose data is at most so old, such as 2s. Then leave out"
+          "Any replica may answer if its data is at most this old, such as 2s. Then leave out"
               + " --consistency.")
   @Nullable Duration maxStaleness;
 

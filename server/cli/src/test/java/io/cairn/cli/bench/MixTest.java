@@ -33,7 +33,7 @@ class MixTest {
         "get=95,put=4|adds up to 99, not to 100",
         "get=95,put=6|adds up to 101, not to 100",
         "get=95,pot=5|has 'pot'; there are get, put, delete and scan",
-        "get|has 'get', which is no share such as get=95",
+        "get|has 'get', which is not a share such as get=95",
         "get=95,|has '', which is no share",
         "get=-1|has 'get=-1', which is no share",
         "get=99.5,put=0.5|has 'get=99.5', which is no share",

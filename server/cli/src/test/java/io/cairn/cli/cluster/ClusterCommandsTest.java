@@ -149,9 +149,9 @@ class ClusterCommandsTest {
   void aNodeIsDrained() {
     awaitHealthy();
     assertThat(ok("drain", "2"))
-        .contains("Node 2 is to hold no shard.", "Node 2 holds no shard.")
+        .contains("Node 2 is being drained.", "Node 2 holds no shard.")
         .containsPattern("Shard 0: nodes .*4.* hold it instead of .*2");
-    assertThat(ok("status")).contains(", is drained");
+    assertThat(ok("status")).contains(", draining");
     assertThat(ok("drain", "2")).isEqualTo("Node 2 holds no shard.\n");
     Result full = run("drain", "3");
     assertThat(full.exitCode()).isEqualTo(ExitCode.FAILED);
@@ -189,7 +189,7 @@ class ClusterCommandsTest {
         .contains("1 to 1", "The cluster is at feature level 1. No upgrade is under way.");
     assertThat(ok("upgrade", "finish")).contains("nothing to do");
     assertThat(ok("upgrade", "hold")).contains("rises only by command");
-    assertThat(ok("set", "upgrade-hold", "off")).contains("rises by itself");
+    assertThat(ok("set", "upgrade-hold", "off")).contains("rises automatically");
     assertThat(run("upgrade", "now").exitCode()).isEqualTo(ExitCode.USAGE);
   }
 

@@ -28,7 +28,8 @@ class ClusterSplitCommandTest {
       assertThat(shell.run("cluster", "split", "--hex", "7000").out()).contains("Shard 2 is new");
       assertThat(shell.run("keys").out()).isEqualTo("apple\nmelon\nplum\n");
       assertThat(shell.run("put", "melon", "sweet").exitCode()).isZero();
-      assertThat(shell.run("cluster", "split", "--cancel").out()).contains("No division waits.");
+      assertThat(shell.run("cluster", "split", "--cancel").out())
+          .contains("No division is pending.");
       assertThat(shell.run("cluster", "split").exitCode()).isEqualTo(ExitCode.USAGE);
     }
     try (CairnNode again = TestNode.start(directory)) {

@@ -220,7 +220,7 @@ public final class ClusterNode implements AutoCloseable {
           SoleMetadata.open(directory.identity().nodeId(), directory.soleMetadata())) {
         if (!directory.shardNumbers().containsAll(own.current().shards().keySet())) {
           throw new NodeStartException(
-              "The node stopped while one of its shards was being divided: start it once by itself,"
+              "The node stopped while one of its shards was being divided: start it once standalone,"
                   + " without cluster.members, before it joins others. Nothing was changed.");
         }
         return own.current().shards().values().stream().map(ShardMetadata::start).toList();

@@ -258,7 +258,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private @Nullable QuorumAnswers quorumOrNull(
       @Nullable String problem, StreamObserver<?> observer) {
     if (quorum == null) {
-      refuse("node " + self.nodeId() + " is no member of the metadata quorum.", observer);
+      refuse("node " + self.nodeId() + " is not a member of the metadata quorum.", observer);
       return null;
     }
     if (problem != null) {

@@ -26,7 +26,7 @@ final class ClusterReader {
           || !reader.text(Settings.PEER_LISTEN).isEmpty()
           || !reader.text(Settings.ZONE).isEmpty()) {
         problems.add(
-            "cluster.name, cluster.zone and peer-listen say nothing without cluster.members.");
+            "cluster.name, cluster.zone and peer-listen have no effect without cluster.members.");
       }
       return null;
     }
@@ -60,7 +60,7 @@ final class ClusterReader {
     if (own == null && peerListen.isWildcard()) {
       reader.problem(
           Settings.PEER_LISTEN,
-          "is told to the other nodes, who cannot call it: give the name or number of this machine");
+          "is advertised to other nodes, which cannot call it: give this machine's name or IP address");
     }
     if (own != null && peerListen.port() == 0) {
       reader.problem(
@@ -94,7 +94,7 @@ final class ClusterReader {
           problems.add(
               "cluster.members ("
                   + part.trim()
-                  + ") is no address that other nodes can call: give the name or number of that"
+                  + ") is not an address that other nodes can call: give the name or IP address of that"
                   + " machine, and both ports.");
         }
         members.add(new NodeConfig.Member(nodeId, peer, metadataPort));

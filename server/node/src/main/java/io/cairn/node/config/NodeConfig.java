@@ -247,7 +247,7 @@ public record NodeConfig(
       problems.add(
           "advertise ("
               + advertise
-              + ") is no address that clients can call: give the name or number of this machine, and"
+              + ") is not an address that clients can call: give the name or IP address of this machine, and"
               + " the port.");
     }
     if (advertise == null

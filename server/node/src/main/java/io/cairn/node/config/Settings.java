@@ -43,7 +43,7 @@ public final class Settings {
           "advertise",
           Kind.TEXT,
           "",
-          "host:port that clients are told for this node. Empty: the address of listen; if that"
+          "host:port that clients get as this node's address. Empty: the address of listen; if that"
               + " is 0.0.0.0, the host by which other nodes call it.");
   public static final Setting METRICS_LISTEN =
       text(
@@ -92,7 +92,7 @@ public final class Settings {
           "",
           "The 1, 3 or 5 nodes that agree on the cluster's metadata and hold its shards at"
               + " first: node-id=host:peer-port/metadata-port, separated by commas. The same on all"
-              + " nodes. Empty: a node by itself.");
+              + " nodes. Empty: a standalone node.");
   public static final Setting PEER_LISTEN =
       text(
           "peer-listen",
@@ -105,8 +105,8 @@ public final class Settings {
           "cluster.zone",
           Kind.TEXT,
           "",
-          "What may fail together with this node, such as its rack or data centre. The replicas of"
-              + " a shard are in different zones if there are enough. Empty: nothing.");
+          "The node's failure domain, such as its rack or data centre. The replicas of"
+              + " a shard are in different zones if there are enough. Empty: no zone.");
   public static final Setting FAILURE_TIMEOUT =
       duration(
           "cluster.failure-timeout",
@@ -322,7 +322,7 @@ public final class Settings {
           5_000,
           0,
           600_000,
-          "Longest time of a stop, for others to lead, for calls to end and for the stores."
+          "Longest time that a stop waits for new leaders, running calls and the stores."
               + " Then the node cuts off the rest and ends.");
 
   /** All settings, in the order of the documentation. */

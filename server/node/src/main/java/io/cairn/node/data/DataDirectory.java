@@ -222,7 +222,7 @@ public final class DataDirectory implements AutoCloseable {
               + " belongs to the cluster \""
               + identity.clusterName()
               + (name.isEmpty()
-                  ? "\" and cannot be opened by a node by itself: give cluster.name and"
+                  ? "\" and cannot be opened by a standalone node: give cluster.name and"
                       + " cluster.members as before."
                   : "\" and not to \""
                       + name

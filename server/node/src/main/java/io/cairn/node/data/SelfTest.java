@@ -51,7 +51,10 @@ public final class SelfTest {
       }
     } catch (IOException failed) {
       throw new NodeStartException(
-          "The file system of " + directory + " cannot be asked: " + DataDirectory.describe(failed),
+          "The file system of "
+              + directory
+              + " cannot be queried: "
+              + DataDirectory.describe(failed),
           failed);
     }
     return warnings;

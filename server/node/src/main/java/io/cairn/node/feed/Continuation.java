@@ -193,7 +193,7 @@ final class Continuation {
   private static FailureStatus trimmed(int shard) {
     return FailureStatus.ofRead(
             Failure.FEED_TRIMMED,
-            "The changes behind the cursor were in a log that is gone, because shard "
+            "The changes after the cursor were in a log that is gone, because shard "
                 + shard
                 + " was merged with a neighbour: begin again with a snapshot.")
         .withMetadata(Map.of("shard", Integer.toString(shard)));

@@ -198,7 +198,9 @@ final class Feeds implements AutoCloseable {
     Cursors.Saved saved = cursors.readOrNull(request.getCursor());
     if (saved == null || !saved.isOwn()) {
       return invalidCursor(
-          saved == null ? "These bytes are no cursor." : "The cursor is of another cluster.");
+          saved == null
+              ? "These bytes are not a cursor."
+              : "The cursor belongs to another cluster.");
     }
     if (saved.keyChanges() > metadata.keyChanges()) {
       return FailureStatus.ofRead(

@@ -273,9 +273,9 @@ final class Subscription {
               : failure(
                   Failure.FEED_TRIMMED,
                   part,
-                  "Nobody knows any more which keys shard "
+                  "It is no longer known which keys shard "
                       + shard
-                      + " had where the feed is: begin again with a snapshot.");
+                      + " had at the feed's position: begin again with a snapshot.");
       case TRIMMED ->
           failure(
               Failure.FEED_TRIMMED,

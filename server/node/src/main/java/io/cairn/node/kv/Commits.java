@@ -117,7 +117,7 @@ public final class Commits implements AutoCloseable {
           } catch (IllegalStateException closed) {
             LOG.debug("A shard is being closed or replaced: {}", closed.getMessage());
           } catch (RuntimeException failed) {
-            LOG.warn("A transaction over several shards goes on later", failed);
+            LOG.warn("A step of a transaction over several shards failed", failed);
           }
         });
   }

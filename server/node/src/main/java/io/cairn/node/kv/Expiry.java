@@ -90,7 +90,7 @@ public final class Expiry implements AutoCloseable {
       LOG.debug("Shard {} is being closed or replaced", shard);
     } catch (RuntimeException failed) {
       // If the same error matters for the data, it stops the node elsewhere.
-      LOG.warn("Shard {}: no keys expire now: {}", shard, failed.getMessage());
+      LOG.warn("Shard {}: expired keys cannot be deleted now: {}", shard, failed.getMessage());
     }
   }
 

@@ -72,7 +72,8 @@ final class QuorumSeats {
         change(members)
             .exceptionally(
                 failed -> {
-                  LOG.warn("It is tried again: {}", failed.getMessage());
+                  LOG.warn(
+                      "Removing the member failed, and is tried again: {}", failed.getMessage());
                   return null;
                 });
         return;
@@ -112,6 +113,7 @@ final class QuorumSeats {
     return lastChange.isDone()
         ? null
         : CompletableFuture.failedFuture(
-            new IllegalStateException("the members of the metadata quorum change just now."));
+            new IllegalStateException(
+                "another change of the metadata quorum's members is in progress."));
   }
 }

@@ -122,7 +122,7 @@ public final class Checks {
       TxnWrite write = request.getWrites(i);
       problem = write(write);
       if (problem == null && write.hasClear() && !clears) {
-        problem = invalid("deletes a range behind other writes: ranges come first.");
+        problem = invalid("deletes a range after other writes: ranges come first.");
       }
       clears &= write.hasClear();
       if (problem == null && !write.hasClear() && !written.add(TxnKeys.of(write))) {
@@ -157,7 +157,7 @@ public final class Checks {
     }
     if (request.getUnchangedCount() > MAX_UNCHANGED) {
       return invalid(
-          "rests on "
+          "depends on "
               + request.getUnchangedCount()
               + " ranges; "
               + MAX_UNCHANGED
@@ -419,7 +419,7 @@ public final class Checks {
         && ByteString.unsignedLexicographicalComparator().compare(range.getStart(), range.getEnd())
             > 0) {
       return FailureStatus.ofRead(
-          Failure.INVALID_RANGE, "The range begins behind its end: exchange them.");
+          Failure.INVALID_RANGE, "The range's start is after its end: swap them.");
     }
     return first(
         bound("The range's start", range.getStart()),

@@ -49,7 +49,7 @@ final class Division {
           "an in-sync replica has the log up to the division; place, log end",
           place,
           divided.log().endOffset());
-      LOG.info("Shard {} was divided from shard {}, and is copied", shard, divided.number());
+      LOG.info("Shard {} was divided from shard {}, and will be copied", shard, divided.number());
       return;
     }
     await(() -> divided.status().durableEndOffset() >= place.endOffset(), stopping);

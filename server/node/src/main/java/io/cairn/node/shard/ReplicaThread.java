@@ -329,7 +329,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
           LOG.info("Shard {} follows node {}, epoch {}", shard, status.leader(), status.epoch());
         }
       }
-      case REBUILDING -> LOG.info("Shard {} is copied from another node", shard);
+      case REBUILDING -> LOG.info("Shard {} is being copied from another node", shard);
       case WITHDRAWN -> LOG.info("Shard {} is held by other nodes, and is deleted here", shard);
       case RECOVERING, OPENING_EPOCH, HALTED -> LOG.debug("Shard {} is {}", shard, lastRole);
     }

@@ -121,7 +121,7 @@ final class ShardOpener {
               + number
               + " begins at offset "
               + log.startOffset()
-              + ", behind offset "
+              + ", after offset "
               + applied
               + " where its store ends: what lies between is missing. "
               + Advice.KEEP);
@@ -194,7 +194,7 @@ final class ShardOpener {
           if (System.nanoTime() - deadline > 0) {
             throw new NodeStartException(
                 writer.problemOrNull()
-                    + ". So it was for "
+                    + ". This lasted "
                     + PATIENCE_SECONDS
                     + " s while its log was replayed. "
                     + START_AGAIN);

@@ -238,7 +238,7 @@ class NodeConfigLoaderTest {
     assertThat(problems(ofCluster("node-id", "4", "peer-listen", "0.0.0.0:7401"), Map.of(), null))
         .singleElement()
         .asString()
-        .contains("peer-listen (0.0.0.0:7401,", "name or number of this machine");
+        .contains("peer-listen (0.0.0.0:7401,", "this machine's name or IP address");
   }
 
   @Test

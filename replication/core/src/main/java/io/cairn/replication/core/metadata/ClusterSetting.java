@@ -35,7 +35,7 @@ public enum ClusterSetting {
     @Override
     public String sentence(int value) {
       return value == 0
-          ? "The feature level rises by itself after an upgrade."
+          ? "The feature level rises automatically after an upgrade."
           : "The feature level rises only by command (cairn cluster upgrade finish).";
     }
   },
@@ -65,7 +65,7 @@ public enum ClusterSetting {
     @Override
     public String sentence(int value) {
       return value == 0
-          ? "Replicas and leaders move by themselves."
+          ? "Replicas and leaders move automatically."
           : "Replicas and leaders move only by command.";
     }
   },

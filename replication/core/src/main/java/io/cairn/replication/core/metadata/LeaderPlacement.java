@@ -139,8 +139,8 @@ final class LeaderPlacement {
                 + shard.leader()
                 + " is busy with shard "
                 + shard.shard()
-                + ", which cannot be divided: most requests are for the same key, or each for a key"
-                + " behind the last one. Spread them over more keys.");
+                + ", which cannot be divided: most requests are for the same key, or keys are"
+                + " written in ascending order. Spread them over more keys.");
       } else if (!middle.equals(shard.start()) && metadata.keysOf(shard).contains(middle)) {
         changes.add(new PlanSplit(shard.shard(), middle));
         return;

@@ -109,7 +109,7 @@ public sealed interface NodeChange extends MetadataChange {
             "node "
                 + nodeId
                 + " has data of its own, and this cluster has data already: start the node on an"
-                + " empty data directory. To add its data to the cluster, start it by itself on the"
+                + " empty data directory. To add its data to the cluster, start it standalone on the"
                 + " old directory, then use cairn export and cairn import");
       }
       NodeMetadata node =

@@ -198,8 +198,8 @@ public final class Placement {
     long away = holders.stream().filter(nodeId -> !layout.isAlive(nodeId)).count();
     if (anyOf(holders, facts.lost) != null && away * 3 > holders.size()) {
       obstacles.add(
-          "More than a third of the nodes is away, so nothing is replaced: that is more likely the"
-              + " network or the power.");
+          "More than a third of the nodes are away, so nothing is replaced: a failure of the"
+              + " network or the power is more likely.");
       return;
     }
     metadata.shards().values().stream()

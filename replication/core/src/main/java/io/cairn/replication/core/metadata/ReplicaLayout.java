@@ -114,7 +114,7 @@ final class ReplicaLayout {
     }
     Disk disk = facts.disks().get(node.nodeId());
     if (disk == null || disk.totalBytes() == 0) {
-      return "has not told the size of its disk";
+      return "has not reported the size of its disk";
     }
     return fill(node.nodeId()) + (double) facts.usage(shard).bytes() / disk.totalBytes() > maxFill
         ? "has too little free space"

@@ -99,7 +99,7 @@ public final class OperationCursor {
       joined = (bytes[start + 1] & Operation.FLAG_JOINED) != 0;
     }
     if (joined) {
-      throw new CorruptRecordException("the last operation belongs to a transaction that goes on");
+      throw new CorruptRecordException("the record ends in the middle of a transaction");
     }
     if (position != bytes.length) {
       throw new CorruptRecordException(

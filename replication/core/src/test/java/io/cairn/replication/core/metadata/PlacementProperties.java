@@ -418,7 +418,7 @@ class PlacementProperties {
     apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 4));
     assertThat(plan().obstacles())
         .containsExactly(
-            "Shard 0 cannot leave node 4, because no other node can hold it (node 5 has not told the"
+            "Shard 0 cannot leave node 4, because no other node can hold it (node 5 has not reported the"
                 + " size of its disk): add a node.");
   }
 
@@ -446,8 +446,8 @@ class PlacementProperties {
     assertThat(plan().changes()).hasOnlyElementsOfType(IsrChange.Transfer.class);
     assertThat(plan().obstacles())
         .containsExactly(
-            "More than a third of the nodes is away, so nothing is replaced: that is more likely the"
-                + " network or the power.");
+            "More than a third of the nodes are away, so nothing is replaced: a failure of the"
+                + " network or the power is more likely.");
   }
 
   /** A lost node that comes back has everything, so its replacement need not continue. */
