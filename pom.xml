@@ -61,6 +61,13 @@
     <archunit.version>1.5.0</archunit.version>
     <jmh.version>1.37</jmh.version>
 
+    <!-- True in the modules that no program depends on. They get no sources, Javadoc or signatures, and are not published. -->
+    <cairn.internal>false</cairn.internal>
+    <maven.source.skip>${cairn.internal}</maven.source.skip>
+    <maven.javadoc.skip>${cairn.internal}</maven.javadoc.skip>
+    <gpg.skip>${cairn.internal}</gpg.skip>
+    <maven.deploy.skip>${cairn.internal}</maven.deploy.skip>
+
     <argLine/>
     <!-- Two processors do the tests, the collector's threads and the compiler's. The tests end before C2 pays off. -->
     <tests.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</tests.jvm>
@@ -148,6 +155,8 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>${compiler.lint}${compiler.lint.generated}</arg>
+              <!-- The checks of Javadoc, so that verify finds what would stop install. -->
+              <arg>-Xdoclint:all,-missing</arg>
               <arg>${compiler.checks}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
@@ -216,6 +225,19 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
           </configuration>
         </plugin>
         <plugin><artifactId>maven-source-plugin</artifactId><version>3.3.1</version></plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+          <configuration>
+            <doclint>all,-missing</doclint>
+            <quiet>true</quiet>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            </additionalJOptions>
+          </configuration>
+        </plugin>
         <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
@@ -286,6 +308,23 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
           <execution><phase>verify</phase><goals><goal>check</goal></goals></execution>
         </executions>
       </plugin>
+      <!-- Sources and Javadoc are made in the phase install, so that package and verify do not wait for them. -->
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+        <executions><execution><id>sources</id><phase>install</phase><goals><goal>jar-no-fork</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <executions><execution><id>javadoc</id><phase>install</phase><goals><goal>jar</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <!-- Maven's default execution would run before those two, and install the jar without them. -->
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution><id>default-install</id><phase>none</phase></execution>
+          <execution><id>install</id><goals><goal>install</goal></goals></execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -331,27 +370,32 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       <!-- What Maven Central wants, signed, in target/central: see docs/releasing.md. -->
       <id>release</id>
       <properties>
-        <altDeploymentRepository>central::file://${maven.multiModuleProjectDirectory}/target/central</altDeploymentRepository>
+        <altDeploymentRepository>staging::file://${maven.multiModuleProjectDirectory}/target/central</altDeploymentRepository>
       </properties>
       <build>
         <plugins>
           <plugin>
-            <artifactId>maven-source-plugin</artifactId>
-            <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
-          </plugin>
-          <plugin>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.12.0</version>
-            <configuration>
-              <doclint>all,-missing</doclint>
-              <quiet>true</quiet>
-            </configuration>
-            <executions><execution><id>javadoc</id><goals><goal>jar</goal></goals></execution></executions>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>platform</id>
+                <goals><goal>enforce</goal></goals>
+                <configuration>
+                  <rules>
+                    <requireOS>
+                      <name>linux</name>
+                      <arch>amd64</arch>
+                      <message>The archive for linux-x64 gets the Java runtime of this machine. Make the release on Linux with an x86-64 processor.</message>
+                    </requireOS>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <artifactId>maven-gpg-plugin</artifactId>
             <version>3.2.8</version>
-            <executions><execution><phase>verify</phase><goals><goal>sign</goal></goals></execution></executions>
+            <executions><execution><phase>install</phase><goals><goal>sign</goal></goals></execution></executions>
           </plugin>
         </plugins>
       </build>

@@ -9,6 +9,10 @@
   <artifactId>cairn-benchmarks</artifactId>
   <name>Cairn benchmarks</name>
 
+  <properties>
+    <cairn.internal>true</cairn.internal>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>

@@ -9,6 +9,7 @@
   <artifactId>cairn-replication</artifactId>
   <packaging>pom</packaging>
   <name>Cairn replication</name>
+  <description>The parent of Cairn's modules for replication</description>
 
   <modules>
     <module>core</module>

@@ -9,6 +9,7 @@
   <artifactId>cairn-server</artifactId>
   <packaging>pom</packaging>
   <name>Cairn server</name>
+  <description>The parent of Cairn's node, client and command line</description>
 
   <modules>
     <module>bom</module>

@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-storage-engine</artifactId>
   <name>Cairn storage engine</name>
+  <description>The keys and values of one shard replica, in RocksDB</description>
 
   <dependencies>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>

@@ -10,6 +10,10 @@
   <artifactId>cairn-benchmarks-budgets</artifactId>
   <name>Cairn budgets</name>
 
+  <properties>
+    <cairn.internal>true</cairn.internal>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>

@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-replication-core</artifactId>
   <name>Cairn replication core</name>
+  <description>Cairn's replication protocol as pure functions</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

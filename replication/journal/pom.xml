@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-replication-journal</artifactId>
   <name>Cairn journal</name>
+  <description>Cairn's write-ahead log, on Chronicle Queue</description>
 
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>

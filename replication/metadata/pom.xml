@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-replication-metadata</artifactId>
   <name>Cairn metadata</name>
+  <description>The metadata of a Cairn cluster, agreed through Apache Ratis</description>
 
   <properties>
     <compiler.lint.generated>,-deprecation</compiler.lint.generated>

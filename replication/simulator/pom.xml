@@ -10,6 +10,7 @@
   <name>Cairn simulator</name>
 
   <properties>
+    <cairn.internal>true</cairn.internal>
     <!-- No module needs this one soon. On one thread it uses the time in which the tests of real nodes wait. -->
     <tests.parallel>1</tests.parallel>
     <tests.timeout>15 m</tests.timeout>

@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-server-api</artifactId>
   <name>Cairn API</name>
+  <description>Cairn's gRPC API: the protos and their generated classes</description>
 
   <properties>
     <compiler.lint.generated>,-deprecation</compiler.lint.generated>

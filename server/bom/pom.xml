@@ -2,7 +2,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- No parent: whoever imports this gets the versions of Cairn's own artifacts and of nothing else. -->
+  <!-- No parent: a program that imports this gets the versions of Cairn's own artifacts and of nothing else. -->
   <groupId>io.cairn</groupId>
   <artifactId>cairn-bom</artifactId>
   <version>0.1.0-SNAPSHOT</version>
@@ -27,6 +27,7 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><version>${project.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -34,7 +35,7 @@
     <profile>
       <id>release</id>
       <properties>
-        <altDeploymentRepository>central::file://${maven.multiModuleProjectDirectory}/target/central</altDeploymentRepository>
+        <altDeploymentRepository>staging::file://${maven.multiModuleProjectDirectory}/target/central</altDeploymentRepository>
       </properties>
       <build>
         <plugins>
@@ -50,6 +51,9 @@
 
   <build>
     <plugins>
+      <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
+      <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+      <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
       <!-- Only so that `spotless:apply` can be called for all modules at once; there is nothing to format here. -->
       <plugin>
         <groupId>com.diffplug.spotless</groupId>

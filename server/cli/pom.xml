@@ -10,6 +10,7 @@
   <name>Cairn command line</name>
 
   <properties>
+    <cairn.internal>true</cairn.internal>
     <tests.forks>2</tests.forks>
     <tests.programs.forks>2</tests.programs.forks>
   </properties>
@@ -127,7 +128,6 @@
       <!-- cairn-VERSION-linux-x64.tar.gz: the application with a Java runtime of its own. -->
       <id>release</id>
       <properties>
-        <maven.deploy.skip>true</maven.deploy.skip>
         <runtime.platform>linux-x64</runtime.platform>
         <runtime.modules>java.se,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.localedata,jdk.management,jdk.management.agent,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs</runtime.modules>
       </properties>

@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-server-node</artifactId>
   <name>Cairn node</name>
+  <description>A Cairn node, to embed in a Java program</description>
 
   <properties>
     <tests.forks>4</tests.forks>

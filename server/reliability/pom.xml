@@ -10,6 +10,7 @@
   <name>Cairn reliability run</name>
 
   <properties>
+    <cairn.internal>true</cairn.internal>
     <tests.programs.forks>2</tests.programs.forks>
   </properties>
 

@@ -8,6 +8,7 @@
   </parent>
   <artifactId>cairn-test</artifactId>
   <name>Cairn for JUnit</name>
+  <description>A JUnit 5 extension that starts real Cairn nodes for tests</description>
 
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
