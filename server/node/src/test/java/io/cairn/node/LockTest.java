@@ -164,7 +164,7 @@ class LockTest {
       store.put("data", "1");
       assertThatThrownBy(() -> store.lock("data", TTL))
           .isInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("it is no lock");
+          .hasMessageContaining("it is not a lock");
     }
   }
 }

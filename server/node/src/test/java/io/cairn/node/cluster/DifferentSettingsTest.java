@@ -41,7 +41,7 @@ class DifferentSettingsTest {
           Map.entry("log.disk-reserve", "256MiB"),
           Map.entry("retry-window", "1000000"),
           Map.entry("replication.max-in-flight", "1GiB"),
-          Map.entry("replication.snapshot-rate", "1TiB"));
+          Map.entry("replication.snapshot-rate", "1024GiB"));
 
   @TempDir Path directory;
 

@@ -26,7 +26,8 @@ class PeerLinkTest {
   @Test
   void whoNeverAnswersIsReportedAndCalledAgain() throws IOException {
     String name = InProcessServerBuilder.generateName();
-    Server silent = InProcessServerBuilder.forName(name).addService(new Silent()).build().start();
+    Server silent =
+        InProcessServerBuilder.forName(name).addService(new OtherNode(List.of())).build().start();
     ScheduledExecutorService timer = new HastyTimer();
     try (PeerLink link =
         new PeerLink(
@@ -53,7 +54,8 @@ class PeerLinkTest {
   @Test
   void aConnectionThatCannotBeMadeIsTriedAgain() throws IOException {
     String name = InProcessServerBuilder.generateName();
-    Server silent = InProcessServerBuilder.forName(name).addService(new Silent()).build().start();
+    Server silent =
+        InProcessServerBuilder.forName(name).addService(new OtherNode(List.of())).build().start();
     ScheduledExecutorService timer = new HastyTimer();
     AtomicInteger failures = new AtomicInteger();
     Function<String, ManagedChannel> channels =
@@ -84,14 +86,7 @@ class PeerLinkTest {
   @Test
   void aMalformedGreetingIsNamedAsTheProblem() throws IOException {
     String name = InProcessServerBuilder.generateName();
-    Silent malformed =
-        new Silent() {
-          @Override
-          public StreamObserver<PeerMessage> stream(StreamObserver<Hello> answers) {
-            answers.onNext(Hello.getDefaultInstance());
-            return super.stream(answers);
-          }
-        };
+    OtherNode malformed = new OtherNode(List.of(Hello.getDefaultInstance()));
     Server server = InProcessServerBuilder.forName(name).addService(malformed).build().start();
     ScheduledExecutorService timer = new HastyTimer();
     try (PeerLink link =
@@ -110,13 +105,22 @@ class PeerLinkTest {
     }
   }
 
-  private class Silent extends PeerGrpc.PeerImplBase {
+  /** Answers a greeting with these messages. Without any, it stays silent. */
+  private final class OtherNode extends PeerGrpc.PeerImplBase {
+    private final List<Hello> greetings;
+
+    OtherNode(List<Hello> greetings) {
+      this.greetings = greetings;
+    }
+
     @Override
     public StreamObserver<PeerMessage> stream(StreamObserver<Hello> answers) {
       streams.incrementAndGet();
       return new StreamObserver<>() {
         @Override
-        public void onNext(PeerMessage message) {}
+        public void onNext(PeerMessage message) {
+          greetings.forEach(answers::onNext);
+        }
 
         @Override
         public void onError(Throwable cancelled) {}
