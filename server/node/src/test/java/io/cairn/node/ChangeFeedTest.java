@@ -219,19 +219,33 @@ class ChangeFeedTest {
         watchWithoutReading(channel);
       }
       await().until(() -> TestNodes.metric(node, "cairn_feeds_open") == 3);
-      byte[] value = new byte[900_000];
-      try (Changes reader = client.watch(WatchOptions.all())) {
-        for (int i = 0; i < 20; i++) {
-          client.put(bytes("k" + i), value);
-        }
-        int seen = 0;
-        while (seen < 20) {
-          seen += reader.next().changes().size();
-        }
-      }
-      await().until(() -> TestNodes.metric(node, "cairn_feeds_open") < 3);
+      writeAndWatch(client, 20);
+      // The three may get stuck only after that watch has ended. So further ones ask for memory.
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () -> {
+                if (TestNodes.metric(node, "cairn_feeds_open") < 3) {
+                  return true;
+                }
+                writeAndWatch(client, 1);
+                return false;
+              });
       TestNodes.close(channel);
       await().until(() -> TestNodes.metric(node, "cairn_feeds_unsent_bytes") == 0);
+    }
+  }
+
+  /** Writes large values, and returns when a new watch has reported them all. */
+  private static void writeAndWatch(CairnClient client, int values) {
+    try (Changes reader = client.watch(WatchOptions.all())) {
+      for (int i = 0; i < values; i++) {
+        client.put(bytes("k" + i), new byte[900_000]);
+      }
+      int seen = 0;
+      while (seen < values) {
+        seen += reader.next().changes().size();
+      }
     }
   }
 
