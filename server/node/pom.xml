@@ -12,6 +12,8 @@
 
   <properties>
     <tests.forks>4</tests.forks>
+    <!-- In this order short tests come last. Otherwise a long test of a cluster may run alone at the end. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>
