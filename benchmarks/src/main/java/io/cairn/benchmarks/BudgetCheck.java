@@ -35,7 +35,7 @@ final class BudgetCheck {
 
   /**
    * @param thorough measures in all rounds but the first
-   * @param measurements the most measurements of a broken budget, including the first
+   * @param measurements how often a broken budget is measured at most, including the first time
    */
   BudgetCheck(Measurer brief, Measurer thorough, PrintStream out, int measurements) {
     this.brief = brief;

@@ -40,7 +40,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class ClusterBenchmark {
   private static final int PRELOAD_LANES = 256;
 
-  /** Fewer than in other benchmarks, because three nodes take long to store them. */
+  /** Fewer keys than in other benchmarks, because three nodes take long to store them. */
   private static final int KEYS = 20_000;
 
   @Param({"1", "3"})

@@ -58,7 +58,8 @@ final class ClusterChanges {
   private final PrintStream out;
 
   /**
-   * @param megabytes size of the shard that is divided; in all there is twice as much
+   * @param megabytes size of the shard that is divided; the other shards together hold the same
+   *     amount
    */
   ClusterChanges(int megabytes, int callsASecond, PrintStream out) {
     this.callsASecond = callsASecond;

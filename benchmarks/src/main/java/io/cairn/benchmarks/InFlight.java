@@ -13,9 +13,7 @@ final class InFlight {
 
   /** Starts operations. */
   interface Operation<T> {
-    /**
-     * Starts one operation. The observer must learn of its end later, never before this returns.
-     */
+    /** Starts one operation. It must not call the observer before this method returns. */
     void start(StreamObserver<T> observer);
   }
 

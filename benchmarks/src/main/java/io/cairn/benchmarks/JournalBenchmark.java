@@ -33,8 +33,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appends records of one put to the log. The baseline appends the same bytes with the library
- * alone.
+ * Appends records of one put each to the log. The baseline appends the same bytes with Chronicle
+ * Queue alone.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -57,7 +57,7 @@ public class JournalBenchmark {
   private static final JournalOptions OPTIONS =
       new JournalOptions(64 << 20, 32 << 20, 0, 256 << 20, 64 << 20, 0);
 
-  /** A large first record, so that the log pre-fills as much space as one that has been in use. */
+  /** A large first record, so that the log pre-fills as much space as a long-used log. */
   private static final LogRecord FIRST =
       LogRecord.of(
           LogRecord.Type.DATA,

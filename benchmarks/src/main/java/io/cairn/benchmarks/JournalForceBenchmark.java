@@ -24,8 +24,8 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Appends a group of 64 puts as one record and forces it. The baselines force the same bytes,
- * written with the library alone or with one write to a plain file. A third baseline appends each
- * put as an entry of its own. All files are pre-filled with zeros.
+ * written with Chronicle Queue alone or with one write to a plain file. A third baseline appends
+ * each put as an entry of its own. All files are pre-filled with zeros.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -75,7 +75,7 @@ public class JournalForceBenchmark {
   /** A new queue for each iteration. */
   @State(Scope.Thread)
   public static class RawQueue {
-    /** A position after everything that the library writes with the first entry. */
+    /** A file position after everything that Chronicle Queue writes with the first entry. */
     private static final long UNTOUCHED_POSITION = 1 << 20;
 
     private final JournalBenchmark.RawQueue queue = new JournalBenchmark.RawQueue();

@@ -109,7 +109,7 @@ public final class LocalCluster implements AutoCloseable {
     return CairnNode.start(NodeConfigLoader.load(settings, Map.of(), null).config());
   }
 
-  /** Finds all ports at the same time, so that the system cannot choose one twice. */
+  /** Finds free ports. Keeps all open until the end, so that the OS cannot choose one twice. */
   private static List<Integer> freePorts(int count) throws IOException {
     List<ServerSocket> sockets = new ArrayList<>();
     for (int i = 0; i < count; i++) {

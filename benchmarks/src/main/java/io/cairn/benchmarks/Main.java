@@ -14,8 +14,9 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import site.ycsb.DBException;
 
 /**
- * The main class of {@code benchmarks.jar}. Runs the budgets, the long set, YCSB, JMH itself, or
- * the report that compares two builds. All forks get the JVM flags that the libraries need.
+ * The main class of {@code benchmarks.jar}. Runs the budget check, long runs of all benchmarks,
+ * YCSB, JMH itself, or the report that compares two builds. All forks get the JVM flags that the
+ * libraries need.
  */
 public final class Main {
   private static final String USAGE =

@@ -68,7 +68,7 @@ final class RawReplica implements AutoCloseable {
     public void onCompleted() {}
   }
 
-  /** Used only by the thread that opens it, because the library allows no other to append. */
+  /** Used only by the thread that opens it, because Chronicle Queue lets no other thread append. */
   private static final class Log implements AutoCloseable {
     private final JournalBenchmark.RawQueue queue = new JournalBenchmark.RawQueue();
     private final FileChannel file;

@@ -38,8 +38,9 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
 /**
- * Writes through one replica, from the proposal to the answer, in groups of 256. Each group is
- * appended, made durable and applied before the next. The baseline only encodes the record.
+ * Measures writes through one replica, from the proposal to the answer, in groups of 256. Each
+ * group is appended, made durable and applied before the next. The baseline only encodes the
+ * record.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -67,7 +68,7 @@ public class ReplicaBenchmark {
     replica.step(new Input.Applied(1), effect -> {});
   }
 
-  /** A cluster of this process, which leads its only shard. */
+  /** The metadata of a one-node cluster, in which this replica leads the only shard. */
   private ClusterMetadata alone() {
     NodeMetadata node =
         new NodeMetadata(

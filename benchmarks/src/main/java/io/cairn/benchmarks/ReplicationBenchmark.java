@@ -91,7 +91,7 @@ public class ReplicationBenchmark {
       pending.add(new Pending(nodeId, led));
     }
     settle();
-    // Followers that asked before the first node led ask again after some ticks.
+    // Followers that asked to join before node 1 became leader retry after some ticks.
     for (int i = 0; i < 20; i++) {
       for (int nodeId = 1; nodeId <= NODES; nodeId++) {
         pending.add(new Pending(nodeId, new Input.Tick(0)));
@@ -138,7 +138,7 @@ public class ReplicationBenchmark {
     return new PeerMessage.Append(1, List.of(record), 7, 9, 0, 0);
   }
 
-  /** Writes from the proposal to the answer, through the leader and two followers. */
+  /** Measures writes from the proposal to the answer, through the leader and two followers. */
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
   public void strong256(Blackhole blackhole) {

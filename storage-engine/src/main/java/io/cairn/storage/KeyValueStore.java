@@ -29,7 +29,7 @@ public interface KeyValueStore extends AutoCloseable {
    * Like {@link #get}, but never waits for the disk.
    *
    * @return {@link StoredRecord#notCached()} if the answer is not in memory, and sometimes even if
-   *     it is: after many misses in a row, some calls do not look
+   *     it is: after many misses in a row, some calls do not check the cache
    */
   @Nullable StoredRecord getCached(byte[] key);
 

@@ -26,7 +26,7 @@ final class RocksDbBatch implements StoreBatch {
   private static final int HEADER_BYTES = 12;
   private static final int MAX_VARINT_BYTES = 5;
 
-  /** Tag, family, length and key, length and value of the applied offset. */
+  /** Size of the applied offset's record: tag, family, key length, key, value length, value. */
   private static final int OFFSET_BYTES = 3 + StoreFormat.APPLIED_KEY.length + 1 + Long.BYTES;
 
   /** Tag and length of the padding. */

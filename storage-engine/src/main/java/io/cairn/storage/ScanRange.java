@@ -17,7 +17,7 @@ public record ScanRange(byte[] start, byte[] end, boolean reverse, boolean keysO
     return new ScanRange(EMPTY, EMPTY, false, false);
   }
 
-  /** True if it can contain no key. A store does not take such a range. */
+  /** True if the range can contain no key. A scan of such a range returns nothing. */
   public boolean isEmpty() {
     return end.length > 0 && Arrays.compareUnsigned(start, end) >= 0;
   }

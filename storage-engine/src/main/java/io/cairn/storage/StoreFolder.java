@@ -81,7 +81,7 @@ final class StoreFolder {
         List.of(
             new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8),
             StoreFormat.META_FAMILY);
-    // A single family means that the creation of the store was interrupted.
+    // A missing column family is accepted: the creation of the store was interrupted.
     if (!known.containsAll(found)) {
       throw new StoreException(
           Category.FAILED,

@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 /**
  * The layout of a store in RocksDB. Part of the format: docs/storage-format.md.
  *
- * <p>Every stored key begins with the byte {@link #KEY_SPACE}. This gives unlimited scans and range
- * deletes an end that is greater than every key.
+ * <p>Every stored key begins with the byte {@link #KEY_SPACE}. So a bound greater than every key
+ * exists, for scans and range deletes that have no end.
  */
 final class StoreFormat {
   /** The format version that this code writes, and the only one that it reads. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
-/** The source of the native library, and the files that loading it leaves behind. */
+/** Tests where the native library is loaded from, and which files loading it leaves behind. */
 class NativeLibraryTest {
   @TempDir Path directory;
 

@@ -62,7 +62,7 @@ class StoreCorruptionTest {
     return bytes(("value " + i + " ").repeat(10));
   }
 
-  /** Returns the file with the data; the other one has the offset. */
+  /** Returns the table file with the data; the other table file has the applied offset. */
   private Path dataFile() throws IOException {
     List<Path> tables = new ArrayList<>();
     try (DirectoryStream<Path> found = Files.newDirectoryStream(path, "*.sst")) {

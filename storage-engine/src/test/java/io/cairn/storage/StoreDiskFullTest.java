@@ -65,7 +65,8 @@ class StoreDiskFullTest {
 
       Files.delete(ballast);
 
-      // With flushes this frequent, a store that passes each one to RocksDB does not recover.
+      // Flushes are so frequent here that the store would not recover if it passed each one to
+      // RocksDB.
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
           .pollInterval(Duration.ofMillis(50))

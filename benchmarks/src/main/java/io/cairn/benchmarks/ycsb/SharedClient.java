@@ -13,7 +13,7 @@ import site.ycsb.DBException;
  */
 final class SharedClient implements AutoCloseable {
 
-  /** Many more than there are threads, so that two keys seldom share a lock. */
+  /** Many more locks than threads, so that two keys seldom share a lock. */
   private static final int LOCKS = 1 << 16;
 
   private static final Map<Settings, SharedClient> OPEN = new HashMap<>();

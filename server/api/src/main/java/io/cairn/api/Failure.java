@@ -44,7 +44,7 @@ public enum Failure {
   SEEN_OFFSET_TOO_OLD(Status.Code.ABORTED, WRITE_OUTCOME_NOT_APPLIED),
   /** The write was sent again too late to be recognised: read, decide, send a new write. */
   OUTSIDE_RETRY_WINDOW(Status.Code.ABORTED, WRITE_OUTCOME_UNKNOWN),
-  /** Accepted, but the node stopped before it could confirm the write. */
+  /** The node accepted the write, but stopped before it could confirm it. */
   STOPPED(Status.Code.UNAVAILABLE, WRITE_OUTCOME_UNKNOWN, Duration.ofMillis(100)),
   DATA_CORRUPT(Status.Code.DATA_LOSS, WRITE_OUTCOME_UNKNOWN),
   /** The storage engine has fallen behind. */
@@ -54,13 +54,15 @@ public enum Failure {
   NOT_ENOUGH_REPLICAS(Status.Code.UNAVAILABLE, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(100)),
   /** The write is applied, but the requested consistency level was not reached. */
   BELOW_LEVEL(Status.Code.ABORTED, WRITE_OUTCOME_APPLIED_BELOW_LEVEL),
-  /** Accepted, but another node leads the shard now. */
+  /** The node accepted the write, but another node leads the shard now. */
   LEADERSHIP_LOST(Status.Code.UNAVAILABLE, WRITE_OUTCOME_UNKNOWN, Duration.ofMillis(20)),
   /** The metadata quorum did not answer. Only changes of the cluster need it. */
   METADATA_UNAVAILABLE(Status.Code.UNAVAILABLE, WRITE_OUTCOME_UNKNOWN, Duration.ofMillis(200)),
   /** The message names the rule that forbids the change, and what to do. */
   CHANGE_REFUSED(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
-  /** An operation of a pipelined stream without a request that the node knows. */
+  /**
+   * An operation of a pipelined stream whose request is missing, or of a kind unknown to the node.
+   */
   INVALID_OPERATION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** An increment of something other than a whole number, or beyond 64 bits. */
   NOT_A_NUMBER(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
@@ -137,7 +139,8 @@ public enum Failure {
 
   /**
    * True if the same request may succeed when it is sent again after {@link #retryDelay}. A write
-   * whose outcome is unknown may only be sent again with the same write id and the next attempt.
+   * whose outcome is unknown may only be sent again with the same write id and the next attempt
+   * number.
    */
   public boolean isRetryable() {
     return retryDelay != null;

@@ -21,7 +21,7 @@ class CombiningQueueProperties {
   /** An item added by one thread. */
   private record Item(int thread, int number) {}
 
-  /** Sends all items in turns, and checks that the turns never overlap. */
+  /** Sends the queued items in turn(), and checks that two calls of it never overlap. */
   private static final class Wire {
     final List<Item> sent = new ArrayList<>(); // only used in turns, so it needs no lock
     final List<Integer> messages = new ArrayList<>();

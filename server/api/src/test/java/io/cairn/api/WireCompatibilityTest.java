@@ -90,7 +90,10 @@ class WireCompatibilityTest {
             "method cairn.v1.Kv/Scan (cairn.v1.ScanRequest) returns (stream cairn.v1.ScanResponse)");
   }
 
-  /** Returns the promises that a change of kv.proto breaks. Without the change it breaks none. */
+  /**
+   * Returns the promises that a change of kv.proto breaks. Asserts that the unchanged file breaks
+   * none.
+   */
   private static List<String> broken(UnaryOperator<String> change) throws Exception {
     FileDescriptor kv = GetRequest.getDescriptor().getFile();
     List<String> promised = WireFormat.describe(List.of(kv));

@@ -15,13 +15,13 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 
 /**
- * Makes the archive of classes that commands and nodes map at start. The launcher runs it in the
- * background if there is no archive. The process that locks the id file does the work; others exit
- * at once. A killed process leaves at most one folder, which the next one deletes.
+ * Makes the archive of classes that commands and nodes map at start. The launcher runs this class
+ * in the background if there is no archive. The process that locks the id file does the work;
+ * others exit at once. A killed process leaves at most one folder, which the next process deletes.
  */
 public final class ClassDataArchive {
 
-  /** No archive is made with less free space, because a node may soon need it. */
+  /** No archive is made with less free space, because a node may soon need the space. */
   private static final long MIN_FREE_BYTES = 512L << 20;
 
   private ClassDataArchive() {}

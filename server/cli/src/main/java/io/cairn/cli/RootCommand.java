@@ -93,7 +93,7 @@ final class RootCommand extends HelpedCommand {
 
   /**
    * Adds only the subcommands that a command line needs. Reading the annotations of all of them
-   * would take longer than most commands.
+   * would take longer than running most commands.
    *
    * @param first the first word of the command line, empty for none
    */
@@ -102,7 +102,8 @@ final class RootCommand extends HelpedCommand {
     if (only != null && !first.equals("help") && !first.equals("completion")) {
       root.addSubcommand(first, new CommandLine(only));
     } else {
-      // Each needs its own CommandLine; otherwise the node's settings are not added as options.
+      // Each subcommand needs its own CommandLine; otherwise the node's settings are not added as
+      // options.
       COMMANDS.forEach((name, command) -> root.addSubcommand(name, new CommandLine(command)));
     }
   }

@@ -22,8 +22,8 @@ class DataOutTest {
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
   /**
-   * Runs a command. A buffer of one byte fails in the middle of the command, a large one at its
-   * end.
+   * Runs a command whose stdout is broken. With a buffer of one byte, the write fails in the middle
+   * of the command; with a large buffer, at its end.
    */
   private String run(String reason, int bufferBytes, String... args) {
     OutputStream broken =

@@ -52,7 +52,7 @@ class DemoIT {
       List<ProcessHandle> nodes = nodes(demo);
       demo.destroy();
       assertThat(demo.waitFor(60, TimeUnit.SECONDS)).isTrue();
-      // Checked at once: a node that ends later would first create its data again.
+      // Checked at once: a node that outlived the demo would recreate its deleted data directory.
       assertThat(nodes).noneMatch(ProcessHandle::isAlive);
       assertNothingIsLeft();
     } finally {
@@ -124,7 +124,7 @@ class DemoIT {
     return demo.descendants().filter(process -> isNode(process, "")).toList();
   }
 
-  /** Returns the nodes on this data, even if their demo has ended. */
+  /** Returns the node processes that use this data directory, even if their demo has ended. */
   private static List<ProcessHandle> nodesOf(Path data) {
     return ProcessHandle.allProcesses()
         .filter(process -> isNode(process, data.toString()))

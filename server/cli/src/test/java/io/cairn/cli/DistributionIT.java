@@ -119,7 +119,9 @@ class DistributionIT {
         .doesNotContain("org.apache.ratis");
   }
 
-  /** More unfinished requests than the metrics server has threads block it, but not for ever. */
+  /**
+   * The metrics server is blocked if unfinished requests occupy all its threads, but not forever.
+   */
   @Test
   void requestsThatNeverEndDoNotKeepTheOthersFromTheirAnswers() throws Exception {
     List<Socket> halves = new ArrayList<>();
@@ -245,7 +247,8 @@ class DistributionIT {
   }
 
   /**
-   * The command signals its parent, {@code cairn lock}. The output ends only when sleep has ended.
+   * The command signals its parent, {@code cairn lock}. The output stays open until the command's
+   * child, {@code sleep}, has ended too.
    */
   @Test
   void aSignalEndsTheCommandOfALockAndFreesTheLock() throws Exception {

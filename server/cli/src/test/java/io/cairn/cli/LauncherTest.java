@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the script {@code bin/cairn} with a fake Java that only prints how it was called. */
 class LauncherTest {
 
-  /** Makes an archive when the pipe `begun` is read. Otherwise prints how it was called. */
+  /**
+   * The fake Java. If asked for an archive, it waits until the pipe `begun` is read and then makes
+   * one. Otherwise it prints how it was called.
+   */
   private static final String JAVA =
       """
       #!/bin/sh

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that only one module calls each big library, and none the common pool. Maven cannot
- * prevent it, because the node and the command also see the libraries of their dependencies. This
- * module depends on all others that are shipped.
+ * Checks that only one module calls each big library, and that none uses the common pool. Maven
+ * cannot enforce this, because the node and the command also see the libraries of their
+ * dependencies. This module depends on all others that are shipped.
  */
 @Tag("slow")
 class LibraryWallsTest {

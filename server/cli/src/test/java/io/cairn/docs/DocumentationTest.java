@@ -20,7 +20,7 @@ class DocumentationTest {
     assertThat(commands.get(1)).isEqualTo("./mvnw verify\n");
   }
 
-  /** A newcomer follows a put through few files, each opened once. */
+  /** A newcomer should need to open only a few files to follow a put through the code. */
   @Test
   void theWalkOfAPutNamesAtMost25FilesAndAllExist() throws IOException {
     String walk = Markdown.read("docs/architecture.md").section("A put in ten steps");

@@ -80,7 +80,7 @@ final class Markdown {
     return text.substring(start, end < 0 ? text.length() : end);
   }
 
-  /** Links to files of the repository that are not there, and to headings that are not. */
+  /** Returns the links to repository files or headings that do not exist. */
   List<String> brokenLinks() {
     List<String> broken = new ArrayList<>();
     Matcher matcher = LINK.matcher(BLOCK.matcher(text).replaceAll(""));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the sample of docs/member.md and runs it three times, as the page says. */
+/** Compiles the sample of docs/member.md and runs three instances of it, as the page says. */
 class MemberSampleTest {
   @TempDir private Path directory;
 
@@ -60,7 +60,7 @@ class MemberSampleTest {
     }
   }
 
-  /** Replaces each port between members, because the sample's may be in use. */
+  /** Replaces the sample's ports with free ones, because they may be in use. */
   private static String withFreePorts(String sample) {
     Iterator<Integer> ports = TestPorts.take(6).iterator();
     return Pattern.compile("\\b74\\d\\d\\b")

@@ -39,9 +39,9 @@ public final class CairnClientBuilder {
   }
 
   /**
-   * A node in this process to use instead of endpoints. EVENTUAL reads return what it has, without
-   * a network. The client calls the other nodes of its cluster with the node's own credentials,
-   * unless {@link #credentials} is called later.
+   * A node in this process to use instead of endpoints. EVENTUAL reads return that node's data,
+   * without using the network. The client calls the other nodes of its cluster with the node's own
+   * credentials, unless {@link #credentials} is called later.
    */
   public CairnClientBuilder embedded(EmbeddedNode node) {
     embedded = node;
@@ -80,12 +80,12 @@ public final class CairnClientBuilder {
 
   /**
    * Limits the age of the data of SESSION reads. They see all writes that were committed at least
-   * this long ago. Default: zero, which means no limit. The client's reads never go back in time in
-   * either case.
+   * this long ago. Default: zero, which means no limit. The client's reads never go back in time,
+   * with or without a limit.
    *
    * <p>Replicas learn about four times a second how new their data is, and under load more often.
-   * With less than a second here, most reads go to the leader. So does the first read of data that
-   * nobody has used for some seconds.
+   * With an age of less than a second, most reads go to the leader. So does the first read of data
+   * that nobody has used for some seconds.
    *
    * @param age in whole milliseconds, at most a day
    */
@@ -212,7 +212,8 @@ public final class CairnClientBuilder {
    */
   public CairnClient build() {
     Timer timer = new SystemTimer();
-    // Delayed, because a program that makes a single call does not need it.
+    // Preloads the classes for failures. Delayed, because a program that makes a single call does
+    // not need them.
     CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(FailureStatus::load);
     return new CairnClient(
         new ClientState(

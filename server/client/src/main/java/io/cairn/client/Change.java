@@ -18,8 +18,8 @@ public final class Change {
     /** The key's time to live has passed, and it is gone. */
     EXPIRED(ChangeType.CHANGE_TYPE_EXPIRED),
     /**
-     * Keys were deleted by a clear. Each shard reports its own, so a clear of everything gives as
-     * many changes as the cluster has shards.
+     * Keys were deleted by a clear. Each shard reports its own part, so a clear of everything gives
+     * as many changes as the cluster has shards.
      */
     RANGE_DELETE(ChangeType.CHANGE_TYPE_RANGE_DELETE),
     /** Not a change, but an entry of the initial copy with which the watch began. */
@@ -63,15 +63,13 @@ public final class Change {
   }
 
   /**
-   * Returns the key; for a {@link Type#RANGE_DELETE} the first of the range, which may be empty.
+   * Returns the key; for a {@link Type#RANGE_DELETE} the start of the range, which may be empty.
    */
   public byte[] key() {
     return key;
   }
 
-  /**
-   * Returns the end of a {@link Type#RANGE_DELETE}, which is not deleted; empty if there is none.
-   */
+  /** Returns the exclusive end of a {@link Type#RANGE_DELETE}; empty for no upper bound. */
   public byte[] end() {
     return end;
   }

@@ -24,7 +24,7 @@ final class ClientState implements AutoCloseable {
 
     private static final long serialVersionUID = 1L;
 
-    /** Fair, because a thread that has waited long is near its deadline. */
+    /** The semaphore is fair, because a thread that has waited long is near its deadline. */
     Places(int count) {
       super(count, true);
     }
@@ -98,7 +98,8 @@ final class ClientState implements AutoCloseable {
   }
 
   /**
-   * Counts a call that the user makes. It must {@link #leave} at its end, even if it is refused.
+   * Counts a call that the user makes. The call must {@link #leave} when it ends, even if it is
+   * refused.
    *
    * @param mayWait true if the thread may wait until other calls have ended
    * @return why the call must fail; null if it may start

@@ -19,11 +19,11 @@ final class Deadlines {
 
   private final Supplier<? extends Iterable<? extends Exchange>> exchanges;
 
-  /** When the next run is due; {@link Long#MAX_VALUE} if none is planned. */
+  /** When the next check for timeouts is due; {@link Long#MAX_VALUE} if none is planned. */
   private final AtomicLong nextNanos = new AtomicLong(Long.MAX_VALUE);
 
   /**
-   * Watches a changing collection.
+   * Watches a changing collection of exchanges.
    *
    * @param exchanges returns all exchanges that can be late, and possibly some that have ended
    */
@@ -31,7 +31,9 @@ final class Deadlines {
     this.exchanges = exchanges;
   }
 
-  /** Plans a run for this deadline. The exchange must already be in the collection. */
+  /**
+   * Plans a check for timeouts at this deadline. The exchange must already be in the collection.
+   */
   void watch(long deadlineNanos) {
     long planned = nextNanos.get();
     while (deadlineNanos < planned) {

@@ -66,8 +66,8 @@ final class EmbeddedNodes {
       return Path.of(property);
     }
     Path ofCairn = Path.of(home, ".cairn");
-    // Java returns "?" for a user without an account. That would be a path relative to the
-    // program's working directory.
+    // Java returns "?" as the home of a user without an account. That would be a path relative to
+    // the program's working directory.
     if (!ofCairn.isAbsolute() || !(Files.exists(ofCairn) || Files.isWritable(Path.of(home)))) {
       throw new IllegalStateException(
           "This user has no home directory that can be written ('"

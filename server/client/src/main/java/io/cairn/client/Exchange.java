@@ -2,8 +2,8 @@ package io.cairn.client;
 
 /**
  * One request on its way to a node and back: by a gRPC call of its own ({@link SingleExchange}) or
- * on the node's stream ({@link NodeStream}). It reports its end once to its {@link Call}, on any
- * thread, and never before the request is sent in full.
+ * on the node's stream ({@link NodeStream}). It reports its answer or failure once to its {@link
+ * Call}, on any thread, and never before the request is sent in full.
  */
 interface Exchange {
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the end of an attempt into a failure with a message for the user. */
+/** Turns the error that ended an attempt into a failure with a message for the user. */
 final class Failures {
 
   private Failures() {}
@@ -79,7 +79,7 @@ final class Failures {
         || failure.failure() == Failure.OTHER_CLUSTER;
   }
 
-  /** True if the node can serve no shard at present, not only this one. */
+  /** True if the node can serve no shard at present, not only the shard of the request. */
   static boolean isLost(FailureStatus failure) {
     return switch (failure.failure()) {
       case UNREACHABLE, DEADLINE_EXCEEDED, SHUTTING_DOWN, STOPPED, NOT_SERVING, OTHER_CLUSTER ->

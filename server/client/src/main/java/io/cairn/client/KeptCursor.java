@@ -18,8 +18,8 @@ final class KeptCursor {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The pause between puts while no key changes. The cursor must still move on before the log is
-   * trimmed.
+   * The pause between puts of the cursor while no watched key changes. The cursor must still move
+   * on before the log is trimmed.
    */
   private static final long QUIET_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -47,7 +47,7 @@ final class KeptCursor {
     return key == null ? null : new KeptCursor(state, options, key);
   }
 
-  /** Reads the key. Returns the options, with the cursor if there is one. */
+  /** Reads the stored cursor. Returns the watch's options, with that cursor if there is one. */
   CompletableFuture<WatchOptions> read() {
     return client
         .get(key, ConsistencyLevel.STRONG)

@@ -125,7 +125,7 @@ public final class Lock implements AutoCloseable {
     return (holder + " " + HexFormat.of().formatHex(random)).getBytes(UTF_8);
   }
 
-  /** Returns when the lock may be free: it was released, or has expired. */
+  /** Waits until the lock may be free: it was released, or has expired. */
   private static void awaitRelease(
       Changes releases, @Nullable VersionedValue holder, long leftNanos) {
     if (holder != null && holder.ttlMillis() == 0) {

@@ -167,8 +167,9 @@ final class Node {
   }
 
   /**
-   * Lets gRPC try a broken connection again at once. Its own pause between attempts grows to two
-   * minutes, during which calls fail without an attempt. The client's retries have pauses already.
+   * Lets gRPC try a broken connection again at once. Otherwise gRPC's pause between attempts to
+   * connect grows to two minutes, during which calls fail immediately. The client's retries have
+   * pauses already.
    */
   void reconnect() {
     streamsUnknown = false; // the node may have another version by now

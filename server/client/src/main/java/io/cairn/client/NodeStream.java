@@ -39,7 +39,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   /** Larger requests are sent by a call of their own, because they would delay the others. */
   static final int MAX_REQUEST_BYTES = 32 << 10;
 
-  /** Limit of a message, unless a single operation is larger. */
+  /** Size limit of a message, unless a single operation is larger. */
   private static final int MESSAGE_BYTES = 32 << 10;
 
   private static final long MAX_UNANSWERED_BYTES = 16 << 20;
@@ -96,7 +96,8 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       Rpc.Piped<Q, A> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
     PipelineOperation.Builder message = PipelineOperation.newBuilder();
     message.setId(lastId.incrementAndGet()); // never 0
-    // The node gives up later than the client. Its answer then frees the bytes on the stream.
+    // The node gives up later than the client. Its answer then frees the operation's share of the
+    // limit on unanswered bytes.
     message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + timeoutNanos / MILLI_NANOS));
     rpc.request().accept(message, request);
     return new Operation<>(message.build(), timeoutNanos, rpc.answer(), caller);
@@ -137,7 +138,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       outgoing.drain();
     }
 
-    /** Called just before it is sent. Returns false if it has already ended. */
+    /** Called just before the request is sent. Returns false if the exchange has already ended. */
     boolean depart() {
       departed = true; // set first, so that any later failure treats the request as sent
       return !over;
@@ -179,7 +180,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     }
 
     /**
-     * Cancels only in the client. The node's answer frees the bytes on the stream when it comes.
+     * Cancels only in the client. The operation's bytes count as unanswered until the node answers.
      */
     @Override
     public void cancel(String why) {

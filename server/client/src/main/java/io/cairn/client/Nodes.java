@@ -43,7 +43,7 @@ final class Nodes implements AutoCloseable {
   private final Set<Node> retired = new LinkedHashSet<>(); // guarded by this
   private boolean closed; // guarded by this
 
-  /** A seed that reaches a node whose own address is written differently. */
+  /** A seed that reaches a node under another address than the node's own, {@code address}. */
   private record Seed(Node node, String address) {}
 
   /**
@@ -69,8 +69,8 @@ final class Nodes implements AutoCloseable {
   }
 
   /**
-   * The node for a request that any node can answer from its own data. If one runs in this process,
-   * it is asked first, even if it has failed before.
+   * The node for a request that any node can answer from its own data. If a node runs in this
+   * process, it is asked first, even if earlier requests failed there.
    *
    * @param failures how often this request has failed
    */
@@ -92,7 +92,7 @@ final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Prefers the next node instead of this one.
+   * If this node is the preferred one, prefers the next node instead.
    *
    * @param avoided nodes that are chosen only if there is no other
    */
@@ -113,7 +113,7 @@ final class Nodes implements AutoCloseable {
   /**
    * Returns the node of an address that another node named; null if the address cannot be used.
    *
-   * @param by the node that named it, and that is therefore a different one
+   * @param by the node that named the address; it is assumed not to have named itself
    */
   synchronized @Nullable Node namedOrNull(String address, Node by) {
     for (Seed seed : seedOf.values()) {

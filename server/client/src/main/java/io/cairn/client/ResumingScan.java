@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A scan that the caller reads item by item. It has one stream at a time, from the node that has
- * the next keys. When that node has no more of the range, it reports the rest, and the scan
- * continues at another node. At most two chunks wait here unread. The node sends the next one when
- * the caller has read one.
+ * the next keys. When that node has no more of the range, it reports the remaining range, and the
+ * scan continues at another node. At most two chunks wait here unread. The node sends the next one
+ * when the caller has read one.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
  * whichever node then serves the next keys.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
- * up to 1 MB here and a slot at its node.
+ * up to 1 MB in the client, and counts towards its node's limit on scans.
  */
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
@@ -84,8 +84,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   /**
-   * The open stream. It has no reference to the scan, because gRPC refers to it and the scan could
-   * never be garbage collected.
+   * Holds the open stream. The stream must not refer to the scan: gRPC refers to the stream, so the
+   * scan could then never be garbage collected.
    */
   private static final class Current<Q, A, T> {
     private @Nullable Stream<Q, A, T> stream;

@@ -51,7 +51,7 @@ final class Route {
   }
 
   /**
-   * To a node that has the shard of a key.
+   * A route to a node that has the shard of a key.
    *
    * @param key not copied, so it must not be changed
    * @param toLeader true if only the leader of the shard will do
@@ -60,7 +60,7 @@ final class Route {
     return new Route(client, List.of(key), toLeader);
   }
 
-  /** To a node that has the shards of all these keys, according to the shard map. */
+  /** A route to a node that has the shards of all these keys, according to the shard map. */
   static Route toShardsOf(ClientState client, List<byte[]> keys, boolean toLeader) {
     return new Route(client, keys, toLeader);
   }
@@ -225,8 +225,8 @@ final class Route {
   }
 
   /**
-   * Forgets an offset that the leader refused as too old. The next map is fetched from the leader,
-   * because the offsets that followers know may be too old as well.
+   * Forgets a write's seen offset, which the leader refused as too old. The next map is fetched
+   * from the leader, because the offsets that followers know may be too old as well.
    *
    * @return false if the client has seen another offset since
    */

@@ -34,12 +34,12 @@ final class ShardMap {
   /** The newest offset and epoch that this client has seen in the answers of a shard. */
   private static final class Progress {
 
-    /** The largest high watermark. One that is too small does no harm. */
+    /** The largest high watermark seen, sent in write ids. A value that is too small is safe. */
     final AtomicLong offset = new AtomicLong();
 
     /**
      * The newest epoch and offset in answers, for session reads. The epoch is written before the
-     * offset and read after it, so it is never older than the one in which the offset was
+     * offset and read after it, so it is never older than the epoch in which the offset was
      * committed.
      */
     final AtomicLong answeredEpoch = new AtomicLong();
@@ -93,7 +93,8 @@ final class ShardMap {
     this.version = answer.getVersion();
     this.limits = answer.getLimits();
     this.nodes = nodes;
-    // Before the cluster has shards, calls wait for the leader of one that has every key.
+    // Before the cluster has shards, calls wait for the leader of a placeholder shard that has
+    // every key.
     List<ShardDescription> described =
         answer.getShardsCount() == 0
             ? List.of(ShardDescription.getDefaultInstance())
@@ -156,7 +157,10 @@ final class ShardMap {
     return byKey.get(ranges.indexOf(key)).number;
   }
 
-  /** Returns the number of the shard that has the last keys before an end; empty for no end. */
+  /**
+   * Returns the number of the shard that has the last keys before {@code end}. An empty {@code end}
+   * means no upper bound.
+   */
   int shardBefore(byte[] end) {
     return byKey.get(ranges.indexBefore(end)).number;
   }
@@ -277,8 +281,8 @@ final class ShardMap {
   }
 
   /**
-   * Returns the offsets that a session read of these shards must see. Includes those of newer
-   * shards, which may have the keys by now.
+   * Returns the offsets that a session read of these shards must see. Includes the offsets of
+   * shards that are newer than this map, which may have the keys by now.
    */
   List<Seen> seen(Collection<Integer> shards) {
     if (progress.size() == byKey.size()) {
@@ -323,8 +327,8 @@ final class ShardMap {
   }
 
   /**
-   * Forgets an offset that the leader refused. It is too old, or it is beyond the log of a node
-   * that was restored from a backup.
+   * Forgets a write's seen offset, which the leader refused. The offset is too old, or it is beyond
+   * the log of a node that was restored from a backup.
    *
    * @return false if the client has seen another offset since
    */

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * get. Each side would need a timer, and the deadline header would differ from call to call, which
  * defeats header compression.
  *
- * <p>gRPC may report the end on another thread, or within {@code start}, before the request is sent
- * in full. Then the sending thread reports the end when it has finished sending. For the same
- * reason a cancellation waits until then.
+ * <p>gRPC may close the call before the request is sent in full, on another thread or within {@code
+ * start}. The sending thread then reports the result after it has finished sending. A cancellation
+ * also waits until the request is sent.
  */
 final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Exchange {
 

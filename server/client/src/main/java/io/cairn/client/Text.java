@@ -7,7 +7,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Converts strings to UTF-8 and back. Refuses those that would not survive it unchanged. */
+/** Converts strings to UTF-8 and back. Refuses input that the conversion would corrupt. */
 final class Text {
 
   private static final char REPLACEMENT = '\uFFFD';

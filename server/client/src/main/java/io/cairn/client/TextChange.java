@@ -17,7 +17,7 @@ public final class TextChange {
 
   /**
    * Returns the key. For a {@link Change.Type#RANGE_DELETE}, which a clear makes, it is the first
-   * of the range: {@link #applyTo} and {@link #concerns} know which keys are meant.
+   * key of the range: {@link #applyTo} and {@link #concerns} know which keys are meant.
    *
    * @throws InvalidRequestException if the key is not text
    */

@@ -65,8 +65,8 @@ public final class TextTransaction {
   }
 
   /**
-   * Adds to a number, as {@link DistributedKVStore#increment} does. That reads nothing, so the
-   * function need not run again if somebody else adds too.
+   * Adds to a number, as {@link DistributedKVStore#increment} does. This is not a read, so a
+   * concurrent increment does not make the function run again.
    *
    * @param options a time to live counts only if the key does not exist yet
    */

@@ -1,6 +1,6 @@
 package io.cairn.client;
 
-/** The clock and the timer of the retries. Tests have their own. */
+/** The clock and the timer for retries. Tests use their own implementation. */
 interface Timer extends AutoCloseable {
 
   /** Monotonic time. Only differences are meaningful. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The view of the store that a function in {@link CairnClient#transact} has. It reads the store and
- * what it has itself written. Its writes stay here until the function has returned.
+ * what it has itself written. Its writes are buffered until the function has returned.
  *
  * <p>Only for the thread that runs the function, and only until it returns.
  */
@@ -33,7 +33,7 @@ public final class Transaction {
 
   private final CairnClient client;
 
-  /** The current values of the keys that the previous run has read. */
+  /** The current values of the keys that the function read in its previous run. */
   private final NavigableMap<byte[], Found> known;
 
   private final NavigableMap<byte[], Found> read = new TreeMap<>(Arrays::compareUnsigned);
@@ -41,7 +41,7 @@ public final class Transaction {
   private final List<KeyRange> cleared = new ArrayList<>();
   private final List<Lock> locks = new ArrayList<>();
 
-  /** A range that was read, and by shard the offset up to which the scan saw the log. */
+  /** A scanned range, with the log offset up to which the scan saw each shard. */
   private record Scanned(KeyRange range, Map<Integer, Long> readOffsets) {}
 
   private final List<Scanned> scanned = new ArrayList<>();
@@ -156,8 +156,8 @@ public final class Transaction {
   }
 
   /**
-   * Adds to a number, as {@link CairnClient#increment} does. That reads nothing, so the function
-   * need not run again if somebody else adds too.
+   * Adds to a number, as {@link CairnClient#increment} does. This is not a read, so a concurrent
+   * increment does not make the function run again.
    *
    * @param options a time to live counts only if the key does not exist yet
    */
@@ -224,7 +224,7 @@ public final class Transaction {
   }
 
   /**
-   * Returns the request that checks what was read, and writes. The locks come first.
+   * Returns the request that checks the reads and applies the writes. The lock checks come first.
    *
    * @param withWrites false to check only
    */
@@ -256,7 +256,9 @@ public final class Transaction {
     return txn;
   }
 
-  /** Returns the values that the answer reports, so that the next run need not read them. */
+  /**
+   * Returns the current values that a failed commit reports, so the next run need not read them.
+   */
   NavigableMap<byte[], Found> learned(TxnResult result) {
     NavigableMap<byte[], Found> newest = new TreeMap<>(Arrays::compareUnsigned);
     int index = locks.size();

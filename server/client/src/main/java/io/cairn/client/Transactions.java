@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs functions as transactions, with optimistic concurrency control. Reads go to the store while
- * the function runs. At its end, one request checks the reads and applies the writes. Nothing is
- * locked meanwhile.
+ * the function runs. When it returns, one request checks the reads and applies the writes. Nothing
+ * is locked meanwhile.
  */
 final class Transactions {
   private final ClientState state;

@@ -20,10 +20,10 @@ import java.util.TreeMap;
  * }</pre>
  *
  * <p>If the writes depend on more than conditions, use {@link CairnClient#transact}. Each key can
- * be written once. The order of the calls only decides the order of the results, but {@link #clear}
- * comes before all other writes.
+ * be written once. The order of the method calls only decides the order of the results, but {@link
+ * #clear} comes before all other writes.
  *
- * <p>Not thread-safe. It can be used again.
+ * <p>Not thread-safe. An instance can be sent more than once.
  */
 public final class Txn {
 
@@ -91,7 +91,7 @@ public final class Txn {
 
   /**
    * Writes only if the lock is still held. So a program that was paused and has lost the lock
-   * writes nothing, even if it does not know.
+   * writes nothing, even if it has not noticed the loss.
    */
   public Txn guardedBy(Lock lock) {
     return ifValue(lock.key(), lock.owner());

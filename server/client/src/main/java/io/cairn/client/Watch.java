@@ -27,7 +27,10 @@ public final class Watch implements AutoCloseable {
   private final CompletableFuture<Watch> begun = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
-  /** Counts notifications since the last run. The thread that raises it from 0 starts a run. */
+  /**
+   * Counts the notifications that are not handled yet. The thread that raises it from 0 starts the
+   * task that calls the listener.
+   */
   private final AtomicInteger news = new AtomicInteger();
 
   private volatile boolean isEndAwaited;

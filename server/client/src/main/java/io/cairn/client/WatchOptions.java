@@ -147,8 +147,9 @@ public final class WatchOptions {
   }
 
   /**
-   * Chooses the nodes. STRONG begins at the leaders, where changes arrive first. EVENTUAL uses any
-   * replicas, some 50 ms later. Both report only what is committed.
+   * Chooses the nodes that serve the watch. STRONG begins at the leaders, where changes arrive
+   * first. EVENTUAL uses any replicas, where changes arrive about 50 ms later. Both report only
+   * what is committed.
    */
   public WatchOptions at(ConsistencyLevel newLevel) {
     return new WatchOptions(request, cursor, copies, newLevel, cursorKey);

@@ -49,7 +49,8 @@ final class WatchPlaces {
   }
 
   /**
-   * Keeps only the places for these keys, and returns their shards; null if some keys have none.
+   * Keeps only the places that these ranges need, and returns their shards; null if part of a range
+   * has no place.
    */
   @Nullable Set<Integer> narrowOrNull(ShardMap map, List<KeyRange> ranges) {
     Set<Integer> needed = new TreeSet<>();

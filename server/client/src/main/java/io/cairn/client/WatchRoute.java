@@ -34,7 +34,7 @@ final class WatchRoute {
     retryNanos = client.timer().nanoTime();
   }
 
-  /** Returns the best node that may serve a place; null if each has failed. */
+  /** Returns the best node for the shard {@code place}; null if all candidates have failed. */
   @Nullable Node nodeOrNull(ShardMap map, int place) {
     int shard = map.heirOf(place);
     Node preferred = client.nodes().preferred();
@@ -57,7 +57,7 @@ final class WatchRoute {
   }
 
   /**
-   * A stream for these shards has sent its first message.
+   * Notes that a stream for these shards has sent its first message.
    *
    * @param isLast true if all keys have a node now
    */
@@ -107,7 +107,9 @@ final class WatchRoute {
     lastFailure = failure;
   }
 
-  /** Returns why a part of the keys has had no node for longer than the client's deadline. */
+  /**
+   * Returns why no node has served some of the watched keys for longer than the client's deadline.
+   */
   @Nullable FailureStatus lostOrNull() {
     FailureStatus failure = lastFailure;
     long lostNanos = client.timer().nanoTime() - lostSinceNanos;

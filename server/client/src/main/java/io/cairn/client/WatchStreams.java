@@ -100,7 +100,10 @@ final class WatchStreams implements AutoCloseable {
 
     private final ClientCall<WatchRequest, WatchResponse> call;
 
-    /** Messages that arrived and were not polled. The node may be silent while there are some. */
+    /**
+     * Messages that arrived and were not polled. While there are any, the node's silence is not a
+     * failure.
+     */
     private final AtomicInteger unread = new AtomicInteger();
 
     private volatile long heardNanos = client.timer().nanoTime();
@@ -222,7 +225,9 @@ final class WatchStreams implements AutoCloseable {
     return places.cursor().toByteArray();
   }
 
-  /** Returns why a part of the keys has had no node for longer than the client's deadline. */
+  /**
+   * Returns why no node has served some of the watched keys for longer than the client's deadline.
+   */
   synchronized @Nullable FailureStatus lostOrNull() {
     return route.lostOrNull();
   }
@@ -354,8 +359,8 @@ final class WatchStreams implements AutoCloseable {
   }
 
   /**
-   * Fetches a newer map. Without all shards, the client cannot know which places of the cursor it
-   * needs.
+   * Fetches a newer shard map. While the map lacks a shard of the cursor, the client cannot know
+   * which places of the cursor it needs.
    */
   private void onOldMap() {
     route.onFailure(

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sizes of a write, and the id by which the node recognises it if it is sent again.
  *
- * <p>All attempts have the same client id and sequence. While every earlier attempt was certainly
- * refused, the next one counts as the first again and carries the newest offset that the client has
- * seen. Once an attempt may have been applied, the offset stays fixed and the attempt number grows.
+ * <p>All attempts have the same client id and sequence number. While every earlier attempt was
+ * certainly refused, the next one counts as the first again and carries the newest offset that the
+ * client has seen. Once an attempt may have been applied, the offset stays fixed and the attempt
+ * number grows.
  */
 final class Write {
 
@@ -24,7 +25,7 @@ final class Write {
   private int attempt;
 
   /**
-   * A write with the next sequence of the client.
+   * A write with the client's next sequence number.
    *
    * @param valueBytes 0 if it has no value
    */

@@ -102,7 +102,7 @@ class DeadlinesTest {
     await().until(() -> callsUnderWay() == 0);
   }
 
-  /** A deadline is a header that differs from call to call, which costs more than the get. */
+  /** A gRPC deadline is a header that differs from call to call, which makes each get costlier. */
   @Test
   void noCallHasADeadlineOfItsOwn() {
     List<Boolean> deadlines = Collections.synchronizedList(new ArrayList<>());

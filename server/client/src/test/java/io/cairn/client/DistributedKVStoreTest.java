@@ -80,7 +80,7 @@ class DistributedKVStoreTest {
     assertThat(EmbeddedNodes.defaultDirectory("a", "b", home)).isEqualTo(Path.of("a"));
   }
 
-  /** Java reports such homes for a user without an account and for service users. */
+  /** Java reports such home directories for a user without an account and for service users. */
   @Test
   void withoutAHomeItAsksForADirectory() {
     for (String home : List.of("?", "", directory.resolve("nonexistent").toString())) {

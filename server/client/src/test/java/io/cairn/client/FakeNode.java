@@ -152,7 +152,7 @@ final class FakeNode implements AutoCloseable {
     return (apply, caller) -> caller.onError(Status.UNAVAILABLE.asRuntimeException());
   }
 
-  /** The request is done, but the connection breaks before the answer. */
+  /** The request is applied, but the connection breaks before the answer. */
   static Fault loseReply() {
     return (apply, caller) -> {
       apply.run();
@@ -182,7 +182,7 @@ final class FakeNode implements AutoCloseable {
     return ResponseHeader.newBuilder().setClusterId(clusterId).setOffset(offset).build();
   }
 
-  /** The shards of a request that only their leader can serve. */
+  /** Returns the shards that a node must lead to serve this request. */
   private List<Integer> led(Consistency level, Iterable<ByteString> keys) {
     List<Integer> shards = new ArrayList<>();
     if (level != Consistency.CONSISTENCY_EVENTUAL) {

@@ -108,7 +108,8 @@ class MembershipTest {
   void aSeedThatLeadsToSeveralNodesIsNotTakenForTheLeader() {
     node(0).address = "10.0.0.1:7400";
     client.put(KEY, VALUE);
-    // From now on the balancer behind it chooses node1, which knows that node0 leads.
+    // From now on the load balancer at the seed address chooses node1, which knows that node0
+    // leads.
     node(0).faults.add(FakeNode.refuse(FakeCluster.hint("10.0.0.1:7400", 1, 1)));
 
     client.put(KEY, VALUE);

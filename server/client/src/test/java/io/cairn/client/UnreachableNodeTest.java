@@ -64,7 +64,9 @@ class UnreachableNodeTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
   }
 
-  /** A client that knows the node. The id of its next write is (2, 1001, 1). */
+  /**
+   * A client that knows the node. Its next write has sequence 2, seen offset 1001 and attempt 1.
+   */
   private CairnClient client(int maxAttempts) {
     CairnClient client =
         CairnClient.builder()

@@ -112,8 +112,8 @@ public final class CairnMember implements EmbeddedNode {
     }
 
     /**
-     * Starts the member. Returns when it runs, which may be before the others do: calls wait until
-     * the cluster has a leader, within their deadline.
+     * Starts the member. Returns once it is running, possibly before the other members are: calls
+     * wait until the cluster has a leader, within their deadline.
      *
      * @throws ConfigException with all problems of the settings
      * @throws NodeStartException if the member cannot start, with the reason

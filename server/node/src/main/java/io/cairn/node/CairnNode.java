@@ -59,7 +59,9 @@ public final class CairnNode implements NodeView, AutoCloseable {
   /** The longest time that a stop waits for other nodes to take over this node's shards. */
   private static final long HAND_OVER_MILLIS = 3_000;
 
-  /** After a failure, the longest wait for answers that report an unknown outcome. */
+  /**
+   * How long a failed node waits for its last answers, which report an unknown outcome, to go out.
+   */
   private static final long FAILED_ANSWERS_MILLIS = 3_000;
 
   /**
@@ -293,7 +295,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     }
   }
 
-  /** Opens a channel for the program of this process, which needs no network. */
+  /** Opens an in-process channel for the program that embeds this node. */
   ManagedChannel newChannel() {
     return Objects.requireNonNull(localServer, "not started").newChannel();
   }

@@ -27,7 +27,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs on Chronicle Queue and stores on RocksDB, in the node's data directory. */
+/** Provides Chronicle Queue logs and RocksDB stores in the node's data directory. */
 final class DiskEngines implements Engines {
   /** Chosen so that a record of the default {@code log.max-record} fits in a quarter block. */
   private static final int BLOCK_BYTES = 32 << 20;

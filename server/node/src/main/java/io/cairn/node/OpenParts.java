@@ -30,8 +30,9 @@ final class OpenParts {
   }
 
   /**
-   * Closes all parts, once, on a thread of its own: an interrupt would cut the waits short and
-   * close a store that is in use. The caller waits for it even when interrupted.
+   * Closes all parts, once, on a thread of its own: an interrupt would cut short the waits for
+   * other threads, and a store could be closed while in use. The caller waits for it even when
+   * interrupted.
    *
    * @param before runs first
    * @param after runs last, even if something failed

@@ -92,7 +92,10 @@ class ChangeFeedTest {
     }
   }
 
-  /** A program that mirrors the store needs one line, and misses nothing from the first key on. */
+  /**
+   * A program that mirrors the store needs one line of code, and misses nothing from the first key
+   * on.
+   */
   @Test
   void aMirrorIsTheStore() {
     try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "key3,key6"));
@@ -220,7 +223,8 @@ class ChangeFeedTest {
       }
       await().until(() -> TestNodes.metric(node, "cairn_feeds_open") == 3);
       writeAndWatch(client, 20);
-      // The three may get stuck only after that watch has ended. So further ones ask for memory.
+      // The three unread feeds may get stuck only after that watch has ended. So further watches
+      // are opened, which need memory.
       await()
           .atMost(Duration.ofSeconds(60))
           .until(

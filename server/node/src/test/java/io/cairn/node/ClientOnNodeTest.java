@@ -73,7 +73,9 @@ class ClientOnNodeTest {
     }
   }
 
-  /** The timers of all clients in this process, such as cairn-client-retry, remain. */
+  /**
+   * False for the timer threads that all clients share, such as cairn-client-retry: they remain.
+   */
   private static boolean isOwnThread(String name) {
     return name.matches("cairn-client-[0-9]+-[0-9]+");
   }

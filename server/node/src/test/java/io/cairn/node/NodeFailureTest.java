@@ -229,7 +229,7 @@ class NodeFailureTest {
     TestNodes.close(channel);
     long began = System.nanoTime();
     node.close();
-    // Stopping one shard after the other would take 16 s. The limit is not about speed.
+    // Stopping one shard after the other would take 16 s. The limit only has to rule that out.
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(12));
   }
 

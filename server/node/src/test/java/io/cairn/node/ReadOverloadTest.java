@@ -125,8 +125,8 @@ class ReadOverloadTest {
   void answersThatNobodyTakesFillTheBudgetAndNoMore() throws Exception {
     try (CairnNode node = start(Map.of("limits.max-in-flight", "3MiB"))) {
       ManagedChannel channel = narrowChannel(node);
-      // Larger than a stream's window, because the client's library takes every answer that fits
-      // into it.
+      // The value is larger than a stream's flow-control window, because the client's gRPC library
+      // accepts every answer that fits into the window.
       KvGrpc.newBlockingStub(channel).put(put("k", 128 << 10));
       List<ClientCall<GetRequest, GetResponse>> calls = new ArrayList<>();
       for (int i = 0; i < 40; i++) {

@@ -245,7 +245,7 @@ class RequestChecksTest {
     }
   }
 
-  /** Many tools use only the older version. Both have the same messages on the wire. */
+  /** Many tools use only v1alpha of gRPC reflection. Its messages are the same as those of v1. */
   @ParameterizedTest
   @ValueSource(strings = {"v1", "v1alpha"})
   void reflectionListsTheServices(String version) throws Exception {

@@ -138,7 +138,9 @@ class TransactionsTest {
     }
   }
 
-  /** The client adds the numbers itself if the function reads the key, or has written it. */
+  /**
+   * The client computes an increment itself if the transaction reads the key, or has written it.
+   */
   @Test
   void aSumThatTheClientCannotMakeFailsAsOnTheNode() {
     try (CairnNode node = TestNodes.start(directory, Map.of());

@@ -41,7 +41,10 @@ final class Check {
     return check.complaints;
   }
 
-  /** Checks a copy of the data, taken between the two moments. */
+  /**
+   * Checks a copy of the data, taken after {@code acknowledged} was recorded and before {@code
+   * attempted} was.
+   */
   static List<String> ofCopy(
       Ledger ledger, ManagedChannel channel, long[] acknowledged, long[] attempted) {
     Check check = new Check(ledger, channel);

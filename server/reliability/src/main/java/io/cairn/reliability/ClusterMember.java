@@ -108,7 +108,7 @@ final class ClusterMember implements AutoCloseable {
     startAsItIs();
   }
 
-  /** Starts the next process without a check, for a directory that cannot be read. */
+  /** Starts the next process without checking the log, for a data directory that cannot be read. */
   synchronized void startAsItIs() throws IOException {
     if (process != null) {
       throw new IllegalStateException("node " + nodeId + " runs");

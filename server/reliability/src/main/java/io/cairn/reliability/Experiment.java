@@ -76,7 +76,7 @@ record Experiment(Path cairn, Path directory, Random random, PrintStream out) {
       return acknowledged;
     }
 
-    /** True if no write was lost or wrongly acknowledged, and there was a load. */
+    /** True if no write was lost or wrongly acknowledged, and at least one was acknowledged. */
     boolean good() {
       return lost == 0 && wronglyAcknowledged == 0 && acknowledged > 0;
     }

@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** The times without a confirmed STRONG write after a shard's leader was killed. */
+/** How long it took, after each kill of a shard's leader, until a STRONG write was confirmed. */
 final class Failovers {
   private final List<Long> leaders = new ArrayList<>();
   private final List<Long> controllers = new ArrayList<>();

@@ -38,12 +38,12 @@ final class Ledger {
     acknowledged.set(index, sequence);
   }
 
-  /** Returns the acknowledged writes. To be called before the power is cut. */
+  /** Returns each key's last acknowledged sequence. To be called before the power is cut. */
   long[] acknowledgedNow() {
     return copy(acknowledged);
   }
 
-  /** Returns the sent writes. To be called after the power is cut. */
+  /** Returns each key's last sent sequence. To be called after the power is cut. */
   long[] attemptedNow() {
     return copy(attempted);
   }

@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class ListAppends {
   private static final int LISTS = 5;
 
-  /** Keeps the lists short, because each append writes the whole list. */
+  /**
+   * The pause between transactions. It keeps the lists short, because each append writes the whole
+   * list.
+   */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
@@ -38,7 +41,7 @@ final class ListAppends {
    *
    * @param returned {@link Long#MAX_VALUE} if the outcome is unknown
    * @param read the numbers of each list that it read
-   * @param appended the lists that have its number, if it was done
+   * @param appended the lists to which it appended its number, if it committed
    */
   record Append(
       int number,

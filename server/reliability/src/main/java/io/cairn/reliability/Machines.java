@@ -85,7 +85,7 @@ final class Machines implements AutoCloseable {
   }
 
   /**
-   * Starts the next machine, and Cairn on it. The first three found the cluster.
+   * Starts the next machine, and Cairn on it. The first three are the cluster's founders.
    *
    * @param diskSize in the format of {@code truncate -s}, for example "2G"
    */

@@ -99,7 +99,7 @@ final class NewKeys {
     return String.format(Locale.ROOT, "%08x", number);
   }
 
-  /** Returns the keys that divide all others into parts of the same size. */
+  /** Returns comma-separated split keys that divide the written keys into equal parts. */
   static String splitKeys(int parts) {
     StringBuilder keys = new StringBuilder();
     for (int part = 1; part < parts; part++) {

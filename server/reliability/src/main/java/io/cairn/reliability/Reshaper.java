@@ -31,7 +31,7 @@ final class Reshaper {
    */
   private static final int YIELD_SECONDS = 20;
 
-  /** One division in this number is among the keys that are in use. */
+  /** One in this many divisions is among the keys in use, not among the {@link ColdKeys}. */
   private static final int BUSY_ONE_IN = 8;
 
   private final FaultyCluster cluster;

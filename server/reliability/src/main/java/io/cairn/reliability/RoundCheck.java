@@ -33,7 +33,10 @@ final class RoundCheck {
   private final List<String> lost = new ArrayList<>();
   private long operations;
 
-  /** The start keys of all shards so far. Keys between two of them have always shared a shard. */
+  /**
+   * The start keys of all shards so far. Keys between two neighbouring start keys have always been
+   * in the same shard.
+   */
   private final List<String> starts;
 
   private RoundCheck(Recorder recorder, List<String> starts) {
@@ -45,7 +48,7 @@ final class RoundCheck {
    * @param violations broken guarantees, one text each
    * @param lost confirmed STRONG writes that are gone
    * @param operations number of STRONG operations that were checked for linearizability
-   * @param content of the nodes
+   * @param content the keys and entries that the nodes hold
    */
   record Found(
       List<String> violations, List<String> lost, long operations, Map<String, Entry> content) {}

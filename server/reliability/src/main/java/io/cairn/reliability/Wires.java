@@ -81,8 +81,8 @@ final class Wires implements AutoCloseable {
   }
 
   /**
-   * Returns the address at which a node finds another one. If both are the same, the node listens
-   * there.
+   * Returns the address at which a node finds another one. With the same node twice, returns the
+   * address on which it listens.
    */
   static String address(int from, int to) {
     return "127.0." + from + "." + to;

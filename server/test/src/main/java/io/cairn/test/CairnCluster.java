@@ -112,7 +112,9 @@ public final class CairnCluster implements AutoCloseable {
     return List.copyOf(ports);
   }
 
-  /** The store of all nodes. It finds the leader by itself, and is closed with the cluster. */
+  /**
+   * A client connected to all nodes. It finds the leader by itself, and is closed with the cluster.
+   */
   public DistributedKVStore store() {
     return store;
   }

@@ -25,7 +25,7 @@ final class Folder {
       try {
         Files.deleteIfExists(each);
       } catch (IOException notEmpty) {
-        // a node has written something new, and deletes it when it ends
+        // a node has written something new, and deletes the folder itself when it ends
       }
     }
   }

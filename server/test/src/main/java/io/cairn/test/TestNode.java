@@ -124,7 +124,7 @@ public final class TestNode {
     }
   }
 
-  /** The class path of this process, with that of its modules. */
+  /** The class path of this process, followed by its module path. */
   private static String classPath() {
     return Stream.of("java.class.path", "jdk.module.path")
         .map(name -> System.getProperty(name, ""))

@@ -21,7 +21,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 @Tag("slow")
 class NodeProcessTest {
 
-  /** Starts a node, pauses another one, and waits to be killed. */
+  /** Starts two nodes, pauses one of them, and waits to be killed. */
   static final class Killed {
     public static void main(String[] args) throws Exception {
       CairnCluster running = CairnCluster.start(1);

@@ -47,7 +47,7 @@ final class Rounds {
   /**
    * Runs one round.
    *
-   * @param round from 1 on
+   * @param round the number of the round, starting at 1
    * @param stores in the order of the first round
    */
   void run(int round, List<Store> stores) throws IOException, InterruptedException {
@@ -112,7 +112,7 @@ final class Rounds {
     return order;
   }
 
-  /** Returns the work for a store. The echo has only one size of message. */
+  /** Returns the work for a store. The echo server has only one size of message. */
   private List<Work> works(Store store) {
     return options.works().stream()
         .filter(work -> !store.name().equals("echo") || work.valueBytes() == WARM_UP.valueBytes())

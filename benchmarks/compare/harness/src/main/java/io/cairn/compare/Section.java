@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * Contenders that do the same work; a section of the report.
  *
- * @param id name of its picture's file
- * @param subjects contenders whose rate is divided by that of the others
+ * @param id file name of the section's chart
+ * @param subjects contenders whose rate is also reported as a ratio to the others' rates
  */
 public record Section(
     String id,

@@ -183,7 +183,7 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Renames the directory. Log thread; nothing is filled meanwhile. */
+  /** Renames the directory. Log thread; the lock keeps other threads from filling meanwhile. */
   synchronized void moveTo(Path newDirectory) throws IOException {
     Files.move(directory, newDirectory, StandardCopyOption.ATOMIC_MOVE);
     directory = newDirectory;
@@ -244,7 +244,7 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Forces what is filled to disk, so that the log thread need not do it. */
+  /** Forces the zeros that were filled ahead to disk, so that the log thread need not do it. */
   synchronized void forceFilled() throws IOException {
     if (!closed) {
       disk.force(channel, file, false);
@@ -378,7 +378,7 @@ final class ActiveSegment implements AutoCloseable {
    * Forces this segment's own file, so that the shared journal need not keep its records. If the
    * force fails, the log has failed. Any thread.
    *
-   * @return false if the journal must keep them
+   * @return false if the journal must keep the records
    */
   synchronized boolean settle() {
     if (closed) {

@@ -185,7 +185,10 @@ public final class ChronicleLog implements ReplicaLog {
     now.endOffset(record.endOffset());
   }
 
-  /** Returns the open segment, or a new one if none is open or the record does not belong there. */
+  /**
+   * Returns the open segment, or a new one if none is open or the record does not fit or has a new
+   * epoch.
+   */
   private ActiveSegment segmentFor(LogRecord record) throws IOException {
     ActiveSegment open = active;
     if (open != null

@@ -22,7 +22,7 @@ final class FileWindow implements AutoCloseable {
   private long start;
   private int filled;
 
-  /** The end of what is read. Later bytes may still change. */
+  /** The file position at which reading stops. Later bytes may still change. */
   private long limit = Long.MAX_VALUE;
 
   /** Bytes that replace those of the file at a position. */
@@ -51,7 +51,10 @@ final class FileWindow implements AutoCloseable {
     filled = 0;
   }
 
-  /** Sets the end of what is read. Later positions read as zeros until the limit is raised. */
+  /**
+   * Sets the file position at which reading stops. Later positions read as zeros until the limit is
+   * raised.
+   */
   void limit(long newLimit) {
     limit = newLimit;
   }

@@ -75,7 +75,10 @@ final class Housekeeper implements AutoCloseable {
   private volatile @Nullable ActiveSegment prepared;
   private long preparedCount;
 
-  /** Bytes appended since the log was opened, without the active segment. Set by the log thread. */
+  /**
+   * Bytes appended since the log was opened, except those in the active segment. Set by the log
+   * thread.
+   */
   private volatile long appendedBytes;
 
   Housekeeper(Path directory, JournalOptions options, Disk disk, ChronicleSetup.Failable log)
@@ -351,7 +354,10 @@ final class Housekeeper implements AutoCloseable {
     return !closing && hasRoomToFill();
   }
 
-  /** Filling ahead leaves the last quarter of the reserve to records that have been accepted. */
+  /**
+   * True if there is space to fill ahead. The last quarter of the disk's reserve is left to records
+   * that have been accepted.
+   */
   private boolean hasRoomToFill() {
     return usableBytes - STEP_BYTES >= options.reserveBytes() / 4;
   }

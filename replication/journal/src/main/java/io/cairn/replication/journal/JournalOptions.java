@@ -27,7 +27,7 @@ public record JournalOptions(
   /** Smallest mapping that the library accepts. */
   static final int MIN_BLOCK_BYTES = 64 << 10;
 
-  /** Smallest segment: the library's own pages, and the same size for records. */
+  /** Smallest segment: the library's own pages, plus as much again for records. */
   static final int MIN_SEGMENT_BYTES = 2 * ActiveSegment.OWN_BYTES;
 
   public JournalOptions {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The log thread writes the fields, any thread reads them.
  */
 final class LogContents {
-  /** The cut offset of a reset, which is below every reader. */
+  /** The cut offset of a reset. It is below the offset of every reader. */
   static final long RESET = -1;
 
   private final long cutOffset;

@@ -191,7 +191,7 @@ final class LogRecovery {
       FileChannel channel, Path file, FileWindow window, long position, LogRecord record)
       throws IOException {
     byte[] entry = window.copy(position, Entry.OVERHEAD_BYTES + record.lengthBytes());
-    // The window may have been read again; these are the bytes that were checked.
+    // The window may have reread the file, so use the record's own bytes, which were checked.
     System.arraycopy(record.bytes(), 0, entry, Entry.OVERHEAD_BYTES, record.lengthBytes());
     disk.write(channel, file, ByteBuffer.wrap(entry), position);
   }

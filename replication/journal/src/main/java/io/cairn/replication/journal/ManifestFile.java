@@ -74,7 +74,7 @@ final class ManifestFile {
     try (FileChannel channel = open(temporary)) {
       disk.write(channel, temporary, ByteBuffer.allocate(bytes), 0);
     } catch (IOException e) {
-      // The manifest is already written. The next one may still find space.
+      // The manifest is already written. The next write may find space without this reservation.
     }
   }
 

@@ -40,7 +40,8 @@ record Segment(SegmentInfo info, Path directory, PositionIndex index) {
   }
 
   /**
-   * Returns the segment's end if it is cut at this offset, which must be greater than its first.
+   * Returns the segment's end if it is cut at this offset, which must be greater than its first
+   * offset.
    *
    * @throws IllegalArgumentException if the offset is inside a record
    * @throws LogCorruptedException if a record before it is not readable

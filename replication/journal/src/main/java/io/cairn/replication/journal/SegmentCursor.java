@@ -143,14 +143,14 @@ final class SegmentCursor {
     return null;
   }
 
-  /** Searches for the next record at every position after the last one. */
+  /** Searches for the next record at every position after the previous record. */
   private @Nullable LogRecord searchOrNull() throws IOException {
     long last = limit - Entry.OVERHEAD_BYTES - LogRecord.HEADER_BYTES;
     long zerosFrom = endPosition;
     for (long at = endPosition; at <= last && at - zerosFrom <= MOST_ZEROS; at += 4) {
       if (window.longAt(at + Entry.OVERHEAD_BYTES) == 0) {
-        // Files that were filled ahead are mostly zeros, and no record begins with a zero. The loop
-        // adds 4.
+        // Files that were filled ahead are mostly zeros, and no record begins with a zero. Subtract
+        // the 4 that the loop adds.
         at += (window.zerosAt(at + Entry.OVERHEAD_BYTES) & -4) - 4;
         continue;
       }

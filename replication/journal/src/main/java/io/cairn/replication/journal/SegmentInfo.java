@@ -32,8 +32,8 @@ record SegmentInfo(
 
   /**
    * Name of its directory. The number makes it unique; the epoch and base offset are only for
-   * people. They are not enough, because after a cut a segment with the same two values may still
-   * await deletion.
+   * people. Those two alone are not unique, because after a cut a segment with the same two values
+   * may still await deletion.
    */
   String name() {
     return NAME_PREFIX + number + "-" + epoch + "-" + baseOffset;

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>An error here costs only speed. Each log then forces its own file.
  */
 public final class SharedJournal implements AutoCloseable {
-  /** A log with more new bytes forces its own file, instead of writing them twice. */
+  /** A log with more new bytes than this forces its own file, instead of writing them twice. */
   private static final int MOST_BYTES = 64 << 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(SharedJournal.class);

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A disk that remembers what was forced, and can create the directory that a power cut would leave.
- * Each sector and each directory is then randomly as last forced or as written since. After a
- * failed force it forgets what it should have forced.
+ * Each sector and each directory then has, at random, its last forced or its current contents.
+ * After a failed force, later forces skip the pages that it should have written.
  */
 final class CrashDisk implements Disk, AutoCloseable {
   private static final int PAGE_BYTES = 4096;
@@ -82,8 +82,8 @@ final class CrashDisk implements Disk, AutoCloseable {
   }
 
   /**
-   * Makes the next force fail and forget as Linux does: the pages count as written, and later
-   * forces skip them until they are written again.
+   * Makes the next force fail as it does on Linux: the pages count as written, and later forces
+   * skip them until they are written again.
    */
   synchronized void failNextForce(boolean fails) {
     forceFails = fails;

@@ -74,7 +74,7 @@ final class CutsTest {
     }
   }
 
-  /** The file that records forces may still refer to the segment that was cut off. */
+  /** The file of the {@link DurableMark} may still refer to the segment that was cut off. */
   @Test
   void whatWasForcedBeforeACutIsNotMissedAfterIt() throws IOException {
     Path killed = root.resolve("killed");
@@ -159,7 +159,7 @@ final class CutsTest {
 
     private int durable;
 
-    /** The records that a running cut leaves; null if there is none. */
+    /** The records that remain after the cut in progress; null if no cut is in progress. */
     private @Nullable List<LogRecord> cut;
 
     Life(ChronicleLog log, long seed) {

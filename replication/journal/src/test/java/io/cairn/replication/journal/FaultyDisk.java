@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** A disk that can be made to fail, and that records how it was used. */
 final class FaultyDisk implements Disk {
   /**
-   * Forces in order, except those in the background: names of files, with a plus if forced with
-   * their metadata, and names of directories, with a slash.
+   * The names of the forced files and directories, in order, without background forces. A plus
+   * marks a file that was forced with its metadata, and a slash marks a directory.
    */
   final List<String> forces = new ArrayList<>();
 

@@ -39,7 +39,7 @@ final class FullDiskTest {
 
   @AfterEach
   void unmount() throws Exception {
-    // The library releases its mappings a little after it is closed.
+    // Chronicle Queue releases its mappings a little after it is closed.
     await().until(() -> run("umount", disk.toString()) || !isMounted());
   }
 
@@ -71,7 +71,10 @@ final class FullDiskTest {
     }
   }
 
-  /** The library stores through memory mappings. A page without disk space ends the process. */
+  /**
+   * Chronicle Queue writes through memory mappings. Writing to a mapped page that has no disk space
+   * crashes the process.
+   */
   @Test
   void aSegmentIsMadeWholeOrNotAtAll() throws Exception {
     ChronicleSetup.ensure();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The effects of a start on the disk of a process that was killed. */
+/** Checks what recovery does to the log files that a killed process left behind. */
 final class RecoveryTest {
   private static final int DURABLE = 5;
   private static final int RECORDS = 9;
@@ -62,7 +62,9 @@ final class RecoveryTest {
             "killed/");
   }
 
-  /** A failed force leaves its pages clean, so only what is written again is really forced. */
+  /**
+   * A failed force marks its pages as clean, so a later force skips them unless they are rewritten.
+   */
   @Test
   void whatIsNotKnownToBeOnDiskIsWrittenAgainBeforeTheForce() throws IOException {
     Path file = Segment.cycleFile(killed.resolve("seg-1-1-0"));

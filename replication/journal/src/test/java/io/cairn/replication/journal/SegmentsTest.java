@@ -83,7 +83,9 @@ final class SegmentsTest {
     }
   }
 
-  /** Nobody can write until a new leader and its followers have a new segment. */
+  /**
+   * After a change of leader, writes wait until the leader and its followers have a new segment.
+   */
   @Test
   void aSegmentIsReadyForANewEpochAtAnyTime() throws IOException {
     try (ChronicleLog log = open(LARGE)) {

@@ -32,7 +32,7 @@ class SharedJournalTest {
 
   @TempDir Path root;
 
-  /** Passes everything on to another disk, and counts the groups of the journal. */
+  /** Passes everything on to another disk, and counts how often the journal is forced. */
   private static class Observed implements Disk {
     private final CrashDisk disk;
     final AtomicInteger groups = new AtomicInteger();
@@ -197,7 +197,7 @@ class SharedJournalTest {
     }
   }
 
-  /** Before the next start, a log is read together with the journal. */
+  /** Checks that each log, read together with the journal before recovery, shows no corruption. */
   private static void inspect(Path directory) {
     for (Path log : logs(directory)) {
       LogInspector.Summary summary =
@@ -266,7 +266,7 @@ class SharedJournalTest {
 
   /**
    * After a failed force, a file's contents are unknown. Nothing more may be appended to it,
-   * because a start reads only up to the gap.
+   * because recovery stops reading at the first gap.
    */
   @Test
   void nothingIsWrittenBehindAForceThatFailed() throws Exception {

@@ -13,7 +13,9 @@ import java.util.Random;
 
 /** Logs that are quick to fill and copy, and records for them. */
 final class TestLogs {
-  /** Segments of 256 KiB, including the library's own pages, little memory, and no retention. */
+  /**
+   * Segments of 256 KiB, including Chronicle Queue's own pages, little memory, and no retention.
+   */
   static final JournalOptions SMALL =
       new JournalOptions(256 << 10, 64 << 10, 0, 512 << 10, 128 << 10, 64 << 10);
 

@@ -111,7 +111,8 @@ final class MetadataStateMachine extends BaseStateMachine {
     return storage;
   }
 
-  // Cached: Ratis asks with each heartbeat, and without a snapshot its storage lists the folder.
+  // Cached: Ratis calls this for each heartbeat, and its own storage would list the folder each
+  // time as long as there is no snapshot.
   @Override
   public @Nullable SnapshotInfo getLatestSnapshot() {
     return latestSnapshot;

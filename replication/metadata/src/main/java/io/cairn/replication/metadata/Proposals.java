@@ -144,7 +144,7 @@ final class Proposals {
       }
       lastFailure = reply == null ? cause(failure) : reply.getException();
       if (lastFailure instanceof StateMachineException refused) {
-        // The leader does not understand the change: it is older than this node.
+        // The leader does not understand the change: it runs an older version of Cairn.
         result.completeExceptionally(refused.getCause() == null ? refused : refused.getCause());
       } else if (leader.equals(asked)) {
         asked = null;

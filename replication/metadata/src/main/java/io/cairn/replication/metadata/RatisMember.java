@@ -53,12 +53,13 @@ final class RatisMember implements AutoCloseable {
   private final RaftServer.Division division;
   private final RaftClientRpc rpc;
 
-  /** Addresses used by this run, by node id. For other members, Raft's configuration applies. */
+  /**
+   * Addresses used by this run, by node id. A member without an entry has the address in Raft's
+   * configuration.
+   */
   private final Map<Integer, Peer> places = new ConcurrentHashMap<>();
 
-  /**
-   * Runs tasks that wait for the network or the disk. One thread per task; usually there is none.
-   */
+  /** Runs tasks that wait for the network or the disk. One thread per task; usually none runs. */
   private final ExecutorService aside =
       Executors.newCachedThreadPool(
           task -> {
@@ -70,7 +71,7 @@ final class RatisMember implements AutoCloseable {
   private @Nullable ScheduledFuture<?> reconnecting;
   private volatile boolean closing;
 
-  /** True if there was a leader at the last check. Only for the thread that reconnects. */
+  /** True if there was a leader at the last check. Used only by the thread that reconnects. */
   private boolean hadLeader = true;
 
   /**

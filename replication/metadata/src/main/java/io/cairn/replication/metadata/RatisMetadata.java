@@ -48,7 +48,7 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
-   * @param stoppedByFullDisk true if the member stopped only because its disk is full
+   * @param stoppedByFullDisk decides from a failure whether only a full disk stopped the member
    */
   static RatisMetadata waiting(
       RatisOptions options, Predicate<@Nullable Throwable> stoppedByFullDisk) {
@@ -68,8 +68,8 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
-   * Starts the member. It has the metadata of its last snapshot at once, and the rest when it knows
-   * the leader.
+   * Starts the member. It has the metadata of its last snapshot at once, and newer versions once it
+   * knows the leader.
    *
    * @throws IOException if its directory cannot be used or its port is taken; the message is for
    *     people

@@ -31,7 +31,8 @@ final class RatisSupervisor implements AutoCloseable {
   private static final long RESTART_MILLIS = 1_000;
 
   static {
-    // Keeps Ratis from ending the process if its port is taken, and restores the exception handler.
+    // Keeps Ratis from ending the process if its port is taken, and then restores the JVM's default
+    // exception handler, which Ratis replaces.
     Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     ExitUtils.disableSystemExit();
     Thread.setDefaultUncaughtExceptionHandler(handler);
@@ -44,7 +45,10 @@ final class RatisSupervisor implements AutoCloseable {
   private final ClientId clientId = ClientId.randomId();
   private final ScheduledThreadPoolExecutor timer = timerThread();
 
-  /** The members' addresses as this node knows them. The agreed ones may be out of date. */
+  /**
+   * The members' addresses as this node knows them. Those in Raft's configuration may be out of
+   * date.
+   */
   private final Map<Integer, Peer> places = new HashMap<>(); // guarded by this
 
   /** Null before the start, and while a full disk keeps the member from running. */
@@ -57,7 +61,7 @@ final class RatisSupervisor implements AutoCloseable {
   private @Nullable Run run; // of the member; guarded by this
 
   /**
-   * @param stoppedByFullDisk true if the member stopped only because its disk is full
+   * @param stoppedByFullDisk decides from a failure whether only a full disk stopped the member
    * @param callIds ascending ids of this node's calls, the same for all runs
    */
   RatisSupervisor(
@@ -87,7 +91,10 @@ final class RatisSupervisor implements AutoCloseable {
     voteLostListener = listener;
   }
 
-  /** Sets the listener for a member that ends without a cause. The owner is then not notified. */
+  /**
+   * Sets the listener for a member that Ratis stops without reporting a cause. The owner is then
+   * not notified.
+   */
   void whenRemoved(Runnable listener) {
     removedListener = listener;
   }
@@ -251,7 +258,7 @@ final class RatisSupervisor implements AutoCloseable {
 
   // Stopping
 
-  /** Stops the member if it runs, and deletes its part of the quorum. */
+  /** Stops the member if it runs, and deletes its quorum data from the disk. */
   synchronized void discard() throws IOException {
     RatisMember running = member;
     Run current = run;

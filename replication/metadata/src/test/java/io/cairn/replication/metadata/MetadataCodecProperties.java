@@ -133,7 +133,10 @@ class MetadataCodecProperties {
         .hasMessageContaining("contradicts itself");
   }
 
-  /** The first changes of clusters: most of them are applied. */
+  /**
+   * Returns sequences of changes that start with a cluster's setup. The rules accept most of the
+   * changes.
+   */
   @Provide
   Arbitrary<List<MetadataChange>> histories() {
     List<MetadataChange> beginning =

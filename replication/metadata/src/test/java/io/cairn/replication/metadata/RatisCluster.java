@@ -28,7 +28,10 @@ import java.util.stream.Stream;
 final class RatisCluster implements AutoCloseable {
   static final Duration LIMIT = Duration.ofSeconds(30);
 
-  /** The defaults, except that a busy machine does not cause a failure. */
+  /**
+   * The default timing, but with a longer proposal limit, so that a busy machine does not fail a
+   * test.
+   */
   private static final Timing PATIENT =
       new Timing(
           Timing.defaults().electionMin(), Timing.defaults().electionMax(), LIMIT.minusSeconds(1));
@@ -67,7 +70,10 @@ final class RatisCluster implements AutoCloseable {
     return member;
   }
 
-  /** Starts a member that asks if its disk is full, after each failure and every second. */
+  /**
+   * Starts a member that calls {@code isFull} after each failure, and every second while the disk
+   * is full.
+   */
   RatisMetadata startOnDisk(int nodeId, BooleanSupplier isFull) throws IOException {
     RatisMetadata member = RatisMetadata.waiting(options(nodeId), cause -> isFull.getAsBoolean());
     running.put(nodeId, member);

@@ -246,7 +246,8 @@ class RatisFaultsTest {
           obstacles.add(Files.createDirectory(file));
         }
       }
-      // The old leader, whichever member it was, no longer leads. The next one starts another file.
+      // The old leader, whichever member it was, no longer leads. The next leader starts a new log
+      // file.
       cluster.stop(1);
       cluster.stop(2);
       await().atMost(LIMIT).until(() -> full.controllerOrNone() == 0);

@@ -24,7 +24,10 @@ class RatisThreadsTest {
 
   @TempDir Path directory;
 
-  /** Waits because gRPC has one pool for the whole process, which ends its idle threads later. */
+  /**
+   * Waits because gRPC has one thread pool for the whole process, whose idle threads end only after
+   * a delay.
+   */
   @Test
   void closingLeavesNoThread() throws Exception {
     runAndClose("first"); // Ratis has timers for the whole process

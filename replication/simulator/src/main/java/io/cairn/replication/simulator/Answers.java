@@ -45,8 +45,8 @@ final class Answers {
     }
 
     /**
-     * Returns the bytes that count against the limit. The end of a transaction counts as 0, because
-     * it is never refused.
+     * Returns the bytes that count against the replica's memory limit. The commit or abort of a
+     * prepared transaction counts as 0, because it is never refused.
      */
     long memoryBytes() {
       if (!operations.isEmpty() && Operation.isSystemDelete(operations.get(0).array())) {
@@ -161,8 +161,8 @@ final class Answers {
   void onWriteAnswered(Proposal proposal, WriteResult result) {
     Attempt attempt =
         Invariant.checkPresent(writes.remove(proposal.context()), "a write was answered twice");
-    // An earlier attempt that was cut off may have been offered while this attempt waited. The log
-    // then holds the earlier attempt at the offset noted for this one.
+    // An earlier attempt that was cut off may have been offered to the leader while this attempt
+    // waited. The log then holds the earlier attempt at the offset noted for this one.
     boolean ofAnOffer =
         !attempt.operations.isEmpty() && cutOff.wasCutOff(attempt.operations.get(0));
     if (result instanceof WriteResult.Refused

@@ -68,8 +68,8 @@ final class Bounds {
   }
 
   /**
-   * Returns the memory size of a record. Ends of transactions do not count, because they are never
-   * refused.
+   * Returns the memory size of a record. Commits and aborts of prepared transactions do not count,
+   * because they are never refused.
    */
   private static long bytes(LogRecord record) {
     long granted = 0;

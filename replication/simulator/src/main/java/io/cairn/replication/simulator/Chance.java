@@ -31,7 +31,7 @@ public final class Chance {
     return random.nextInt(min, max + 1);
   }
 
-  /** Returns a number from this range or 0, each in half of the calls. */
+  /** Returns 0 in half of the calls, and otherwise a number from this range. */
   public int maybe(int min, int max) {
     return coin() ? between(min, max) : 0;
   }

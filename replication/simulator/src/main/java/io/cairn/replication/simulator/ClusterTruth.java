@@ -77,7 +77,7 @@ final class ClusterTruth {
     return cutOff;
   }
 
-  /** Returns the records that the log of each disk was given. */
+  /** Returns, for each disk, the records that were passed to its log. */
   List<Records> logs() {
     return disks.values().stream().map(disk -> disk.told).toList();
   }
@@ -198,7 +198,7 @@ final class ClusterTruth {
     return shard == null ? 0 : shard.forcedEpoch();
   }
 
-  /** True if the log of a disk is the committed one up to this offset. */
+  /** True if the disk's log equals the committed log up to this offset. */
   boolean agrees(DiskTruth disk, long endOffset) {
     Integer here = disk.made.crcBeforeOrNull(endOffset);
     return here != null && here.equals(committed.crcBeforeOrNull(endOffset));

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class DiskTruth {
   private final ClusterTruth cluster;
 
-  /** The records that the log was given. At a restart, those lost in the crash are removed. */
+  /** The records that were passed to the log. At a restart, those lost in the crash are removed. */
   final Records told = new Records();
 
   /** The records that the replica has appended. Some may not have reached the log yet. */
@@ -192,7 +192,8 @@ final class DiskTruth {
   }
 
   /**
-   * @param agrees true if everything that the disk's replica considers committed really is
+   * @param agrees true if all records that the disk's replica considers committed are in the
+   *     committed log
    */
   void onAgrees(boolean agrees) {
     givenUp = !agrees;
@@ -231,7 +232,10 @@ final class DiskTruth {
     recordsInStore = 0;
   }
 
-  /** True if the disk has everything below this offset, up to the record with this CRC. */
+  /**
+   * True if all records below this offset are forced to the disk, and the last of them has this
+   * CRC.
+   */
   boolean holds(long endOffset, int crc) {
     Integer here = told.crcBeforeOrNull(endOffset);
     return forcedEndOffset >= endOffset && here != null && here == crc;

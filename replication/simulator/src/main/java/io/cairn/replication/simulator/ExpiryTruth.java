@@ -27,7 +27,7 @@ final class ExpiryTruth {
   /** The send time and TTL of each expiring put, by its value. Each value is written only once. */
   private final Map<String, Life> lives = new HashMap<>();
 
-  /** Expiries in the log of a leader that are not committed. */
+  /** Uncommitted expiries in a leader's log. */
   private final Map<Place, Integer> open = new HashMap<>();
 
   ExpiryTruth(Simulation simulation) {
@@ -59,8 +59,8 @@ final class ExpiryTruth {
   }
 
   /**
-   * Fails if the key expired too early. Tolerates a thirtieth of the run's time, because the clocks
-   * of the nodes drift apart by up to that much.
+   * Fails if the key expired too early. Tolerates a thirtieth of the time since the run began,
+   * because the clocks of the nodes drift apart by up to that much.
    */
   private void checkTime(String key, Versioned expired) {
     Life life = lives.get(expired.value());

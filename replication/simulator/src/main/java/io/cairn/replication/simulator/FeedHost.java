@@ -99,7 +99,7 @@ final class FeedHost {
     throw new Failure("a feed without a subscriber");
   }
 
-  /** Does nothing if the process has ended by then, or its replica was replaced. */
+  /** Runs an action later, unless the process has ended or its replica was replaced by then. */
   private void schedule(long afterMicros, Runnable action) {
     simulation.schedule(
         afterMicros,

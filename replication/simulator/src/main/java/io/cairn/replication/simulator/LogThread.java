@@ -114,8 +114,8 @@ final class LogThread implements Effect.LogHandler {
   }
 
   /**
-   * Does nothing. A real node reports the outcome to its operator; the simulator's checks have
-   * already seen it.
+   * Does nothing. A real node reports the outcome of the offer to its operator; the simulator's
+   * checks have already seen it.
    */
   @Override
   public void onOfferSettled(Effect.OfferSettled settled) {}

@@ -20,7 +20,7 @@ final class NodeDisk {
   /** The new shards that the node has created on this disk when the simulated shard was divided. */
   final Set<Integer> parts = new HashSet<>();
 
-  /** True if it is a copy that has taken the place of the original. */
+  /** True if this disk is a copy that has taken the place of the original. */
   final boolean isCopy;
 
   /** True if a process on it has registered. */

@@ -151,7 +151,7 @@ final class Operator {
     return new AddReplica(shard.shard(), any, removing);
   }
 
-  /** Reverts only the changes that could keep the run from finishing. */
+  /** Reverts only those of the operator's changes that could keep the run from finishing. */
   void endFaults() {
     ShardMetadata shard = simulation.shardOrNull();
     simulation.authority.apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 0));

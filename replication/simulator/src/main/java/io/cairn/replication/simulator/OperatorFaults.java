@@ -88,9 +88,9 @@ final class OperatorFaults {
   }
 
   /**
-   * True if a copy would take the place of the only disk that has everything. No rule can detect
-   * that, so Cairn promises nothing in this case. Also true for a late registration from a copy
-   * that has already shut down.
+   * True if a copy would take the place of the only disk that has all committed records. No rule
+   * can detect that, so Cairn promises nothing in this case. Also true for a late registration from
+   * a copy that has already shut down.
    */
   boolean isHarmfulCopy(Register register) {
     SimulatedNode node = simulation.node(register.nodeId());

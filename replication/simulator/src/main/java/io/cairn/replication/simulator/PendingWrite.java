@@ -24,7 +24,7 @@ final class PendingWrite implements Guard.Judge {
   private final boolean ledAlone;
   private final List<CommittedState.Sight> sights;
 
-  /** For each key, the offset of the entry that the look found, which may be a delete. */
+  /** For each key, the offset of the entry that the lookup found, which may be a delete. */
   private final Map<String, Long> looked = new TreeMap<>();
 
   private List<byte[]> operations = List.of();

@@ -33,7 +33,8 @@ final class RequestHandler {
    * @param verdict null for a read
    * @param saw the values to answer with
    * @param sawOffsets for each key, the offset of the put or delete that was seen; -1 for none
-   * @param endOffset for a read of all keys: the store must have everything below it
+   * @param endOffset for a read of all keys: the store must have applied everything below this
+   *     offset
    * @param sights what was committed when the read looked, for each key
    */
   record PendingRead(
@@ -272,7 +273,7 @@ final class RequestHandler {
     later(request, () -> answerOrWait(read, barrier, ledAlone));
   }
 
-  /** Reads that come at nearly the same time go to the replica together. */
+  /** Reads that arrive at nearly the same time go to the replica together. */
   private void gather(ReadBarrier barrier) {
     gathered.add(barrier);
     if (gathered.size() == 1) {

@@ -169,7 +169,7 @@ final class RunningReplica implements Effect.Handler {
     process.agent().propose(resign.change(), result -> {});
   }
 
-  /** The replica takes no further part. It only refuses requests that still come. */
+  /** The replica has stopped working for its shard. From now on it only refuses requests. */
   @Override
   public void onRebuild(Effect.Rebuild rebuild) {
     recovered = false;

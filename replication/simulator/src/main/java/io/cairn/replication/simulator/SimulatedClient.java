@@ -163,7 +163,7 @@ final class SimulatedClient {
     return operation;
   }
 
-  /** Returns the first operation of a transaction over some keys. */
+  /** Prepares a transaction over random keys, and returns its first operation. */
   private byte[] transaction(long clientId) {
     TreeMap<String, @Nullable String> expected = new TreeMap<>();
     for (int i = chance.between(0, 2); i > 0; i--) {
@@ -357,7 +357,7 @@ final class SimulatedClient {
   private void afterRefusal(Request refused, WriteResult.Refusal reason) {
     Proposal proposal = refused.proposal();
     if (proposal != null && identified && !maybeUnderWay) {
-      // No attempt is on its way, so this one counts as the first.
+      // No earlier attempt can still be applied, so the retry counts as a first attempt.
       if (reason == WriteResult.Refusal.SEEN_OFFSET_TOO_OLD) {
         operationSeenOffset = seenOffset;
       }

@@ -202,14 +202,14 @@ final class SimulatedFeed {
     saved = new Saved(place, version, FeedHost.noEntries(), -1);
   }
 
-  /** Fails if the copy is not the committed state at the feed's place. */
+  /** Fails if the copy is not the committed state at the feed's position. */
   private void check() {
     Records committed = simulation.truth.committed();
     boolean known = place.offset() <= committed.endOffset();
     boolean agrees =
         known && (place.offset() == 0 || committed.at(place.offset() - 1).epoch() == place.epoch());
     if (!agrees) {
-      // The subscriber's changes were given up when a leader was forced.
+      // The changes that the subscriber has received were given up when a leader was forced.
       Failure.require(
           simulation.counts.forced > 0,
           "a feed has what is not committed",

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A log on a {@link SimulatedDisk}. A trim deletes each record that is below the offset. */
 public class SimulatedLog implements ReplicaLog {
-  /** In {@link #cuts}: stands for a reset, which is below every reader. */
+  /** In {@link #cuts}: stands for a reset, which counts as a cut below every reader's offset. */
   private static final long RESET = -1;
 
   private final SimulatedDisk disk;

@@ -361,7 +361,10 @@ final class SimulatedProcess {
     }
   }
 
-  /** Returns null if the process does not serve now, or if the run has only one shard. */
+  /**
+   * Returns the replica's host for transactions over several shards. Null if the process does not
+   * serve now, or if the run has only one shard.
+   */
   @Nullable TransactionHost transactionsOrNull() {
     return isReady() ? replica().transactionsOrNull() : null;
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * A copy of a store, and the place where the log continues.
  *
- * @param clock the mark in the store
+ * @param clock the last mark of the shard's clock that the store has applied
  * @param offset the applied offset of the store
  * @param previousCrc the CRC of the record before the offset
  * @param previousEpoch the epoch of the record before the offset

@@ -83,7 +83,7 @@ final class SnapshotTransfer {
     }
   }
 
-  /** True if this replica was forced to lead meanwhile. Then it must keep what it has. */
+  /** True if this replica was forced to lead meanwhile. Then it must keep its own log and store. */
   private boolean isInSync() {
     ShardMetadata shard = process.agent().known().shards().get(Simulation.SHARD);
     return shard != null && shard.isr().contains(process.self().member());

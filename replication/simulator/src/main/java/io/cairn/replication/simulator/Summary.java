@@ -9,7 +9,7 @@ package io.cairn.replication.simulator;
  * @param conditionsMet confirmed writes that had a condition
  * @param conditionsNotMet writes that did not happen because of their condition
  * @param transactionsDone transactions that have written or read
- * @param transactionsNotDone transactions that did nothing, because of a check
+ * @param transactionsNotDone transactions that did nothing, because a condition was not met
  * @param expiries keys that expired
  * @param leaderships epochs that had a leader
  * @param restores disks that were replaced by an old copy
@@ -22,7 +22,8 @@ package io.cairn.replication.simulator;
  * @param partitions links that were cut
  * @param cuts cuts of logs
  * @param offersPlaced writes that were cut off and written again by another leader
- * @param offersSuperseded writes that were cut off and had a newer value
+ * @param offersSuperseded writes that were cut off and dropped, because their key had a newer
+ *     change
  * @param overloads writes and reads that were refused because of a limit
  * @param leaseReads STRONG reads that a leader answered by its lease
  * @param sessionReads reads that a replica answered because it had what the client had seen
@@ -33,7 +34,7 @@ package io.cairn.replication.simulator;
  * @param merges new shards that were merged again
  * @param deletions replicas that nodes have deleted, because other nodes held the shard
  * @param feedMessages messages of change feeds, each of which was checked
- * @param feedRestarts crashes of subscribers, which then continued from a saved place
+ * @param feedRestarts crashes of subscribers, which then continued from a saved position
  * @param feedsTrimmed feeds that had to begin again, because the log was trimmed
  * @param undecided histories that took too long to check, or whose correct outcome cannot be
  *     determined

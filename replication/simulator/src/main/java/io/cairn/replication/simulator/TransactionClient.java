@@ -37,8 +37,8 @@ final class TransactionClient {
       Kind kind, int shards, List<String> values, SeveralLogsChecker.Transaction transaction) {
 
     /**
-     * Fails if only some of the writes are in the logs, or if the logs contradict the client's
-     * answer.
+     * Fails if only some of the writes are in the logs, or if the logs contradict the answer that
+     * the client got.
      */
     void checkIsWhole(Map<String, Integer> written) {
       int count = values.stream().mapToInt(value -> written.getOrDefault(value, 0)).sum();

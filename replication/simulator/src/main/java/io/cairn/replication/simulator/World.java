@@ -104,12 +104,12 @@ record World(
     return operations % 13 > 9 ? 400 : 0;
   }
 
-  /** Returns how many EVENTUAL reads are session reads; 0 in most runs. */
+  /** Returns the share of EVENTUAL reads that are session reads; 0 in most runs. */
   int sessionsPerMille() {
     return operations % 17 == 3 && !givesUp ? 500 : 0;
   }
 
-  /** Returns how old the data of a session read may be; 0 for any age, in half of those runs. */
+  /** Returns how old the data of a session read may be; 0 for any age, in half of the runs. */
   long maxStalenessMicros() {
     return operations % 2 == 0 ? 0 : 100_000 + operations % 5 * 200_000;
   }

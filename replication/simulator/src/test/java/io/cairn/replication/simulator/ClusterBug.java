@@ -37,7 +37,7 @@ enum ClusterBug implements PlantedBug {
                   }
                 }
               })),
-  /** A replica that is being added does not count for a commit until that is agreed. */
+  /** A replica that is being added does not count for a commit until the new ISR is agreed. */
   WATERMARK_OF_THE_AGREED(
       1500,
       "I4: node ",
@@ -202,7 +202,10 @@ enum ClusterBug implements PlantedBug {
                       effects);
                 }
               })),
-  /** Starts are counted, so the next start on an old copy gets the number of another process. */
+  /**
+   * Incarnations are counted instead of random, so a process on an old copy gets the incarnation of
+   * another process.
+   */
   STARTS_COUNTED_ON_THE_DISK(
       2000,
       "two logs differ in what is committed",

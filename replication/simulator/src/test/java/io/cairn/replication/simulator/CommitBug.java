@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /** Bugs in transactions over several shards. */
 enum CommitBug implements PlantedBug {
-  /** Others may change what a transaction has read before it is decided. */
+  /** Others may change what a transaction has read before the transaction is decided. */
   WHAT_IS_READ_IS_NOT_LOCKED(
       "not serializable",
       new Parts() {

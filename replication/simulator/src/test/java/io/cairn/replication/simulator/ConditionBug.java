@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs in the decision on writes that have a condition. */
 enum ConditionBug implements PlantedBug {
-  /** Neither the look nor the replica consults the pending tail. */
+  /** Neither the key lookup nor the replica consults the pending tail. */
   JUDGED_ON_THE_STORE_ALONE(
       20,
       "T1: a write of ",
@@ -51,8 +51,8 @@ enum ConditionBug implements PlantedBug {
             }
           }),
   /**
-   * A write that changed the key after the look is missed, because it has already left the pending
-   * tail.
+   * A write that changed the key after the lookup is missed, because it has already left the
+   * pending tail.
    */
   RECORDS_THAT_LEFT_THE_TAIL_NOT_NOTICED(
       1000,

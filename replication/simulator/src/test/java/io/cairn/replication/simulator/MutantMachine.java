@@ -73,7 +73,7 @@ class MutantMachine implements Machine {
     return new Input.Tick(tick.nowNanos() + millis * 1_000_000);
   }
 
-  /** Returns the report of the log, as if everything below the offset were durable. */
+  /** Returns a made-up report from the log that everything below the offset is durable. */
   Input durable(long endOffset) {
     return new Input.LogDurable(cuts, endOffset, 0);
   }

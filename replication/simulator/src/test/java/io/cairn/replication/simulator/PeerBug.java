@@ -274,7 +274,7 @@ enum PeerBug implements PlantedBug {
               return newer && lost != null ? lost : newest;
             }
           }),
-  /** A leader writes offered writes again without a search for newer ones. */
+  /** A leader appends offered writes without checking whether their keys have newer changes. */
   OFFER_WINS(
       300,
       "an offer won against something newer",

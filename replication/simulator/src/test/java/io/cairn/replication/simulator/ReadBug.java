@@ -126,7 +126,10 @@ enum ReadBug implements PlantedBug {
               answerAtOnce(ReadBarrier.Kind.COMMITTED, real, input, effects);
             }
           }),
-  /** The rule does not check the lease. A leader answers at once although another one may lead. */
+  /**
+   * {@code ReadRule} does not check the lease. A leader answers at once although another one may
+   * lead.
+   */
   RULE_WITHOUT_A_LEASE(
       300,
       "a read missed what was committed",
@@ -137,7 +140,7 @@ enum ReadBug implements PlantedBug {
               return super.mayAnswer(barrier, true, clock);
             }
           }),
-  /** The rule does not check the high watermark. A read returns what may still be lost. */
+  /** {@code ReadRule} does not check the high watermark. A read returns what may still be lost. */
   RULE_WITHOUT_THE_HIGH_WATERMARK(
       100,
       "a read saw what is not committed",

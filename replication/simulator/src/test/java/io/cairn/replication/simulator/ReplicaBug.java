@@ -21,7 +21,7 @@ import java.util.function.LongUnaryOperator;
 
 /** Bugs in the rules of a single replica. */
 enum ReplicaBug implements PlantedBug {
-  /** A new leader does not wait until the lease of the earlier one has expired. */
+  /** A new leader does not wait until the previous leader's lease has expired. */
   LEASE_IGNORED_BY_THE_NEXT_LEADER(
       1000,
       "a read missed what was committed",
@@ -36,7 +36,7 @@ enum ReplicaBug implements PlantedBug {
                       effects);
                 }
               })),
-  /** A leader reads by its lease for longer than the others have promised. */
+  /** A leader reads by its lease for longer than its followers have promised. */
   LEASE_LASTS_TOO_LONG(
       1000,
       "a read missed what was committed",

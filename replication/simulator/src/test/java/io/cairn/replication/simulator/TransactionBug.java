@@ -19,7 +19,7 @@ enum TransactionBug implements PlantedBug {
       1_000,
       "T3: the record has only a part",
       guard -> newest -> parted(guard.judge().operationsOrNull(newest))),
-  /** Only the first key is compared with what has changed since the look. */
+  /** Only the first key is compared with what has changed since the lookup. */
   ONLY_ONE_KEY_IS_BROUGHT_UP_TO_DATE(
       500,
       "T1: a write of ",
@@ -27,7 +27,7 @@ enum TransactionBug implements PlantedBug {
         Look looked = copy(guard.look(), guard.look(), 0);
         return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
       }),
-  /** A scanned range is checked for changes up to the look, but not for later ones. */
+  /** A scanned range is checked for changes up to the lookup, but not for later ones. */
   RANGE_IS_COMPARED_UP_TO_THE_LOOK(
       2_000,
       "T1: a write rests on a scan",
@@ -98,7 +98,10 @@ enum TransactionBug implements PlantedBug {
     };
   }
 
-  /** Returns a look without ranges, with the first keys of one look and the rest of another. */
+  /**
+   * Returns a {@link Look} without ranges. Its first {@code keysOfFirst} entries come from {@code
+   * first}, the others from {@code rest}.
+   */
   private static Look copy(Look first, Look rest, int keysOfFirst) {
     Key[] keys = new Key[first.count()];
     PendingTail.Entry[] found = new PendingTail.Entry[keys.length];

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
     })
 public final class BenchCommand extends ClientCommand {
 
-  /** Operations in flight may use 1/8 of the heap, because each is held in several forms. */
+  /** Operations in flight may use 1/8 of the heap, because each is in memory several times. */
   private static final int HEAP_PART = 8;
 
   enum Form {

@@ -9,12 +9,12 @@ interface KeyChooser {
   long MAX_COUNT = 1_000_000_000;
 
   /**
-   * A prime above {@link #MAX_COUNT}. Multiplying by it, modulo the count, gives each number once
-   * in a scattered order.
+   * A prime above {@link #MAX_COUNT}. Multiplying key numbers by it, modulo the number of keys,
+   * gives each key number once, in a scattered order.
    */
   long SCATTER = 2_654_435_761L;
 
-  /** Returns a number from 0 to below the count of the keys. */
+  /** Returns a key number: at least 0, and less than the number of keys. */
   long next(OperationKind kind, SplittableRandom random);
 
   /**

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts answers. Operations sent during the warm-up count for the progress only. An operation
+ * Counts answers. Operations sent during the warm-up count only for the progress line. An operation
  * belongs to the measured window if it was sent in it, no matter when it was due. If the rate is
- * too high, all of them may have been due during the warm-up. Thread-safe.
+ * too high, all operations sent in the window may have been due during the warm-up. Thread-safe.
  */
 final class Recording {
 

@@ -23,7 +23,8 @@ final class Tally {
   }
 
   /**
-   * @param second the second of the window in which the answer came; larger if it came afterwards
+   * @param second the second of the window in which the answer came; beyond the last second if it
+   *     came after the window
    */
   void onAnswer(long latencyNanos, long second, boolean found) {
     latencies.record(latencyNanos);

@@ -24,7 +24,8 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
   boolean noWait;
 
   /**
-   * Makes the node copy the shards that it neither holds nor copies yet, and waits for the end.
+   * Makes the node copy the shards that it neither holds nor copies yet, and waits until the
+   * copying is done.
    *
    * @param replacing the node to replace; 0 for none
    */

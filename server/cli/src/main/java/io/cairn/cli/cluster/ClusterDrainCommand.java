@@ -61,7 +61,9 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
     return ExitCode.OK;
   }
 
-  /** Waits until something has moved. Fails if nothing can. */
+  /**
+   * Waits until the metadata changes. Fails if an obstacle keeps the node's replicas from moving.
+   */
   private DescribeResponse awaitNews(CairnClient client, DescribeResponse before)
       throws InterruptedException {
     return await(

@@ -54,7 +54,8 @@ final class ClusterProblems {
    * Returns what an operator should correct, but not urgently.
    *
    * <p>An outdated cluster.members is advice and not a problem. It is corrected by restarting the
-   * nodes one after the other, and between two restarts there should be no problems.
+   * nodes one after the other, and an operator must be able to wait for "no problems" between two
+   * restarts.
    */
   static List<String> advice(ClusterView view) {
     Set<Integer> members = Set.copyOf(view.agreed().getMetadataMembersList());

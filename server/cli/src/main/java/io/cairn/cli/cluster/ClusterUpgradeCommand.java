@@ -107,7 +107,7 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
                 + " cluster upgrade finish");
   }
 
-  /** True if a node knows a higher level than the cluster's. */
+  /** True if a node supports a higher feature level than the cluster's. */
   static boolean isUnderWay(DescribeResponse cluster) {
     return cluster.getNodesList().stream()
         .anyMatch(node -> node.getNewestLevel() > cluster.getLevel());

@@ -149,7 +149,10 @@ public record ClusterView(
     return replica != null && replica.getRole().equals("REBUILDING");
   }
 
-  /** True if a node cannot leave the shard yet, because too few replicas are in sync. */
+  /**
+   * True if the replica being removed cannot leave the shard yet, because too few replicas are in
+   * sync.
+   */
   boolean replacementWaits(ShardDescription shard) {
     List<Integer> inSync = shard.getInSyncReplicasList();
     return inSync.contains(shard.getRemoving()) && inSync.size() < shard.getNeededInSync();

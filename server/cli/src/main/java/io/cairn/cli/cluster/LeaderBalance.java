@@ -12,8 +12,9 @@ import java.util.TreeMap;
 
 /**
  * Computes which shards need a new leader so that all nodes lead about the same number. Afterwards
- * no shard has an in-sync replica that leads at least two shards fewer than its leader. In a tie
- * the controller gets fewer shards: if it fails, its shards must first wait for a new controller.
+ * no shard has an in-sync replica on a node that leads at least two shards fewer than the shard's
+ * leader does. In a tie the controller gets fewer shards: if it fails, its shards must first wait
+ * for a new controller.
  */
 final class LeaderBalance {
 

@@ -34,7 +34,9 @@ final class ConditionOptions {
   @Option(names = "--if-present", order = 63, description = "Only if the key exists.")
   boolean present;
 
-  /** Refuses more than one condition, and a condition with EVENTUAL, whose data may be lost. */
+  /**
+   * Refuses more than one condition, and a condition on an EVENTUAL write, whose data may be lost.
+   */
   void check(ConsistencyLevel level) {
     long given = Stream.of(version != null, value != null, absent, present).filter(g -> g).count();
     if (given > 1) {

@@ -47,7 +47,8 @@ public final class DeleteCommand extends ClientCommand {
       shell().out().println(PutCommand.versionLine(result.version(), format));
       return ExitCode.OK;
     }
-    // Existence needs a separate request: a delete does not read, so that it is as cheap as a put.
+    // A separate request asks whether the key exists. A delete does not read the key, so that it is
+    // as cheap as a put.
     boolean existed = client.exists(keyBytes, consistency.level);
     long version = client.delete(keyBytes, consistency.level);
     shell()

@@ -124,7 +124,7 @@ public final class DemoCommand extends BaseCommand {
     cluster.start();
     try (CairnClient client =
             CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
-        // A separate client, so that the load's client learns nothing from its requests.
+        // A separate client, so that the load's client learns nothing from the observer's requests.
         CairnClient observer =
             CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build()) {
       if (grow) {

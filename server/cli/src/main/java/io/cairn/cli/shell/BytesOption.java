@@ -98,12 +98,12 @@ public final class BytesOption {
     }
   }
 
-  /** Returns the bytes as the output shows them: unchanged without an option. */
+  /** Returns the bytes as the output shows them: unchanged if no notation option is given. */
   public byte[] format(byte[] bytes) {
     return notation().write(bytes);
   }
 
-  /** Returns the bytes for a line or column: escaped without an option, as in TSV. */
+  /** Returns the bytes for a line or column: escaped as in TSV if no notation option is given. */
   public byte[] formatOnOneLine(byte[] bytes) {
     return (notation() == Notation.PLAIN ? Notation.ESCAPED : notation()).write(bytes);
   }

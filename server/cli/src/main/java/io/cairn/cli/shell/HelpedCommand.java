@@ -29,7 +29,7 @@ public abstract class HelpedCommand implements Callable<Integer> {
       description = "Show this help.")
   boolean help;
 
-  /** Returns the command's streams and environment, which only {@code cairn} itself has. */
+  /** Returns the command's streams and environment, which are kept by the root command. */
   protected Shell shell() {
     return ((HelpedCommand) spec.root().userObject()).shell();
   }

@@ -96,8 +96,8 @@ class BenchRunTest {
   }
 
   /**
-   * Everything sent in the window was due long before it. Without these operations the result would
-   * be empty.
+   * Everything sent in the window was due long before the window began. If such operations were not
+   * counted, the result would be empty.
    */
   @Test
   void whatTheWarmUpCouldNotSendIsMeasuredWhenItIsSent() {

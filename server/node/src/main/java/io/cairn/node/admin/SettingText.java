@@ -21,7 +21,7 @@ final class SettingText {
   }
 
   /**
-   * Reads a value; "0" is the default of every setting.
+   * Reads a value; "0" selects the default, for every setting.
    *
    * @throws IllegalArgumentException with a sentence for the operator
    */

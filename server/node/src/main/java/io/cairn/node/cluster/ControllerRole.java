@@ -34,7 +34,10 @@ import org.slf4j.LoggerFactory;
 final class ControllerRole {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerRole.class);
 
-  /** Shorter failure timeout for a suspected process. A heartbeat in transit can still arrive. */
+  /**
+   * The shorter failure timeout for a process that another node cannot reach. It leaves time for a
+   * heartbeat in transit to arrive.
+   */
   private static final int HINT_TICKS = 4;
 
   /** 24 hours, in which an operator can still go back to the older version. */
@@ -150,8 +153,8 @@ final class ControllerRole {
   }
 
   /**
-   * Returns the controller's id on the one call at which it has become silent for too long.
-   * Otherwise returns {@link NodeMetadata#NONE}.
+   * Returns the controller's id once, when the controller has been silent for too long. Otherwise
+   * returns {@link NodeMetadata#NONE}.
    */
   int lostControllerOrNone(int elapsedTicks) {
     int controller = quorum.controllerOrNone();

@@ -5,7 +5,7 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 
 /**
  * Notices a silent controller sooner than the metadata quorum, whose own heartbeats are rare. Time
- * is ticks. Not thread-safe.
+ * is counted in ticks. Not thread-safe.
  */
 final class ControllerWatch {
   private final int self;

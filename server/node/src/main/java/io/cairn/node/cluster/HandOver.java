@@ -31,7 +31,10 @@ final class HandOver {
         status -> leads(status) && status.highWatermark() < status.logEndOffset(), timeoutMillis);
   }
 
-  /** Waits until the others {@linkplain #needs need} no replica, or the timeout ends. */
+  /**
+   * Waits until the other nodes {@linkplain #needs need} none of this node's replicas, or the
+   * timeout ends.
+   */
   void awaitNotNeeded(long timeoutMillis) throws InterruptedException {
     awaitNone(status -> needs(status, self), timeoutMillis);
   }

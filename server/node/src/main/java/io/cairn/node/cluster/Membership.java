@@ -48,7 +48,7 @@ final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
   private static final long TICK_MILLIS = Shards.TICK_MILLIS;
 
-  /** Longest wait for the end of this node's previous process, in failure timeouts. */
+  /** How long registration waits for this node's previous process to end, in failure timeouts. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
   private static final int BATCH_TICKS = 5;
@@ -86,7 +86,9 @@ final class Membership {
 
   private final AtomicBoolean registering = new AtomicBoolean();
 
-  /** The newest metadata that the cluster's thread has yet to handle. Older ones are skipped. */
+  /**
+   * The newest metadata that the cluster's thread has yet to handle. Older versions are skipped.
+   */
   private final AtomicReference<@Nullable ClusterMetadata> heard = new AtomicReference<>();
 
   /** The processes whose shards have sent something since the last tick. */

@@ -30,7 +30,7 @@ final class MetadataDigests {
 
   private final TreeMap<Long, Digest> own = new TreeMap<>();
 
-  /** The members whose last comparable digest differs from this node's. */
+  /** The members whose digest differed from this node's at the last version that was compared. */
   private final Set<Integer> differing = new HashSet<>();
 
   synchronized void onMetadata(ClusterMetadata metadata) {

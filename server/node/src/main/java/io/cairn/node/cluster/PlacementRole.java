@@ -176,9 +176,9 @@ final class PlacementRole {
   }
 
   /**
-   * Returns the nodes or shards whose state has lasted as long as the setting says.
+   * Returns the nodes or shards whose tick in {@code since} is at least the setting's time ago.
    *
-   * @param defaultMillis for a setting of 0
+   * @param defaultMillis used if the setting is 0
    */
   private Set<Integer> longerThan(
       ClusterSetting setting,

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides whether a node is ready, which means that the next one may be started or restarted.
+ * Decides whether a node is ready, which means that the next node may be started or restarted.
  *
  * <p>A node is not ready while it is still catching up with nodes that serve, because those nodes
  * must keep running. But it counts as ready if it cannot catch up until more nodes are started.
@@ -38,7 +38,7 @@ final class Readiness {
     NodeMetadata own = metadata.nodes().get(self.nodeId());
     boolean takenIn = own != null && own.process().equals(self) && own.alive();
     boolean hasShards = !metadata.shards().isEmpty();
-    // A cluster begins when all members run; later a majority of them is enough.
+    // Forming a cluster needs all members; later a majority of them is enough.
     boolean needsAll = !isFounded || (takenIn && !hasShards);
     int dispensable = needsAll ? 0 : members.size() - ShardMetadata.majority(members.size());
     if (members.stream().filter(absent::contains).count() > dispensable) {

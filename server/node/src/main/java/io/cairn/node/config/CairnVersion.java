@@ -7,7 +7,8 @@ public final class CairnVersion {
   /**
    * The oldest and newest level differ by at most one, and overlap with the next release's, so that
    * two successive releases can work side by side. A release that changes a format, a message or a
-   * rule of the metadata raises both by one. See docs/decisions/0012-feature-level.md.
+   * rule of the metadata keeps the newest level of the release before it as its oldest, and adds
+   * the next one. See docs/decisions/0012-feature-level.md.
    */
   private static final int OLDEST_LEVEL = 1;
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodeId 0 for the id with which the data directory was created
  * @param cluster null for a standalone node
- * @param splitKeys the first keys of the shards of a new cluster, without the very first
+ * @param splitKeys the first keys of the shards of a new cluster, except that of the first shard
  */
 public record NodeConfig(
     Path dataDirectory,

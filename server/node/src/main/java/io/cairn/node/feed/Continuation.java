@@ -166,7 +166,10 @@ final class Continuation {
     return null;
   }
 
-  /** Returns where an epoch begins, or the next one; null if that is not committed here. */
+  /**
+   * Returns the start of the first epoch at or after {@code epoch}; null if no such start is
+   * committed on this replica.
+   */
   private static @Nullable EpochStart beginOrNull(FeedSource source, long epoch) {
     long committed = source.highWatermark();
     return source.epochHistory().stream()
@@ -175,7 +178,7 @@ final class Continuation {
         .orElse(null);
   }
 
-  /** Returns the place after the first record of an epoch, which changes no key. */
+  /** Returns the place after the first record of an epoch. That record changes no key. */
   private static @Nullable FeedPosition behindOrNull(
       FeedSource source, EpochStart begin, @Nullable Key copyFrom) {
     try (ReplicaLog.Reader reader = source.read(begin.startOffset())) {

@@ -271,7 +271,7 @@ final class Feeds implements AutoCloseable {
     return cursors.begin(around.shards().table().metadata().keyChanges());
   }
 
-  /** True if other shards have been merged into this one in later epochs. */
+  /** True if other shards have been merged into this one after the given epoch. */
   boolean hasMergedSince(int shard, long epoch) {
     return around.shards().table().metadata().former().hasMergedInto(shard, epoch);
   }

@@ -240,7 +240,7 @@ final class Subscription {
     return true;
   }
 
-  /** Returns why this node cannot serve the feed, or no longer. */
+  /** Returns why this node cannot serve the feed now, or null if it can. */
   private @Nullable FailureStatus problemOrNull() {
     for (Part part : parts) {
       FailureStatus problem = all.problemOrNull(part.shard);
@@ -342,7 +342,8 @@ final class Subscription {
     try {
       progress = part.feed.advance(part.shard.feedSource(), message);
     } catch (IllegalStateException closed) {
-      // The replica is being replaced. The feed's position still fits the message.
+      // The replica is being replaced. The feed's position still matches the changes in the
+      // message.
       progress = ShardFeed.Progress.STOPPED;
     }
     FeedPosition position = part.feed.position();
@@ -385,7 +386,10 @@ final class Subscription {
     send(noChanges(), null);
   }
 
-  /** Sends the cursor now and then even if no key changes, so that it stays within the log. */
+  /**
+   * Sends the cursor now and then even if no key changes, so that the client's cursor does not fall
+   * behind the trimmed log.
+   */
   private void maybeShowLife() {
     if (System.nanoTime() - lastSentNanos >= heartbeatNanos) {
       send(noChanges(), null);

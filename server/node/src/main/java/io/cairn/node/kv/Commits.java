@@ -188,7 +188,10 @@ public final class Commits implements AutoCloseable {
     return CommitRequest.newBuilder().setShard(shard).setTransaction(toWire(id));
   }
 
-  /** A shard is merged only when it has nothing prepared, and no decision that others must hear. */
+  /**
+   * True if the shard was merged into a neighbour. That happens only when it has no prepared
+   * transaction, and no decision that other shards still need.
+   */
   private boolean isMerged(int shard) {
     return around.shards().table().metadata().isMerged(shard);
   }
@@ -295,8 +298,8 @@ public final class Commits implements AutoCloseable {
   }
 
   /**
-   * Handles a request to end a prepared part, or to report a transaction's outcome. A request to
-   * end is answered once the end is committed. It gets no answer if that is not possible now.
+   * Handles a request to commit or abort a prepared part. Answers once the operation that ends the
+   * part is committed. Sends no answer if the part cannot be ended now.
    */
   private void end(int from, CommitRequest request) {
     Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;

@@ -90,7 +90,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
 
   /**
    * Returns the operations to write, or the largest ones that {@link #decide} may return. The first
-   * has the write id.
+   * operation carries the write id.
    */
   abstract List<byte[]> largestOperations();
 
@@ -168,7 +168,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     return shard;
   }
 
-  /** True if there was such a shard, and a neighbour has its keys now. */
+  /** True if the shard with this number was merged into a neighbour. */
   final boolean isMerged(int number) {
     return around.shards().table().metadata().isMerged(number);
   }

@@ -123,7 +123,8 @@ public final class KvService extends KvGrpc.KvImplBase {
   }
 
   /**
-   * Returns an interceptor that lets unary calls from this process bypass gRPC. Scans still use it.
+   * Returns an interceptor that lets unary calls from this process bypass gRPC. Scans still use
+   * gRPC.
    */
   public ClientInterceptor localCalls() {
     return new LocalCalls(

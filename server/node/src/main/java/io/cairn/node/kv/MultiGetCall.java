@@ -171,7 +171,10 @@ final class MultiGetCall {
     caller.flush();
   }
 
-  /** Refuses the call and returns false if one of the shards cannot be read here. */
+  /**
+   * Notes each shard's epoch and leadership. Refuses the call and returns false if one of the
+   * shards cannot be read here.
+   */
   private boolean noteWhoLeads() {
     for (Part part : parts.values()) {
       ReplicaStatus status = part.shard.status();

@@ -248,9 +248,9 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   }
 
   /**
-   * Answers an EVENTUAL read at once, and a STRONG or session read if its rule allows that.
-   * Otherwise the replica first confirms that it still leads and that what the read saw is
-   * committed. A follower cannot confirm that, and refuses the read.
+   * Answers an EVENTUAL read at once, a STRONG read if {@link ReadRule} allows it, and a session
+   * read if {@link SessionRead} does. Otherwise the replica first confirms that it still leads and
+   * that what the read saw is committed. A follower cannot confirm that, and refuses the read.
    */
   private void respondWhenCertain(long pendingOffset) {
     if (!shards.of(key).equals(shard)) { // the shard was divided before or during the read

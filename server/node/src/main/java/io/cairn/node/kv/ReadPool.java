@@ -27,7 +27,8 @@ public final class ReadPool implements AutoCloseable {
     readers = pool("cairn-read-", threads, threads);
     diskReads = new DiskReads(readers, threads, waitingReads);
     multiReaders = pool("cairn-multi-read-", threads, waitingReads);
-    // At most two turns are queued per place: one of its scan, one of the scan that lost it.
+    // At most two turns are queued per place in OpenScans: one of the scan that holds the place,
+    // one of the scan that lost it.
     scanners = pool("cairn-scan-", threads, 2 * config.limits().maxScans() + 1);
   }
 

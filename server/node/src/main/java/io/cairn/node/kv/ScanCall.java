@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open scan. It reads one shard after the other, in key order. It uses a scan thread only while
- * the client takes messages. So a slow client costs a place and a snapshot, but no thread and no
- * memory. If another scan needs the place, the slow one loses it. Turns never overlap.
+ * the client takes messages. So a slow client costs a place in {@link OpenScans} and a snapshot,
+ * but no thread and no memory. If another scan needs the place, the slow one loses it. Turns never
+ * overlap.
  */
 final class ScanCall {
 
@@ -215,7 +216,7 @@ final class ScanCall {
       // cannot, because the count of requests stays above 0.
       return;
     }
-    // There is more to do, or was asked for meanwhile: take another turn, behind the other scans.
+    // If work remains or a turn was requested meanwhile, queue another behind the other scans.
     if (more || asked.addAndGet(-seen) != 0) {
       schedule();
     }

@@ -14,8 +14,8 @@ import io.cairn.v1.Seen;
 import java.util.concurrent.Executor;
 
 /**
- * Opens scans, if one of the few places is free. Each {@link ScanCall} then runs on the scan
- * threads.
+ * Opens scans, if one of the few places in {@link OpenScans} is free. Each {@link ScanCall} then
+ * runs on the scan threads.
  */
 final class Scans {
   private final Surroundings around;

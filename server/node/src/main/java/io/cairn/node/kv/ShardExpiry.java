@@ -55,7 +55,7 @@ final class ShardExpiry implements ExpirySweep.Node {
     return shard;
   }
 
-  /** Returns when its next turn is due, by {@link System#nanoTime}. */
+  /** Returns when the shard's next sweep is due, by {@link System#nanoTime}. */
   long dueNanos() {
     return dueNanos;
   }

@@ -232,7 +232,7 @@ final class TxnCall extends GuardedCall<TxnResponse> {
   }
 
   /**
-   * @param sums the results of the increments; null for the longest ones
+   * @param sums the results of the increments; null to assume the longest possible numbers
    */
   private List<byte[]> operations(@Nullable List<byte[]> sums) {
     List<byte[]> operations = new ArrayList<>(request.getWritesCount());

@@ -15,7 +15,10 @@ import java.util.function.Consumer;
 sealed interface TxnStage {
   TransactionId id();
 
-  /** Gets the result of the proposal, or a refusal if there is none. On any thread. */
+  /**
+   * Returns the callback for the proposal's result, or for a refusal if there is no result. It runs
+   * on any thread.
+   */
   Consumer<WriteResult> result();
 
   /**

@@ -203,8 +203,8 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   /**
-   * A clock that shows the time of the last tick. Each timer reads it twice a call, to know when
-   * its maximum is too old, so reading it must be cheap.
+   * A clock that shows the time of the last tick. Reading it must be cheap: each timer reads it
+   * twice per call, to expire its recorded maximum.
    */
   private static final class TickingClock implements Clock {
     private final LongSupplier wallMillis;

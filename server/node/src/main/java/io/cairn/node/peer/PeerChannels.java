@@ -23,7 +23,9 @@ import org.slf4j.LoggerFactory;
 public final class PeerChannels {
   private static final Logger LOG = LoggerFactory.getLogger(PeerChannels.class);
 
-  /** The connect timeout. At an address without a machine, nothing refuses the connection. */
+  /**
+   * The connect timeout. If no machine has the address, connecting hangs instead of being refused.
+   */
   private static final int CONNECT_MILLIS = 2_000;
 
   private final NodeConfig.@Nullable Tls tls;

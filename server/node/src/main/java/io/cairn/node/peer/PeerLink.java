@@ -39,7 +39,8 @@ final class PeerLink implements AutoCloseable {
   private static final long LAST_WORDS_MILLIS = 100;
 
   /**
-   * Longest wait for an answer, because another program may accept the connection and stay silent.
+   * How long to wait for the answer to the Hello. Another program may accept the connection and
+   * stay silent.
    */
   private static final long GREETING_MILLIS = 5_000;
 
@@ -163,7 +164,7 @@ final class PeerLink implements AutoCloseable {
     }
   }
 
-  /** The reasons why it is not connected, one sentence for each address. */
+  /** The reasons why the link is not connected, one sentence for each address. */
   synchronized List<String> problems() {
     return problems.entrySet().stream()
         .map(
@@ -177,7 +178,7 @@ final class PeerLink implements AutoCloseable {
         .toList();
   }
 
-  /** True if no process listens at the address tried last, or no machine has its name. */
+  /** True if no process listens at the address tried last, or its host name is unknown. */
   synchronized boolean isNobodyThere() {
     return nobodyThere;
   }

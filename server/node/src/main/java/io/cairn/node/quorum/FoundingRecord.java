@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param joined true if it was added to an existing quorum, false if it is one of the founders
  * @param stores for a founder, the disks of the other founders by node id. Only the same disks may
- *     found the quorum together: a new disk of a node has lost the promises of the old one.
+ *     found the quorum together: a new disk of a node has lost the Raft state of the old one, such
+ *     as its votes.
  */
 public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
   private static final String FILE = "founding.properties";

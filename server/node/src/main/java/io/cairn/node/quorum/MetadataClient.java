@@ -30,16 +30,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata on a node outside the metadata quorum. A member of the quorum sends it. If that
- * member fails, this node asks the other nodes that it knows in turn, because the members may have
- * changed. Nodes that are not members refuse the call.
+ * The metadata on a node outside the metadata quorum. A member of the quorum streams it to this
+ * node. If that member fails, this node asks the other nodes that it knows in turn, because the
+ * members may have changed. Nodes that are not members refuse the call.
  */
 public final class MetadataClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataClient.class);
   private static final long AGAIN_MILLIS = 200;
   private static final long PROPOSE_SECONDS = 5;
 
-  /** Longest wait for the first version, which a member sends at once. */
+  /** How long to wait for the first metadata after asking a node. A member sends it at once. */
   private static final long ANSWER_MILLIS = 5_000;
 
   private final String clusterId;

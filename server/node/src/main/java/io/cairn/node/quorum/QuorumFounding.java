@@ -58,8 +58,8 @@ final class QuorumFounding {
   private static final long FULL_DISK_MILLIS = 1_000;
 
   /**
-   * Rounds after which a member starts without the check for an old copy. No answer ever arrives if
-   * all configured members have been replaced.
+   * Rounds of asking the other members, after which this member starts without the check for an old
+   * copy. No answer ever arrives if all configured members have been replaced.
    */
   private static final int ROUNDS_UNCHECKED = 33;
 
@@ -88,11 +88,12 @@ final class QuorumFounding {
   private boolean begun;
 
   /**
-   * Rounds since the member was removed from the quorum or ended without a reason; 0 while it runs.
+   * Rounds of {@link #askWhileAlone} since this member was removed from the quorum or ended without
+   * a reason; 0 while it runs.
    */
   private int roundsRemoved;
 
-  /** True if the disk's part of the quorum is no longer valid and will be deleted. */
+  /** True if the quorum data on this disk is no longer valid and will be deleted. */
   private boolean beginsAnew;
 
   /**
@@ -154,7 +155,9 @@ final class QuorumFounding {
     }
   }
 
-  /** Asks the other members until this node runs as a member. They can already call this node. */
+  /**
+   * Asks the other members until this node runs as a member. Call it once they can call this node.
+   */
   void start() {
     FoundingRecord known = record;
     if (known == null) {
@@ -213,8 +216,9 @@ final class QuorumFounding {
   }
 
   /**
-   * Asks the others while there is no controller. Nobody calls a member that was forgotten while it
-   * was down or out of reach, so it would wait for a controller forever.
+   * Asks the others whether this node is still a member, while there is no controller. Nobody calls
+   * a member that was forgotten while it was down or out of reach, so it would wait for a
+   * controller forever.
    */
   private void askWhileAlone() {
     if (roundsRemoved > 0 && roundsRemoved++ > ROUNDS_AFTER_REMOVAL) {
@@ -353,8 +357,8 @@ final class QuorumFounding {
   }
 
   /**
-   * Joins the quorum as a new member. Waits until the old one is removed, because its promises must
-   * no longer count.
+   * Joins the quorum as a new member. Waits until this node's old seat is removed, because its
+   * earlier votes must no longer count.
    */
   private void beginAnew() {
     beginsAnew = true;

@@ -41,7 +41,7 @@ final class QuorumPeers {
     others = members.stream().filter(m -> m.nodeId() != hello.getNodeId()).toList();
   }
 
-  /** Introduces this process; {@link #helloTo} names the receiver too. */
+  /** Returns the Hello that introduces this process. {@link #helloTo} also names the receiver. */
   Hello hello() {
     return hello;
   }

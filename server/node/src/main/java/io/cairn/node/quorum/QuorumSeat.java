@@ -18,7 +18,10 @@ final class QuorumSeat {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumSeat.class);
   private static final long AGAIN_MILLIS = 900;
 
-  /** A change of the members waits until the new one has caught up. */
+  /**
+   * The timeout of a seat request. It is long, because adding a member waits until that member has
+   * caught up.
+   */
   private static final long ANSWER_SECONDS = 20;
 
   private final QuorumPeers peers;

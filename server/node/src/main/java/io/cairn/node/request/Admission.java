@@ -78,8 +78,8 @@ public final class Admission {
   }
 
   /**
-   * Waits until the last request has been answered. Returns false if that takes longer. Called
-   * after {@link #close}.
+   * Waits until the last request has been answered. Returns false on timeout. Called after {@link
+   * #close}.
    */
   public boolean awaitEmpty(long timeoutMillis) throws InterruptedException {
     return empty.await(timeoutMillis, TimeUnit.MILLISECONDS);

@@ -60,7 +60,7 @@ public final class Answers {
   /** Returns the header of an answer from one shard. */
   public ResponseHeader header(Shard shard) {
     ReplicaStatus status = shard.status();
-    // In this order the epoch is never older than the one in which the offset was committed.
+    // The offset is read first, so the epoch is never older than the one that committed it.
     long offset = status.highWatermark();
     long epoch = status.epoch();
     int place = shard.number() % HEADERS;

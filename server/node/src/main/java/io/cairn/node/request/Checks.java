@@ -247,8 +247,8 @@ public final class Checks {
   }
 
   /**
-   * Converts a level that has been checked. A session read may ask any replica, like an EVENTUAL
-   * one.
+   * Converts a validated consistency level to the replica's type. A session read may ask any
+   * replica, like an EVENTUAL one.
    */
   public static io.cairn.replication.core.replica.Consistency level(Consistency checked) {
     return checked == Consistency.CONSISTENCY_EVENTUAL || checked == Consistency.CONSISTENCY_SESSION

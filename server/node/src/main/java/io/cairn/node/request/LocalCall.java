@@ -45,7 +45,8 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   @Override
   public void start(Listener<R> newListener, Metadata headers) {
     listener = newListener;
-    // The client counts a request without a stream as one that never left.
+    // Reports a stream to the tracers. Otherwise the client would assume the request was never
+    // sent.
     for (ClientStreamTracer.Factory tracers : options.getStreamTracerFactories()) {
       tracers
           .newClientStreamTracer(ClientStreamTracer.StreamInfo.newBuilder().build(), headers)
@@ -99,7 +100,7 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
     if (executor == null) {
       tell(response, status, trailers);
     } else {
-      // A blocking stub waits for a task, not for the answer itself.
+      // A blocking stub wakes up only when a task arrives on its executor.
       executor.execute(() -> tell(response, status, trailers));
     }
   }

@@ -53,8 +53,8 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   private boolean halfClosed;
 
   /**
-   * Guards the fields below. The stream itself would be a slow lock: the path keeps it in a hash
-   * set, and the JVM is slow to lock objects that have an identity hash.
+   * Guards the fields below. The stream itself would be a slow lock: {@link PipelinePath} keeps it
+   * in a hash set, and the JVM is slow to lock objects that have an identity hash.
    */
   private final Object lock = new Object();
 
@@ -184,7 +184,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   /**
    * Registers an operation. Returns the receiver of its answer.
    *
-   * @param timer measures the time until it succeeds; null if it cannot
+   * @param timer measures the time until the operation succeeds; null if it will be refused
    */
   <R> Caller<R> caller(
       PipelineOperation operation,
@@ -222,7 +222,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
     outgoing.drain();
   }
 
-  /** Sends the queued answers. Runs in a turn of the queue. */
+  /** Sends the queued answers. Called by {@link #outgoing}, on one thread at a time. */
   private void write() {
     if (gone || closed) {
       discard();

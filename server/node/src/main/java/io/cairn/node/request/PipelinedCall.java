@@ -8,8 +8,8 @@ import java.util.function.Function;
 /**
  * A call with a single answer. It may also come as an operation of a pipelined stream.
  *
- * @param request takes the request out of the operation
- * @param answer puts the response into the answer
+ * @param request extracts the request from a pipeline operation
+ * @param answer sets the response in that operation's answer message
  */
 public record PipelinedCall<Q, R>(
     Call<Q, Caller<R>> call,

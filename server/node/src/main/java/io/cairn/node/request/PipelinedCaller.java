@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** An operation of a {@link PipelineStream}, until its answer has left. */
+/** The caller of one operation in a {@link PipelineStream}. Lives until its answer is sent. */
 final class PipelinedCaller<R> implements Caller<R> {
   private final PipelineStream stream;
   private final long id;
@@ -24,7 +24,7 @@ final class PipelinedCaller<R> implements Caller<R> {
   private @Nullable PipelineAnswer answer; // the stream's queue publishes it
 
   /**
-   * @param bytes its share of the stream's limit
+   * @param bytes the operation's size, which counts towards {@code limits.max-pipelined}
    * @param deadlineNanos {@link Long#MAX_VALUE} for none
    * @param timer null if the operation is being refused
    * @param setter puts the response into the answer
@@ -111,7 +111,7 @@ final class PipelinedCaller<R> implements Caller<R> {
     return answer;
   }
 
-  /** Records the time of the operation. Called when its answer leaves. */
+  /** Records the operation's latency, unless it failed. Called when its answer is sent. */
   void count(long nowNanos) {
     if (timer != null && !Objects.requireNonNull(answer).hasFailure()) {
       timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);

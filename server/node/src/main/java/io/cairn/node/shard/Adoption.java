@@ -58,8 +58,8 @@ final class Adoption {
 
   /**
    * True if the cluster no longer counts on the replica: other nodes hold the shard, or it was
-   * merged into another one. Always false until this node has registered, which proves that the
-   * data belongs to the cluster, and while the replica is being copied.
+   * merged into another one. Always false while the replica is being copied. Also false until this
+   * node has registered, which proves that the data belongs to the cluster.
    */
   private boolean isLeft(ClusterMetadata metadata, Shard shard) {
     ShardMetadata agreed = metadata.shards().get(shard.number());

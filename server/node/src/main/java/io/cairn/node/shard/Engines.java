@@ -25,7 +25,8 @@ public interface Engines extends AutoCloseable {
   /**
    * Checks that the log is not an old copy.
    *
-   * @throws io.cairn.node.data.NodeStartException if the log ends below the noted offset
+   * @throws io.cairn.node.data.NodeStartException if the log ends below the offset of the last
+   *     {@link #noteCommitted}
    */
   default void checkLog(int shard, long logEndOffset) {}
 
@@ -70,7 +71,7 @@ public interface Engines extends AutoCloseable {
     return "nowhere";
   }
 
-  /** Adds the outcome of the kept operations that were offered to the leader. */
+  /** Records the outcome of offering the operations from {@link #keepCutOff} to the leader. */
   default void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException {}
 
   /** Returns the size and the free space of the disk that has the logs and the stores. */

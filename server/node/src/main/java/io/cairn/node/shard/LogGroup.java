@@ -20,7 +20,7 @@ final class LogGroup extends Worker<LogThread> {
   /** How long logs are still written together after many of them were last busy. */
   private static final long BUSY_NANOS = 20_000_000;
 
-  /** The smallest group that {@link #reports} handles. For fewer logs it is not worth waking it. */
+  /** The fewest logs in a group for which it is worth waking the {@link #reports} thread. */
   private static final int LEAST_FOR_REPORTS = 4;
 
   private final int leastLogs;

@@ -49,7 +49,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   private final List<Pin> pins = new CopyOnWriteArrayList<>();
   private int cuts;
 
-  /** {@link #cuts} before the group that is being appended. */
+  /** The number of truncations ({@link #cuts}) before the group that is being appended. */
   private int cutsReported;
 
   /** This replica no longer needs the records below this offset. */
@@ -58,7 +58,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /** True if the first effect that waits has been tried before, and found the disk full. */
   private boolean isRetry;
 
-  /** True if effects were dropped at a stop. No later one may be carried out. */
+  /** True if effects were dropped at a stop on a full disk. No later effect may be carried out. */
   private boolean hasGivenUp;
 
   // The group that is being appended
@@ -157,7 +157,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /**
    * Appends what has gathered. Then {@link #endInGroup} must be called.
    *
-   * @return false if there is nothing to force, or if this log's own thread does it
+   * @return false if there is nothing to force, or if the work is left to this log's own thread
    */
   boolean beginInGroup() {
     isInGroup.set(false);
@@ -229,8 +229,8 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   }
 
   /**
-   * True if the log has been idle long enough to rest. On a nearly full disk it does not rest but
-   * keeps its space, which a new leader may need.
+   * True if the log has been idle long enough to release its reserved space ({@link
+   * ReplicaLog#rest}). On a nearly full disk it keeps that space, which a new leader may need.
    */
   private boolean mayRest() {
     return !resting && System.nanoTime() - appendedAtNanos > REST_NANOS && !log.isShortOfSpace();

@@ -11,12 +11,15 @@ public abstract non-sealed class PendingRead extends PendingCall {
     super(lane, beganNanos);
   }
 
-  /** The read may answer with the values that it saw, or may read the store now. */
+  /** Called when the read may answer with the values that it saw, or may read the store now. */
   protected abstract void onReadable();
 
   protected abstract void onRefused(WriteResult.Refusal reason);
 
-  /** Called by the thread that steps the replica. Handing the call to its lane publishes it. */
+  /**
+   * Called by the thread that steps the replica. The hand-over of this call to its lane makes the
+   * reason visible to the lane's thread.
+   */
   final void refuse(WriteResult.Refusal reason) {
     refusal = reason;
   }

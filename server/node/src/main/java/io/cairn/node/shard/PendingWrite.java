@@ -17,7 +17,10 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
     super(lane, beganNanos);
   }
 
-  /** Called by the thread that steps the replica. Handing the call to its lane publishes it. */
+  /**
+   * Called by the thread that steps the replica. The hand-over of this call to its lane makes the
+   * result visible to the lane's thread.
+   */
   final void settle(WriteResult settled) {
     result = settled;
   }

@@ -57,7 +57,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private List<ReadBarrier> reads = new ArrayList<>();
   private Role lastRole = Role.RECOVERING;
 
-  /** Bytes that were handed over since the applier was woken. */
+  /** Bytes of records queued for the applier since it was last woken. */
   private long unappliedBytes;
 
   /** True if the high watermark has risen in this turn. */
@@ -137,8 +137,8 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   /**
-   * Starts what takes longest first: this node's disk, then the other nodes, then the answers, then
-   * the change feeds and the store.
+   * Starts the work that the replica has asked for, the slowest first: this node's disk, then the
+   * other nodes, then the answers, then the change feeds and the store.
    */
   private void carryOn(boolean applyNow) {
     log.begin();

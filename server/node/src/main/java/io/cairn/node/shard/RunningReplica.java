@@ -58,7 +58,7 @@ final class RunningReplica {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
 
-  /** Number of times that a reader of the log waits for the log thread. */
+  /** The most retries of a log read whose records the log thread has yet to append. */
   private static final int APPEND_PATIENCE = 1_000;
 
   private static final int FEW_SHARDS = 32;
@@ -371,7 +371,7 @@ final class RunningReplica {
     try {
       around.engines().noteCommitted(around.shard(), replica.status().appliedOffset());
     } catch (IOException failed) {
-      // The older note stays. Its offset is lower, which is not wrong.
+      // The offset that was noted earlier stays. It is lower, but still committed.
       LOG.warn(
           "Shard {}: its committed offset cannot be noted: {}", around.shard(), failed.toString());
     }

@@ -49,7 +49,7 @@ public final class Shard {
    */
   private volatile @Nullable ReplicaLog log;
 
-  /** The running replica's state machine, or one without log and store. */
+  /** The running replica's state machine, or a placeholder without log and store. */
   private volatile Replica replica;
 
   private volatile ClusterMetadata metadata = ClusterMetadata.empty();
@@ -283,10 +283,10 @@ public final class Shard {
    */
   public record Copy(long appliedOffset, int previousCrc, long previousEpoch) {}
 
-  /** Prevents the log from being trimmed until it is closed. */
+  /** Prevents the log from being trimmed until this pin is closed. */
   public interface LogPin extends AutoCloseable {
 
-    /** Keeps the log for a while longer, even after this is closed. */
+    /** Keeps the log for a while longer, even after this pin is closed. */
     void keepForReceiver();
 
     @Override
@@ -319,7 +319,7 @@ public final class Shard {
     return requestedKeys;
   }
 
-  /** Returns how many operations the replica has had: reads, and all that is in its log. */
+  /** Returns the number of reads plus the number of operations ever appended to the log. */
   long operations() {
     return reads.sum() + replica.status().logEndOffset();
   }

@@ -62,7 +62,7 @@ public final class ShardTable {
     return metadata;
   }
 
-  /** True if the part still belongs to its shard, and no other has a key of it. */
+  /** True if the part still belongs to its shard, and no other shard has any of its keys. */
   public boolean has(Part part) {
     return parts(part.range()).stream().allMatch(each -> each.shard().equals(part.shard()));
   }

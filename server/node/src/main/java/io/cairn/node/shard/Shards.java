@@ -80,7 +80,7 @@ public final class Shards {
 
   private final Map<Integer, CountDownLatch> serving = new ConcurrentHashMap<>();
 
-  /** By shard; each stays the same when the shard is opened again. */
+  /** The commit signals by shard number. A shard keeps its signal when it is reopened. */
   private final Map<Integer, CommitSignal> commits = new ConcurrentHashMap<>();
 
   /** The number of times that each shard was opened. */
@@ -361,8 +361,8 @@ public final class Shards {
   }
 
   /**
-   * Reopens a shard that stopped because it had to be copied from another node. Until then, it
-   * refuses all requests. If the disk is full, it throws, and may be called again.
+   * Reopens a shard that stopped because it had to be copied from another node. Until then, the
+   * shard refuses all requests. If the disk is full, this method throws, and may be called again.
    *
    * @param received true if a received snapshot replaces the shard's log and store
    */

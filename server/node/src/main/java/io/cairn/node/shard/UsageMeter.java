@@ -30,7 +30,7 @@ final class UsageMeter {
    */
   private static final double BUSY = 0.7;
 
-  /** A shard with fewer operations a second keeps no node busy. */
+  /** Operations a second below which a shard is not worth dividing for its load. */
   private static final double LEAST_LOAD = 1_000;
 
   private final Engines engines;
@@ -60,7 +60,7 @@ final class UsageMeter {
   }
 
   /**
-   * The result of a look into a store.
+   * The result of checking whether a store is empty.
    *
    * @param appliedOffset the store's applied offset at that time
    * @param isEmpty true if it had no key
@@ -143,7 +143,7 @@ final class UsageMeter {
     return before.appliedOffset == applied ? before : new Look(applied, shard.isEmpty());
   }
 
-  /** Looks for the middle of the requests only if a division may be of use. */
+  /** Looks for the key that halves the shard's requests, but only if a division may be of use. */
   private static @Nullable Key middleOrNull(Shard shard, boolean mayBeOfUse) {
     ReplicaStatus status = shard.status();
     if (mayBeOfUse && status.role() == ReplicaStatus.Role.LEADER) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of a shard's store for one receiver. If the connection breaks, the receiver may fetch the
- * rest later. The log after the copy is kept until the copy is closed.
+ * rest later. The log records that follow the copy are kept until the copy is closed.
  */
 final class SnapshotCopy implements AutoCloseable {
   private final String id;

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies shards from other nodes, one at a time. Asks the leader first, because it keeps the log
- * after the copy, then the other in-sync replicas. If this node is forced to lead the shard
- * meanwhile, it keeps its own data.
+ * records that follow the copy, then the other in-sync replicas. If this node is forced to lead the
+ * shard meanwhile, it keeps its own data.
  */
 public final class SnapshotFetcher implements AutoCloseable {
 

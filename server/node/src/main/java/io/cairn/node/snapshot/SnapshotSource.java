@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * Sends copies of this node's stores to nodes that cannot catch up from the log. Sends one at a
  * time with a limited rate, to leave disk and network to the clients' calls.
  *
- * <p>Keeps the log after a copy until its receiver has had time to continue from there.
+ * <p>Keeps the log records that follow a copy until its receiver has had time to continue from
+ * there.
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);

@@ -165,7 +165,8 @@ class ClusterTest {
   }
 
   /**
-   * Cut-off writes return unless a newer write has replaced them. All of them are kept in a file.
+   * Writes that a failover cut off the log are applied again, unless a newer write has replaced
+   * them. All of them are kept in a file.
    */
   @Test
   void whatAFailoverHasCutOffIsOfferedToTheNewLeader() throws Exception {
@@ -301,7 +302,7 @@ class ClusterTest {
       Thread stopping = new Thread(leaving::close);
       stopping.start();
 
-      // Without the hand-over, it would wait for 3 s before the others notice its absence.
+      // Without the hand-over, the others would take 3 s to notice that the leader is gone.
       await()
           .atMost(Duration.ofMillis(2_500))
           .until(
@@ -346,7 +347,7 @@ class ClusterTest {
     }
   }
 
-  /** The controller is running, so the quorum alone would keep it. */
+  /** The controller is running, so the quorum would not replace it without these reports. */
   @Test
   void aControllerThatAllOthersSayIsLostIsReplaced() {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {

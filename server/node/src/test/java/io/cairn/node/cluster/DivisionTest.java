@@ -134,7 +134,7 @@ class DivisionTest {
         Map<String, String> expected = new TreeMap<>();
         store.keys().forEach(key -> expected.put(key, String.valueOf(store.get(key))));
         await().atMost(PATIENCE).untilAsserted(() -> assertThat(copy).isEqualTo(expected));
-        // Each writer has counted, so a gap or a repetition would be seen.
+        // Each key's values count upwards, so a gap or a repetition in the feed would be seen.
         seen.forEach(
             (key, values) ->
                 assertThat(values)

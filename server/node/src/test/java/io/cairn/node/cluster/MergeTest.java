@@ -181,7 +181,7 @@ class MergeTest {
     }
   }
 
-  /** The log that had the change is gone when the transaction ends. */
+  /** When the transaction commits, the merged shard's log with the conflicting put is gone. */
   @Test
   void aTransactionNoticesAChangeInAShardThatWasMergedSinceItsScan() {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
@@ -238,7 +238,7 @@ class MergeTest {
     }
   }
 
-  /** A program that was away continues where it was, if it had read everything of the shard. */
+  /** A feed resumes from its old cursor, if it had read all changes of the merged shard. */
   @Test
   void aCursorFromBeforeTheMergeIsStillValid() {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
@@ -281,7 +281,10 @@ class MergeTest {
     }
   }
 
-  /** The changes of the part are gone with its log. The feed must say so, and not skip them. */
+  /**
+   * The split-off shard is merged again, and its changes are gone with its log. The feed must say
+   * so, and not skip them.
+   */
   @Test
   void aFeedFromBeforeADivisionNoticesThatAPartIsGone() {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {

@@ -53,7 +53,7 @@ class PlacementTest {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The names in the folder of the shards. What is being deleted has a name of its own. */
+  /** The names in the node's folder "shards". A folder that is being deleted has another name. */
   private static Set<String> folders(TestCluster cluster, int nodeId) {
     try (Stream<Path> all = Files.list(cluster.dataDirectory(nodeId).resolve("shards"))) {
       return all.map(path -> String.valueOf(path.getFileName()))

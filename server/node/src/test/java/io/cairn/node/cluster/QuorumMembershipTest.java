@@ -162,7 +162,7 @@ class QuorumMembershipTest {
       cluster.awaitInSync(2);
       TestCalls.put(cluster, "after", "all");
 
-      // The node knows only the founders, and asks the controller for its seat.
+      // The restarted node knows only the founders, and asks the controller to rejoin the quorum.
       cluster.makeController(first);
       cluster.start(lost, "cluster.members", founders);
       await().atMost(PATIENCE).until(() -> cluster.quorum(first).contains(lost));

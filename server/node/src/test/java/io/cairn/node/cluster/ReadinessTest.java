@@ -88,7 +88,7 @@ class ReadinessTest {
     assertThat(problems(2, true, metadata(true, shard(1, 1, 2)), 3)).isEmpty();
   }
 
-  /** Otherwise, starting one node after the other would never end. */
+  /** Otherwise, a script that starts each node once the previous one is ready would hang. */
   @Test
   void aNodeIsReadyWhenOthersHaveToStartFirst() {
     // A new cluster begins when all members run.

@@ -39,7 +39,7 @@ class ShardCountTest {
       }
       assertThat(cluster.metadata().shards()).hasSize(SHARDS);
 
-      // Another node leads, and one that adopted the cluster's shards starts again.
+      // Another node leads, and node 2, which adopted the cluster's shards, restarts.
       cluster.stop(1);
       cluster.awaitInSync(2);
       cluster.stop(2);

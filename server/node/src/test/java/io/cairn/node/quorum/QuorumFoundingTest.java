@@ -49,7 +49,7 @@ class QuorumFoundingTest {
   private final String otherName = InProcessServerBuilder.generateName();
   private Server other;
 
-  /** The newest start of this node's disk that the other node knows. */
+  /** The newest start of this node, on its present disk, that the other node knows of. */
   private volatile long newestStart;
 
   @BeforeEach
@@ -81,8 +81,8 @@ class QuorumFoundingTest {
   }
 
   /**
-   * The record is written before the first vote. So founding waits for free space, while the node
-   * runs on.
+   * The file founding.properties is written before the first vote. So founding waits for free
+   * space, while the node runs on.
    */
   @Test
   void onAFullDiskItFoundsWhenThereIsRoom() throws IOException {

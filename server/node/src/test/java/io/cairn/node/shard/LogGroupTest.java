@@ -44,7 +44,7 @@ class LogGroupTest {
   private SharedJournal journal;
   private LogGroup group;
 
-  /** A log with its thread, and the place where its next record comes. */
+  /** A log with its thread, and the offset of its next record. */
   private final class Log {
     final ReplicaLog log;
     final LogThread thread;

@@ -29,7 +29,7 @@ class ReplicaThreadTest {
 
   private final FailStop failStop = new FailStop(failure -> {});
 
-  /** The answers are on their way to the network when the node fails. */
+  /** The node fails while its answers are still queued. */
   @Test
   void afterAFailureNothingIsConfirmedAndEverybodyIsAnswered() {
     Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** The echo's call: returns the same bytes, without protobuf. */
+/** The gRPC method of {@link EchoServer}: returns the request's bytes, without protobuf. */
 final class Echo {
   /** About the size of a put with 16 bytes of key and 128 of value. */
   static final int MESSAGE_BYTES = 160;

@@ -12,7 +12,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/** Calls the echo for every operation. The answer comes on the event loop. */
+/** Calls {@link EchoServer} for every operation. The answer comes on the event loop. */
 public final class EchoTarget implements Target {
   private final byte[] message = new byte[Echo.MESSAGE_BYTES];
   private final ManagedChannel channel;

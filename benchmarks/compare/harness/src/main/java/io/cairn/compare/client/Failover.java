@@ -31,7 +31,7 @@ final class Failover {
   /** Time at which the leader was killed; 0 before. */
   private volatile long killedNanos;
 
-  /** Time at which a put from after the kill was first acknowledged; 0 before. */
+  /** When the first put sent after the kill was acknowledged; 0 until then. */
   private final AtomicLong backNanos = new AtomicLong();
 
   Failover(Target target, Dataset data) throws Exception {

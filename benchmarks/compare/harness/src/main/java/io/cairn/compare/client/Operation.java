@@ -35,7 +35,7 @@ public enum Operation {
   /** A read of one node's data, which may be out of date. */
   EVENTUAL_GET;
 
-  /** The first byte of every counterpart, and of no other key. */
+  /** The first byte of every {@link #counterpart} key, and of no other key. */
   public static final char COUNTERPARTS = 'z';
 
   /** Returns the second key of a transfer. */

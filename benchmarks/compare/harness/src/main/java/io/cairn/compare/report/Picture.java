@@ -11,7 +11,8 @@ import java.util.function.ToDoubleFunction;
 /**
  * Draws a section as bar charts: the rates of all contenders for each work, and below them their
  * CPU time. Each group of bars has its own scale, because 1 and 256 operations in flight would not
- * fit into one. Each bar has its number, and a thin line from the smallest to the largest round.
+ * fit on one scale. Each bar shows its value, and a thin line from the lowest to the highest result
+ * of the rounds.
  */
 public final class Picture {
   /** Colours that colour-blind people can distinguish too (Okabe and Ito). */

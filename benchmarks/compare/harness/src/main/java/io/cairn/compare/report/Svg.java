@@ -2,7 +2,7 @@ package io.cairn.compare.report;
 
 import java.util.Locale;
 
-/** Writes shapes as SVG 1.1 without other files. Coordinates are pixels from the top left. */
+/** Writes shapes as self-contained SVG 1.1. Coordinates are pixels from the top left. */
 final class Svg {
   private final StringBuilder svg = new StringBuilder();
 

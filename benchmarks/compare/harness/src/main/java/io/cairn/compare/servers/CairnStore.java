@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * Cairn's distribution with its defaults: one shard, and each write is forced to disk before its
  * answer.
  *
- * @param divided true for a second shard, which has the counterparts of all keys
+ * @param divided true for a second shard, which holds the second key of each transfer
  * @param readLeaseMillis time in which a leader answers STRONG reads without asking the followers;
  *     0, the default, disables this
  */

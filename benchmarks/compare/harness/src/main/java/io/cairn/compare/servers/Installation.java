@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /**
  * The locations of the programs.
  *
- * @param home the folder of this build
+ * @param home the folder {@code benchmarks/compare}
  * @param cairn the folder of Cairn's distribution
  * @param temporary a folder where libraries may unpack files, because a killed process leaves them
  *     behind

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** RheaKV. It is a library, so each store runs in a process of this build. */
+/** RheaKV. It is a library, so each node runs this project's {@code RheaKvServer}. */
 public record RheaKvStore(Installation installation) implements Store {
 
   @Override

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * is part of a batch of SETs that ends with WAIT.
  */
 public final class RedisTarget implements Target {
-  /** Sets a key to the second argument if it has the first. */
+  /** Lua script that sets a key to the second argument if its value equals the first. */
   private static final String PUT_IF =
       "if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1"
           + " else return 0 end";
@@ -90,7 +90,7 @@ public final class RedisTarget implements Target {
       case EVENTUAL_PUT -> this::set;
       case STRONG_GET -> {
         if (replicas > 0) {
-          // A master that was replaced without noticing would still answer.
+          // A master that has not noticed that it was replaced would still answer.
           throw new IllegalArgumentException("Redis has no linearizable get with replicas");
         }
         yield this::get;

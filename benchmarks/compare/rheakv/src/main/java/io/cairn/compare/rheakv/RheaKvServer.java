@@ -12,9 +12,9 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import java.io.IOException;
 
 /**
- * One store as in RheaKV's example: one region in RocksDB, without placement driver. The Raft log
- * is forced to disk before an entry is committed (RaftOptions.sync, the default). RocksDB is not
- * forced, because the log has everything.
+ * One node (a "store" in RheaKV), set up as in RheaKV's example: one region in RocksDB, without
+ * placement driver. The Raft log is forced to disk before an entry is committed (RaftOptions.sync,
+ * the default). RocksDB is not forced, because the log has everything.
  */
 public final class RheaKvServer {
   static final String CLUSTER = "compare";

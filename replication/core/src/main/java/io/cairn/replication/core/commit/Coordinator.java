@@ -56,10 +56,10 @@ public final class Coordinator {
 
     /**
      * Proposes the decision ({@link OpenTransactions#decide}) with the writes of the deciding
-     * shard, in the epoch of the id only. The result goes to {@link #onDecided}. If the transaction
-     * writes nowhere, the proposal writes nothing.
+     * shard, but only if that shard is still in the epoch of {@code id}. The result goes to {@link
+     * #onDecided}. If the transaction writes nowhere, the proposal writes nothing.
      *
-     * @param met false if a condition is not met elsewhere. Then nothing is written, and the
+     * @param met false if a condition is not met in another shard. Then nothing is written, and the
      *     proposal finds out if an earlier attempt has committed.
      */
     void decide(TransactionId id, boolean met);
@@ -220,7 +220,7 @@ public final class Coordinator {
     }
   }
 
-  /** Finds out what the result of the decision's write means for this attempt. */
+  /** Maps the result of writing the decision to the outcome of this attempt. */
   private static final class Decision implements WriteResult.Handler {
     private Outcome outcome = Outcome.UNDECIDED;
 
@@ -267,7 +267,7 @@ public final class Coordinator {
 
   /**
    * Sends a commit decision to the other shards, and repeats it until each has committed its part.
-   * A later tick forgets the decision, so that one record can forget many decisions.
+   * The logged decision is deleted at a later tick, so that one record can delete many decisions.
    */
   private void end(TransactionId id, List<Integer> others) {
     Ending ending = new Ending(others);

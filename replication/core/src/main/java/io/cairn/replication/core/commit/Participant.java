@@ -30,7 +30,8 @@ public final class Participant {
   /**
    * Commits or aborts a part. Does nothing if the part has already ended.
    *
-   * @param done runs once the end is committed; never runs if this node cannot end the part now
+   * @param done runs once the operation that ends the part is committed; never runs if this node
+   *     cannot end the part now
    */
   public void end(TransactionId id, boolean commit, Runnable done) {
     OpenTransactions transactions = node.transactions();

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the epoch of the record before the offset; 0 at the start of the log
  * @param offset the feed has every change below it
- * @param copyFrom null if the feed has all of its keys. Otherwise the feed is still copying the
- *     store, and has copied the keys below this key.
+ * @param copyFrom null if the feed has nothing left to copy. Otherwise the feed is still copying
+ *     the store, and has copied the keys below this key.
  * @param isBehindDivision true if the shard was divided at the offset, and the feed has a separate
  *     position for the keys that moved to the new shard. False if that was not checked yet.
  */
@@ -54,7 +54,7 @@ public record FeedPosition(
     AHEAD,
     /** The log no longer has the next change. */
     TRIMMED,
-    /** The feed has changes that an operator gave up when a leader was forced. */
+    /** The feed has changes that were lost when an operator forced a leader. */
     DIVERGED,
     /**
      * The shard was divided at this position, and some of the keys belong to another shard from

@@ -20,7 +20,7 @@ public interface FeedSource {
   /** See {@link ReplicaLog#read}. */
   ReplicaLog.Reader read(long fromOffset);
 
-  /** Opens a snapshot of the store, with the entries of a range that is not empty. */
+  /** Opens a snapshot of the store, limited to a key range. The range must not be empty. */
   Copy copy(KeySelection.Range range);
 
   /** Entries of a snapshot of the store, in key order. For one thread. */

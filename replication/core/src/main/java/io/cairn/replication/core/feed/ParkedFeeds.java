@@ -97,7 +97,7 @@ public final class ParkedFeeds {
         && byteAt(start, length) == byteAt(end, length)) {
       length++;
     }
-    // The end of a prefix is the prefix with its last byte raised by one.
+    // The range of all keys with a prefix ends at that prefix with its last byte raised by one.
     if (length == end.length() - 1
         && length < start.length()
         && byteAt(start, length) + 1 == byteAt(end, length)) {
@@ -235,7 +235,9 @@ public final class ParkedFeeds {
     }
   }
 
-  /** Unparks a feed. It continues with the record that is being compared. */
+  /**
+   * Unparks a feed. It continues with the record that {@link #advance} is reading or reads next.
+   */
   private void unpark(ShardFeed feed) {
     feed.skipTo(epoch, offset);
     feed.parked = false;

@@ -70,7 +70,7 @@ public final class ShardFeed {
   /** Set by {@link ParkedFeeds} only. */
   boolean parked;
 
-  /** The replica whose log continues this feed; null before that is checked. */
+  /** The replica whose log was found to match this feed's position; null before that check. */
   private @Nullable FeedSource source;
 
   private @Nullable Obstacle obstacle;

@@ -10,7 +10,7 @@ import java.util.List;
  * find where their logs diverge (KIP-101, KIP-279).
  *
  * <p>An epoch lasts until the next one starts, the last one until the log end. If records before
- * the log start were deleted, the first entry is the epoch of the last one among them.
+ * the log start were deleted, the first entry is the epoch of the last deleted record.
  */
 public final class EpochHistory {
   private final List<EpochStart> entries;

@@ -27,7 +27,10 @@ public final class KeptRecords {
     startOffset = offset;
   }
 
-  /** Keeps the next record, and drops those before the window and those beyond the limit. */
+  /**
+   * Keeps the next record. Drops the oldest records while they lie before the retry window or the
+   * total size exceeds the limit.
+   */
   public void add(LogRecord record, long windowStartOffset) {
     lengths.add(record.endOffset() - 1, record.lengthBytes());
     bytes += record.lengthBytes();

@@ -59,9 +59,9 @@ public interface ReplicaLog extends AutoCloseable {
   record EpochStart(long epoch, long startOffset) {}
 
   /**
-   * Appends a record. It must begin at {@link #endOffset}, have {@link #lastRecordCrc} as previous
-   * CRC, and its epoch must be at least 1 and {@link #lastEpoch}. Readers see it at once. It is
-   * durable after the next {@link #force}.
+   * Appends a record. It must begin at {@link #endOffset} and have {@link #lastRecordCrc} as
+   * previous CRC. Its epoch must be at least 1, and not below {@link #lastEpoch}. Readers see it at
+   * once. It is durable after the next {@link #force}.
    *
    * @throws LogFullException if the disk has no space for it
    */
@@ -80,10 +80,10 @@ public interface ReplicaLog extends AutoCloseable {
 
   /**
    * Cuts off everything from this offset on, which must be the base offset of a record or the log
-   * end. The cut is durable when the method returns. After a crash before that, the log is cut
-   * there or not at all.
+   * end. The cut is durable when the method returns. After a crash before that, the log is either
+   * cut at this offset or not cut at all.
    *
-   * @throws LogFullException if the disk has no space to note the cut
+   * @throws LogFullException if the disk has no space to record the cut
    */
   void truncate(long endOffset);
 

@@ -217,7 +217,9 @@ public final class RetryWindow {
     table[gap] = FREE;
   }
 
-  /** Returns the position in the ring. The offset may be the end if the ring is not full. */
+  /**
+   * Returns the position in the ring. The offset may be {@link #endOffset} if the ring is not full.
+   */
   private int position(long offset) {
     long position = startPosition + (offset - startOffset);
     return (int) (position < size ? position : position - size);

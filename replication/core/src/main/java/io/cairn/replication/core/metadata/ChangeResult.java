@@ -58,7 +58,7 @@ public sealed interface ChangeResult {
     NODE_RUNS,
     /** The node has data that this cluster has never known. */
     UNKNOWN_DATA,
-    /** The process does not know the cluster's feature level. */
+    /** The process's release does not support the cluster's feature level. */
     OTHER_LEVEL,
     /** The feature level cannot rise yet. */
     UPGRADE_PENDING,

@@ -124,7 +124,7 @@ public record ClusterMetadata(
     return KeySelection.of(List.of(new KeySelection.Range(shard.start(), endOf(shard))));
   }
 
-  /** Returns the number of the next shard. No number is given twice. */
+  /** Returns the number that the next new shard gets. Numbers are never reused. */
   public int nextNumber() {
     return Math.max(former.numbers(), shards.isEmpty() ? 0 : shards.lastKey() + 1);
   }
@@ -206,7 +206,7 @@ public record ClusterMetadata(
   /**
    * A shard got keys, or gave some away.
    *
-   * @param time orders the changes of a shard
+   * @param time sort key that orders the changes of a shard, derived from the epoch
    */
   private record KeyChange(long time, boolean got, KeySelection keys) {}
 
@@ -317,7 +317,7 @@ public record ClusterMetadata(
         && former.equals(other.former);
   }
 
-  /** True if this version and the other one are the same for a replica of the shard. */
+  /** True if the two versions of the metadata differ in nothing that concerns this shard. */
   public boolean isSameFor(int shard, ClusterMetadata other) {
     return level == other.level
         && settings.equals(other.settings)

@@ -20,7 +20,9 @@ public enum ClusterSetting {
     }
   },
 
-  /** How long a leader may answer STRONG reads without asking; see {@link ReadLease}. */
+  /**
+   * How long a leader may answer STRONG reads without asking the followers; see {@link ReadLease}.
+   */
   READ_LEASE(2, "read-lease", Unit.MILLIS, ReadLease.MAX_MILLIS) {
     @Override
     public String sentence(int value) {

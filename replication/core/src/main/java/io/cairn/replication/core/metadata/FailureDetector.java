@@ -27,7 +27,7 @@ public final class FailureDetector {
   /** How long to wait for in-sync replicas that are down, in multiples of the failure timeout. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
-  /** The number of failure timeouts for which other messages may replace heartbeats. */
+  /** How long other messages may replace heartbeats, in multiples of the failure timeout. */
   private static final int SIGN_TIMEOUTS = 5;
 
   private final int timeoutTicks;
@@ -156,9 +156,9 @@ public final class FailureDetector {
   }
 
   /**
-   * Returns the node that should stand for election at once, because all others have lost the
-   * controller. Only one node is chosen, because several candidates would split the vote. Works
-   * without ticks.
+   * Returns the node that should stand for election at once, because all other nodes have reported
+   * that the controller may have failed. Only one node is chosen, because several candidates would
+   * split the vote. Works without ticks.
    *
    * @param controller the controller, or {@link NodeMetadata#NONE}
    * @param members the members of the metadata quorum
@@ -183,8 +183,8 @@ public final class FailureDetector {
   }
 
   /**
-   * Ticks have passed. Returns the changes to propose now. A change without effect is returned
-   * again after a while.
+   * Ticks have passed. Returns the changes to propose now. A change that has not taken effect is
+   * returned again after a while.
    *
    * <p>If many ticks have passed at once, this process itself was paused. It cannot know who was
    * silent, so the timeouts of all processes restart.
@@ -283,7 +283,7 @@ public final class FailureDetector {
     private NodeMetadata node;
     private long heardAt;
 
-    /** The ticks with other messages since the last heartbeat. */
+    /** The number of ticks since the last heartbeat in which another message arrived. */
     private int signsOfLife;
 
     /** The nodes that gave a hint since the last heartbeat. */

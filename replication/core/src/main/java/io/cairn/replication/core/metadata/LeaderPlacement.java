@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderPlacement {
   /**
-   * The maximum number of leader transfers at a time. Each move makes every replica begin a new
-   * file.
+   * The maximum number of leader transfers at a time. Each transfer makes every replica of the
+   * shard begin a new log file.
    */
   private static final int MAX_TRANSFERS = 8;
 

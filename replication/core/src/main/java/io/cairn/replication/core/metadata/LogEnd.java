@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * The last known end of a replica's durable log. It decides which of several replicas should lead.
- * Each of them is eligible, so the end is allowed to be out of date or missing.
+ * Any of them can safely lead, so the log end may be out of date or missing.
  *
  * @param lastEpoch the epoch of the log's last record
  */

@@ -23,7 +23,7 @@ public sealed interface MergeChange extends MetadataChange {
   }
 
   /**
-   * Asks the leader of a shard to copy its keys to a neighbour, and to end it.
+   * Asks the leader of a shard to copy its keys to a neighbour, and then to end the shard.
    *
    * @param plan null to take back an earlier plan
    */
@@ -65,8 +65,8 @@ public sealed interface MergeChange extends MetadataChange {
   }
 
   /**
-   * Ends a shard, as it was planned. The neighbour has its keys from its next epoch on. This is a
-   * compare-and-set on epoch and version.
+   * Ends a shard, as it was planned. The neighbour owns the shard's keys from the neighbour's next
+   * epoch on. This is a compare-and-set on epoch and version.
    *
    * <p>The versions of a key are offsets, and must not fall. So the plan is cancelled instead if
    * this shard's log is now longer than the neighbour's was at planning time. The plan is also

@@ -96,8 +96,9 @@ final class Merges {
   }
 
   /**
-   * True if a shard of this size is small for the node. If the merge causes the neighbour to be
-   * divided, both parts are far from small. So merges and divisions do not alternate endlessly.
+   * True if a shard of this size is small compared with the node's split size, and fits on its
+   * disk. If the merge causes the neighbour to be divided, both parts are far from small. So merges
+   * and divisions do not alternate endlessly.
    */
   private boolean fits(long bytes, int nodeId) {
     Placement.Disk disk = facts.disks().get(nodeId);

@@ -54,7 +54,10 @@ public final class Placement {
   public record Disk(long totalBytes, long freeBytes) {
     private static final long MOST_SHARD_BYTES = 8L << 30;
 
-    /** The least number of shards on a full disk, so that some of them can move elsewhere. */
+    /**
+     * By default, a shard is divided before it exceeds the disk's size divided by this number. A
+     * full disk then has several shards, and some of them can move elsewhere.
+     */
     private static final int LEAST_SHARDS = 16;
 
     /** True if the disk is so full that no replica moves here for balance. */
@@ -257,7 +260,7 @@ public final class Placement {
 
   // Too many replicas, zones, full disks
 
-  /** Removes replicas only if an operator has said how many there should be. */
+  /** Removes surplus replicas, but only if an operator has set the replication factor. */
   private void shrink() {
     if (metadata.settings().get(ClusterSetting.REPLICATION_FACTOR) == 0) {
       return;

@@ -4,8 +4,9 @@ import io.cairn.replication.core.Invariant;
 
 /**
  * The time for which a leader may answer STRONG reads without asking the followers. It counts from
- * the start of the last round that every electable replica has acknowledged. In return, a new
- * leader confirms nothing until the leases of earlier leaders have expired.
+ * the start of the last round of leadership confirmation that every electable replica has
+ * acknowledged. In return, a new leader confirms nothing until the leases of earlier leaders have
+ * expired.
  *
  * <p>See Gray and Cheriton, Leases (1989), and Ongaro, Consensus: Bridging Theory and Practice,
  * 6.4.1.
@@ -42,7 +43,8 @@ public record ReadLease(int millis, int longestMillis) {
   }
 
   /**
-   * Returns how long a new leader waits by its own clock, which may be faster than the old one's.
+   * Returns how long a new leader waits by its own clock, which may be faster than the old
+   * leader's.
    */
   public long waitNanos() {
     return waitNanos(longestMillis);

@@ -23,10 +23,10 @@ final class ReplicaLayout {
   /** Nodes that get a replica now. */
   private final Set<Integer> receiving = new TreeSet<>();
 
-  /** Nodes that lose a replica when its new copy is in sync. */
+  /** Nodes that will lose a replica once its replacement is in sync. */
   private final Set<Integer> giving = new TreeSet<>();
 
-  /** By node, the data that it holds or gets; see {@link #MIN_WEIGHT}. */
+  /** The bytes that each node holds or is receiving; see {@link #MIN_WEIGHT}. */
   private final Map<Integer, Long> weights = new TreeMap<>();
 
   ReplicaLayout(ClusterMetadata metadata, Facts facts) {
@@ -101,7 +101,10 @@ final class ReplicaLayout {
         .orElse(null);
   }
 
-  /** Returns why a node cannot get a replica; empty if it has one, and null if it can. */
+  /**
+   * Returns why a node cannot get a replica; empty if it already holds or copies the shard, and
+   * null if it can get one.
+   */
   @Nullable String obstacleOrNull(ShardMetadata shard, NodeMetadata node, double maxFill) {
     if (shard.involves(node.nodeId())) {
       return "";

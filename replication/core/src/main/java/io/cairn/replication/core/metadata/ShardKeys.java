@@ -26,12 +26,12 @@ public record ShardKeys(
   public static final ShardKeys ALL = from(Key.EMPTY);
 
   /**
-   * The place where a new shard begins. Up to there, its log and that of the shard from which it
-   * was divided are the same.
+   * The place in the log where a new shard begins. Up to there, its log and that of the shard from
+   * which it was divided are the same.
    *
-   * @param shard the other shard
+   * @param shard the shard from which it was divided
    * @param epoch the epoch of the last record that both have
-   * @param endOffset everything below it is in both, and committed
+   * @param endOffset everything below it is in both logs, and committed
    * @param crc the CRC of that last record
    */
   public record Origin(int shard, long epoch, long endOffset, int crc) {

@@ -96,7 +96,7 @@ public record ShardMetadata(
     return leader != NodeMetadata.NONE;
   }
 
-  /** Returns the in-sync replica on a node, with any disk, or null. */
+  /** Returns the in-sync replica on a node, whatever its store id, or null. */
   public @Nullable IsrMember memberOrNull(int nodeId) {
     for (IsrMember member : isr) {
       if (member.nodeId() == nodeId) {

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.NavigableMap;
 
 /**
- * Encodes an operation, the effect of one request. All decisions are made before: a conditional
- * put, for example, becomes a put or nothing.
+ * Encodes an operation, the effect of one request. Nothing is left to decide: a conditional put,
+ * for example, becomes a put or nothing.
  *
  * <p>The node that gets the request encodes the operation once. From there on its bytes are copied,
  * into the log record too.
@@ -364,7 +364,7 @@ public final class Operation {
     return (long) operation.length + MEMORY_OVERHEAD_BYTES;
   }
 
-  /** Returns how much memory {@link #expire} takes for a key. */
+  /** Returns how much memory the operation that {@link #expire} makes for this key takes. */
   public static long expireBytes(Key key) {
     return 10L + key.length() + MEMORY_OVERHEAD_BYTES;
   }

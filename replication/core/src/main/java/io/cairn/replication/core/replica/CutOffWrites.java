@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes that were cut off from this replica's log, and that it will offer to the leader: the
- * newest one of each key. They survive a change of role, but not a restart.
+ * newest write of each key. They survive a change of role, but not a restart.
  *
  * <p>They take at most {@link ReplicaOptions#maxUnappliedBytes}. Writes beyond that are not
  * offered.

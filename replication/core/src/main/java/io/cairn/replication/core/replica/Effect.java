@@ -106,7 +106,8 @@ public sealed interface Effect {
   }
 
   /**
-   * The leader has answered the offer of what was cut off. Report the result to the operator.
+   * The leader has answered the offer of the writes that were cut off from this replica's log.
+   * Report the result to the operator.
    *
    * @param placed writes that are now committed as writes of the leader
    * @param superseded writes whose keys have a newer value
@@ -123,9 +124,9 @@ public sealed interface Effect {
   }
 
   /**
-   * Read records from this offset on, at least one and as many as fit into the bytes, and report
-   * {@link Input.LogRead}. Not urgent. There is at most one such read at a time for each peer, and
-   * one for the replica itself.
+   * Read records from this offset on, at least one and as many as fit into {@code maxBytes}, and
+   * report {@link Input.LogRead}. Not urgent. There is at most one such read at a time for each
+   * peer, and one for the replica itself.
    */
   record ReadLog(ProcessId to, long fromOffset, int maxBytes) implements Effect {
     @Override
@@ -165,11 +166,11 @@ public sealed interface Effect {
   }
 
   /**
-   * Read the first keys of the range from the store, at least one and as many as fit into the
-   * bytes, and report {@link Input.KeysRead}. Not urgent. If the store cannot be read, report
+   * Read the first keys of the range from the store, at least one and as many as fit into {@code
+   * maxBytes}, and report {@link Input.KeysRead}. Not urgent. If the store cannot be read, report
    * nothing.
    *
-   * @param plan the merge that they are for
+   * @param plan the merge for which the keys are copied
    */
   record ReadKeys(ShardKeys.MergePlan plan, KeySelection.Range range, int maxBytes)
       implements Effect {
@@ -179,7 +180,7 @@ public sealed interface Effect {
     }
   }
 
-  /** Propose the change of the metadata. The replica sees the result in the metadata. */
+  /** Propose new in-sync replicas. The replica sees the result in the metadata. */
   record ProposeIsr(IsrChange.AlterIsr change) implements Effect {
     @Override
     public void handTo(Handler handler) {
@@ -187,7 +188,9 @@ public sealed interface Effect {
     }
   }
 
-  /** Propose the change of the metadata. It is repeated until this replica no longer leads. */
+  /**
+   * Propose that this leader resigns. The effect is repeated until this replica no longer leads.
+   */
   record Resign(IsrChange.Resign change) implements Effect {
     @Override
     public void handTo(Handler handler) {

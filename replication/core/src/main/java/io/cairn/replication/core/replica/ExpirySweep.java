@@ -44,12 +44,12 @@ public final class ExpirySweep {
     /**
      * A batch is done.
      *
-     * @param lateMillis how late its first key was; 0 if nothing else is due
+     * @param lateMillis how long the batch's first key was overdue; 0 if no further batch is due
      */
     void onBatch(int expired, long lateMillis);
   }
 
-  /** The number of handled deadlines after which a mark lets the stores delete them. */
+  /** After this many handled deadlines a mark is due, so that the stores can drop them. */
   private static final int MARK_DEADLINES = 100_000;
 
   private final Node node;

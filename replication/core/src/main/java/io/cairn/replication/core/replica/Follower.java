@@ -54,7 +54,7 @@ final class Follower {
   /** True if records were dropped because the store is far behind or the disk is full. */
   private boolean turnedAway;
 
-  /** How long to wait for an answer to a Join. Grows, because the connection may be that slow. */
+  /** How long to wait for an answer to a Join. Grows, in case the connection is slow. */
   private int answerTicks = 1;
 
   /**
@@ -187,7 +187,7 @@ final class Follower {
       rebuild("the leader has already deleted the records that come next", effects);
       return;
     }
-    // A log with a record of the forced epoch has already lost what the operator gave up.
+    // A log that has reached forcedEpoch no longer has the records that the operator gave up.
     if (answer.commonEndOffset() < status.highWatermark() && forcedEpoch > log.lastEpoch()) {
       rebuild("an operator has forced a leader that lacks committed records of this log", effects);
       return;

@@ -56,7 +56,7 @@ final class FollowerProgress {
   /** The first offset that was not sent yet. */
   private long nextOffset;
 
-  /** Lengths of the records that were sent and not acknowledged, by their last offsets. */
+  /** The size in bytes of each record that was sent and not acknowledged, by its last offset. */
   private OffsetQueue<Integer> inFlight = new OffsetQueue<>();
 
   private long inFlightBytes;
@@ -156,7 +156,7 @@ final class FollowerProgress {
     metadataVersion = join.metadataVersion();
     reopened = join.reopened();
     if (process == null || !process.equals(from)) {
-      // What another process had acknowledged may not be on the disk of this one.
+      // Records that the node's previous process acknowledged may not be on the new one's disk.
       ackedOffset = 0;
       ackedRound = 0;
       heardNanos = 0;
@@ -174,8 +174,8 @@ final class FollowerProgress {
   }
 
   /**
-   * True if the follower knew that it had been added when it joined. Then it cannot have deleted
-   * the log that it reported.
+   * True if the follower already knew, when it joined, that it had been added to the shard. Then it
+   * cannot have deleted the log that it reported.
    */
   boolean hasJoinedSince(PendingMembership added) {
     return metadataVersion >= added.sinceVersion();
@@ -246,7 +246,7 @@ final class FollowerProgress {
     return nextOffset;
   }
 
-  /** True if records have to be read from the log for it now. */
+  /** True if records have to be read from the log for the follower now. */
   boolean needsRead(long logEndOffset) {
     return joined
         && readingFromOffset == NOT_READING

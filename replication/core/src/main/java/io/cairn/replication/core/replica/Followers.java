@@ -74,7 +74,7 @@ final class Followers {
 
   // What they have
 
-  /** Returns the offset below which all other members have acknowledged the log as durable. */
+  /** Returns the offset below which all other ISR members have acknowledged the log as durable. */
   long ackedOffset(List<IsrMember> members) {
     long offset = Long.MAX_VALUE;
     for (IsrMember member : members) {
@@ -86,7 +86,7 @@ final class Followers {
     return offset;
   }
 
-  /** Returns the newest round that all other members have acknowledged. */
+  /** Returns the newest round that all other ISR members have acknowledged. */
   long ackedRound(List<IsrMember> members) {
     long acked = round;
     for (IsrMember member : members) {
@@ -255,7 +255,7 @@ final class Followers {
     return begins;
   }
 
-  /** True if a follower has caught up, and now has to show that it keeps up. */
+  /** True if a follower outside the ISR has caught up, and now has to show that it keeps up. */
   private boolean isAnyComingBack(List<IsrMember> inSync) {
     for (FollowerProgress follower : byNode.values()) {
       if (follower.isJoined()

@@ -72,8 +72,8 @@ final class GatheredOperations {
   /**
    * Returns the state of a key after these operations, or null if they do not change it.
    *
-   * @param firstOffset of the first operation
-   * @param nowMillis the time that the operations will have
+   * @param firstOffset the offset of the first operation
+   * @param nowMillis the timestamp that their record will get
    */
   PendingTail.@Nullable Entry newestOrNull(Key key, long firstOffset, long nowMillis) {
     if (operations.isEmpty()) {

@@ -28,7 +28,7 @@ final class InSyncReplicas {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
-  /** How long a follower may take for the first record of the epoch. */
+  /** How long a follower may take to acknowledge the first record of the epoch. */
   private final int openingTicks;
 
   private ShardMetadata agreed;
@@ -79,7 +79,8 @@ final class InSyncReplicas {
   }
 
   /**
-   * Returns the change to propose now, or null. From here on its members are in the maximal ISR.
+   * Returns the change to propose now, or null. From now on, the members that it proposes are in
+   * the maximal ISR.
    *
    * @param mayAdmit false if no replica may enter the ISR
    */
@@ -161,8 +162,8 @@ final class InSyncReplicas {
   }
 
   /**
-   * True if the follower still has extra time for the first record of the epoch. That record needs
-   * a new file, and hundreds of other shards may need one at the same time.
+   * True if the follower still has extra time to acknowledge the first record of the epoch. That
+   * record needs a new file, and hundreds of other shards may need one at the same time.
    */
   private boolean mayStillOpen(FollowerProgress follower) {
     return context.status().role() == ReplicaStatus.Role.OPENING_EPOCH

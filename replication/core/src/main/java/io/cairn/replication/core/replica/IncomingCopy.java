@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the keys of a neighbour that is being merged into the log of this leader, one slice at a
- * time. They lie outside of the shard's range, so nobody sees them. The next epoch keeps them if
- * the merge was agreed, and drops them if not.
+ * Receives the keys of a neighbour that is being merged, and writes them to this leader's log, one
+ * slice at a time. They lie outside of the shard's range, so nobody sees them. The next epoch keeps
+ * them if the merge was agreed, and drops them if not.
  */
 final class IncomingCopy {
 

@@ -41,7 +41,7 @@ final class IncomingOffer {
   /** The log has to be read up to here. */
   private long readEndOffset;
 
-  /** The writes that were written again, by their offsets in the offer; null before that. */
+  /** The offsets, as in the offer, of the writes that were written again; null until they are. */
   private @Nullable List<Long> placed;
 
   /** The end of the placed writes in this log. */
@@ -81,7 +81,7 @@ final class IncomingOffer {
     return from != null;
   }
 
-  /** An accepted operation is newer than the offered writes of its keys. */
+  /** Drops the offered writes to the keys of a newly accepted operation, because it is newer. */
   void onAccepted(byte[] operation) {
     if (!open.isEmpty() && placed == null) {
       Operation.removeChanged(open, operation);
@@ -139,7 +139,10 @@ final class IncomingOffer {
     writes.maybeAppend(effects);
   }
 
-  /** Answers once the placed writes are committed. Then the other replica may forget its own. */
+  /**
+   * Answers the offer once the writes that were written again are committed. Then the offering
+   * replica may forget its copies.
+   */
   void maybeAnswer(Consumer<Effect> effects) {
     List<Long> offsets = placed;
     if (offsets != null && from != null && context.status().highWatermark() >= placedEndOffset) {

@@ -13,7 +13,7 @@ public sealed interface Input {
 
   /**
    * The next record of the log, which is durable. Only for a replica that recovers. The first such
-   * record contains {@link Replica#recoverFromOffset}. That may be below the applied offset,
+   * record contains {@link Replica#recoverFromOffset}. That offset may be below the applied offset,
    * because the records also fill the retry window.
    */
   record Recovered(LogRecord record) implements Input {}
@@ -36,14 +36,16 @@ public sealed interface Input {
    */
   record Propose(List<Proposal> proposals, long nowMillis, long nowNanos) implements Input {}
 
-  /** Reads that must wait. They share one round of questions to the other replicas. */
+  /**
+   * Reads that must wait. They share one round, in which the leader asks whether it still leads.
+   */
   record Read(List<ReadBarrier> barriers) implements Input {}
 
   /**
    * Everything below the durable end is on this replica's disk.
    *
-   * @param cuts how many {@link Effect.CutLog} had been carried out by then. An end from before a
-   *     cut says nothing about the log after it.
+   * @param cuts how many {@link Effect.CutLog} had been carried out by then. A durable end from
+   *     before a cut says nothing about the log after it.
    * @param logStartOffset the first offset that the log still has
    */
   record LogDurable(int cuts, long durableEndOffset, long logStartOffset) implements Input {}

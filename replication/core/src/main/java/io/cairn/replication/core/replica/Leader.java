@@ -136,9 +136,9 @@ final class Leader {
   }
 
   /**
-   * Proposes a change of the in-sync replicas if one is due. Admits no replica before this leader
-   * may confirm: the newcomer could lead next, and has promised nothing to an earlier leader that
-   * may still read by its lease.
+   * Proposes a change of the in-sync replicas if one is due. Admits no replica until {@link
+   * LeaderWrites#mayConfirm} is true: the newcomer could lead next, and has promised nothing to an
+   * earlier leader that may still read by its lease.
    */
   private void maybePropose(Consumer<Effect> effects) {
     IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, writes.mayConfirm());
@@ -263,8 +263,8 @@ final class Leader {
   }
 
   /**
-   * True if the follower does not know yet that it was added. It may have held the shard before,
-   * and be about to delete what it has.
+   * True if the follower does not know yet that it was added to the shard. It may have held the
+   * shard before, and be about to delete what it has.
    */
   private boolean isAddedAfter(ProcessId from, PeerMessage.Join join) {
     PendingMembership pending = isr.agreed().pending();
@@ -299,7 +299,10 @@ final class Leader {
     return isr.agreed().isr().contains(process.member());
   }
 
-  /** True if an operator has forced a leader since, and so gave up what the follower has. */
+  /**
+   * True if an operator has forced a leader after the last epoch in the follower's log, and so gave
+   * up the records that only the follower has.
+   */
   private boolean isForcedAfter(PeerMessage.Join join) {
     List<EpochStart> history = join.history();
     long lastEpoch = history.isEmpty() ? 0 : history.get(history.size() - 1).epoch();
@@ -403,7 +406,7 @@ final class Leader {
 
   // The end
 
-  /** Answers all requests that wait. Another replica leads now, or this one has failed. */
+  /** Answers all waiting requests. Called when another replica leads, or this one has failed. */
   void end(
       WriteResult.UnknownReason unknown, WriteResult.Refusal refusal, Consumer<Effect> effects) {
     status.leadsAlone(false);

@@ -32,7 +32,7 @@ final class LeaderReads {
   /** A round that began with a tick. */
   private record TimedRound(long number, long startNanos) {}
 
-  /** A read that waits until these transactions have ended here. */
+  /** A read that waits until these transactions have ended in this shard. */
   private record Locked(Set<TransactionId> writers, ReadBarrier barrier) {}
 
   private final ReplicaStatus status;
@@ -46,8 +46,8 @@ final class LeaderReads {
   private final WaitingRequests waiting;
 
   /**
-   * Rounds from which a lease may count, oldest first. Among those that are acknowledged, only the
-   * newest is kept.
+   * The rounds from whose start a lease may be measured, oldest first. Among those that are
+   * acknowledged, only the newest is kept.
    */
   private final Deque<TimedRound> rounds = new ArrayDeque<>();
 
@@ -182,7 +182,8 @@ final class LeaderReads {
   }
 
   /**
-   * With a lease, each tick begins a round while the shard is in use.
+   * Notes when a round has begun, for the lease and for freshness. With a lease, each tick begins a
+   * round while the shard is in use.
    *
    * @param roundBegins true if this tick has begun a round
    */
@@ -209,9 +210,9 @@ final class LeaderReads {
   }
 
   /**
-   * Updates the freshness once its round is confirmed. No other node led before that round, so
-   * everything committed before it is below the high watermark. In a new epoch this holds only once
-   * the epoch's first record is committed.
+   * Records how fresh the data is, once {@link #freshnessRound} is confirmed. No other node led
+   * before that round, so everything committed before it is below the high watermark. In a new
+   * epoch this holds only once the epoch's first record is committed.
    */
   private void maybeTellFreshness() {
     TimedRound asked = freshnessRound;

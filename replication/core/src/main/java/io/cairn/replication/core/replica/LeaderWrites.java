@@ -182,8 +182,8 @@ final class LeaderWrites {
   }
 
   /**
-   * True if the write has to wait, because the shard is about to give keys away. The end of a
-   * prepared transaction does not pause, because the division or merge waits for it.
+   * True if the write has to wait, because the shard is about to give keys away. The operation that
+   * ends a prepared transaction is not paused, because the division or merge waits for it.
    */
   private boolean mustPause(Proposal proposal) {
     return sealed || (paused && !Operation.isSystemDelete(proposal.operation()));
@@ -192,7 +192,7 @@ final class LeaderWrites {
   /**
    * Pauses new writes, or resumes the paused ones.
    *
-   * @param seal true if nothing may be accepted, not even the end of a transaction
+   * @param seal true if nothing may be accepted, not even an operation that ends a transaction
    */
   void pause(boolean wanted, boolean seal, Consumer<Effect> effects) {
     boolean goesOn = paused && !wanted;
@@ -314,10 +314,10 @@ final class LeaderWrites {
   }
 
   /**
-   * Logs that the write never happens. An earlier attempt may still be on its way, and would find
-   * its condition met if the key changes meanwhile.
+   * Logs a no-op with the write's id, so that no attempt of the write is ever applied. An earlier
+   * attempt may still be on its way, and would find its condition met if the key changes meanwhile.
    *
-   * @return the offset; the answer is final when that is committed
+   * @return the offset of the no-op; the answer is final once that is committed
    */
   private long excludeEarlierAttempts(Proposal proposal) {
     long offset = nextOffset();
@@ -461,7 +461,7 @@ final class LeaderWrites {
   }
 
   /**
-   * Accepts an offered write under its old write id, so that a client that tries it again finds it.
+   * Accepts an offered write under its old write id, so that a client's retry is recognised.
    *
    * @param offered is not modified, because this replica may have to offer it again
    * @return its offset
@@ -472,7 +472,7 @@ final class LeaderWrites {
 
   // Records
 
-  /** Makes records of the gathered operations, unless the log is busy with enough of them. */
+  /** Makes records of the gathered operations, unless too many records are not durable yet. */
   void maybeAppend(Consumer<Effect> effects) {
     while (gathered.count() > 0 && log.unsyncedRecords() < options.maxUnsyncedRecords()) {
       append(

@@ -39,7 +39,7 @@ final class LogState {
   /** Not handed to the store yet. */
   private final OffsetQueue<LogRecord> uncommitted = new OffsetQueue<>();
 
-  /** Not in the store yet; {@link #unappliedBytes} is their memory. */
+  /** The records that are not in the store yet; {@link #unappliedBytes} is their memory. */
   private final OffsetQueue<LogRecord> unapplied = new OffsetQueue<>();
 
   private final KeptRecords kept;
@@ -119,7 +119,8 @@ final class LogState {
   // Recovery
 
   /**
-   * Takes the retry window of the shard from which this one was divided, if both logs are the same.
+   * Takes the retry window of the shard from which this one was divided, if both windows end at the
+   * same offset.
    */
   void maybeTake(RetryWindow other) {
     if (other.endOffset() == retryWindow.endOffset()) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * result.
  */
 public final class Look {
-  /** A range that was read before more operations than this counts as changed. */
+  /** A range counts as changed if more operations than this were logged since it was read. */
   private static final long MAX_COMPARED = 1_000_000;
 
   private final long epoch;

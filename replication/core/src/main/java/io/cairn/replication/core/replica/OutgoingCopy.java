@@ -56,7 +56,7 @@ final class OutgoingCopy {
     return plan;
   }
 
-  /** True if the neighbour has committed all keys, as they are at the end of the log. */
+  /** True if the neighbour has committed all keys, and no write has made the copy invalid. */
   boolean isComplete() {
     return rest == null && !hasFailed();
   }

@@ -172,8 +172,8 @@ public final class PendingTail {
 
   /**
    * Removes what is cut off from the log, and so restores older operations on the same keys. During
-   * the cut a reader may see entries and ranges that do not fit together. That does no harm: it is
-   * an older state of a log that was never committed.
+   * the cut a reader may see entries and ranges that do not fit together. That does no harm: the
+   * reader sees an older state of the log, which was never committed.
    */
   void cut(long endOffset) {
     List<LogRecord> kept = new ArrayList<>(records);

@@ -22,8 +22,8 @@ final class Recovery {
   }
 
   /**
-   * Returns the offset to begin with. From there on, the log has all that the store lacks and the
-   * retry window needs.
+   * Returns the offset at which recovery begins. From there on, the log has all that the store
+   * lacks and the retry window needs.
    */
   long fromOffset(long retryWindowOperations) {
     long windowStart = start.logEndOffset() - retryWindowOperations;

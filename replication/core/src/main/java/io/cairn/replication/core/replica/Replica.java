@@ -91,7 +91,7 @@ public final class Replica {
 
   /**
    * True if somebody waits until the records of {@link Effect.Apply} are in the store. Otherwise
-   * the records may gather, up to half of {@link ReplicaOptions#maxUnappliedBytes}. Beyond that
+   * unapplied records may pile up, to half of {@link ReplicaOptions#maxUnappliedBytes}. Beyond that
    * STRONG writes wait for the store.
    */
   public boolean waitsForStore() {
@@ -265,7 +265,9 @@ public final class Replica {
     status.holdsShard(false);
   }
 
-  /** False if the shard was divided from another one and its data has yet to come here. */
+  /**
+   * False if the shard was divided from another one and its data has not reached this replica yet.
+   */
   private boolean hasBegun(ShardMetadata agreed) {
     ShardKeys.Origin origin = agreed.keys().origin();
     return origin == null || status.logEndOffset() >= origin.endOffset();

@@ -76,9 +76,9 @@ public final class ReplicaStatus {
 
   /**
    * The time of the last tick: keys that expire by then are due. The leader's store can list them
-   * once it has everything below the offset, because no later write expires so early.
+   * once it has everything below {@code endOffset}, because no later write expires so early.
    *
-   * @param epoch in which this replica leads
+   * @param epoch the epoch in which this replica leads
    * @param millis on the {@link ShardClock}
    */
   public record Due(long epoch, long millis, long endOffset) {}
@@ -203,8 +203,8 @@ public final class ReplicaStatus {
   }
 
   /**
-   * True if the replica's data is at most this stale: it knows every write that was committed
-   * earlier. Call it before the read looks up its keys.
+   * True if the replica's data is fresh enough: it has every write that was committed more than
+   * {@code maxStalenessNanos} ago. Call it before the read looks up its keys.
    *
    * @param maxStalenessNanos how old the data may be
    * @param nowNanos now, on the clock of the ticks
@@ -214,7 +214,7 @@ public final class ReplicaStatus {
     return leadsAlone || (since != NEVER_FRESH && nowNanos - since <= maxStalenessNanos);
   }
 
-  /** True if it leads and fewer replicas are in sync than a STRONG write needs. */
+  /** True if this replica leads and fewer replicas are in sync than a STRONG write needs. */
   public boolean lacksInSync() {
     return lacksInSync;
   }

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 final class Reshaping {
 
   /**
-   * The time from the plan to the pause. The nodes flush their stores meanwhile, so that less is
-   * left to flush while calls wait.
+   * The ticks from the plan of a division or merge until writes are paused. The nodes flush their
+   * stores meanwhile, so that less is left to flush while calls wait.
    */
   private static final int NOTICE_TICKS = 20;
 
   private static final int PAUSE_TICKS = 10;
 
-  /** The wait before the next attempt, after a pause in which the shard did not come to rest. */
+  /** The wait before the next attempt, if the writes in flight did not finish during a pause. */
   private static final int AGAIN_TICKS = 40;
 
   private final ReplicaContext context;
@@ -56,14 +56,14 @@ final class Reshaping {
   }
 
   /**
-   * True from the first proposal on: it may be agreed at any time, so nothing at all may come into
-   * the log.
+   * True once the division or merge has been proposed. It may be agreed at any time, so nothing
+   * more may be appended to the log.
    */
   boolean isSealed() {
     return pausing && proposedVersion > 0;
   }
 
-  /** Begins the copy for a new plan, or ends the one for an old plan. */
+  /** Begins copying the keys for a new merge plan, or drops the copy for an old plan. */
   void onMetadata(ClusterMetadata metadata, ShardMetadata agreed) {
     MergePlan plan = agreed.keys().mergePlan();
     ShardMetadata heir = plan == null ? null : metadata.heirOrNull(plan);

@@ -44,7 +44,7 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
       LongSupplier clock) {
     boolean fresh =
         maxStalenessNanos == ANY_AGE || status.isFresh(maxStalenessNanos, clock.getAsLong());
-    // A log with a record of this epoch or a newer one has all that was committed before. Read the
+    // A log with a record of seenEpoch or later has all that earlier epochs committed. Read the
     // epoch first: while the log is cut and continued, its end falls before its epoch rises.
     if (status.logEpoch() < seenEpoch) {
       return null;

@@ -36,7 +36,7 @@ public final class ShardClock {
   private volatile long tickMillis;
   private Mark mark;
 
-  /** A leader's time that came after the last tick; 0 for none. */
+  /** The time that a leader has sent since the last tick; 0 for none. */
   private long heardMillis;
 
   ShardClock(Mark mark) {
@@ -53,7 +53,8 @@ public final class ShardClock {
   }
 
   /**
-   * Returns how long a key has left, in milliseconds: at least 1, even if it is late.
+   * Returns how long a key has left, in milliseconds: at least 1, even if its expiry time has
+   * passed.
    *
    * @param expiryMillis when it expires on this clock; 0 for never, which gives 0
    * @param nanos now, on the monotonic clock of this process

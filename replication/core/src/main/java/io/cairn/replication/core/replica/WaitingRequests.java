@@ -24,7 +24,10 @@ import java.util.function.Consumer;
  */
 final class WaitingRequests {
 
-  /** A request out of order. Those with equal offsets keep the order of their arrival. */
+  /**
+   * A request that arrived out of offset order. Requests with equal offsets keep the order of their
+   * arrival.
+   */
   private record Late<T>(long offset, long arrival, T item) {
     static final Comparator<Late<?>> ORDER =
         Comparator.<Late<?>>comparingLong(Late::offset).thenComparingLong(Late::arrival);
@@ -84,7 +87,10 @@ final class WaitingRequests {
     }
   }
 
-  /** Takes a read whose round is confirmed, or that needs none. */
+  /**
+   * Completes a read, or queues it until its offset is committed or applied. Its round must be
+   * confirmed, unless it needs none.
+   */
   void completeOrAddRead(long offset, ReadBarrier barrier, Consumer<Effect> effects) {
     boolean applied = barrier.kind() == ReadBarrier.Kind.APPLIED;
     if (offset < (applied ? status.appliedOffset() : status.highWatermark())) {
@@ -100,7 +106,7 @@ final class WaitingRequests {
     return unconfirmedReads.size() + committedReads.size() + appliedReads.size();
   }
 
-  /** Returns the memory of retries. First attempts are counted with their records. */
+  /** Returns the memory that waiting retries use. First attempts are counted with their records. */
   long retryBytes() {
     return retryBytes;
   }

@@ -111,11 +111,12 @@ public sealed interface WriteResult {
     NOT_ENOUGH_REPLICAS,
     /** A queue is full: try again later. */
     OVERLOADED,
-    /** The disk is nearly full: free space, or delete while the reserve lasts. */
+    /** The disk is nearly full: free some space, or delete while the reserve lasts. */
     DISK_FULL,
     /**
-     * The {@code seenOffset} does not fit the log: older than the retry window, in a first attempt,
-     * or beyond the log's end. Nothing was applied: ask for a new offset and send again.
+     * The {@code seenOffset} does not fit the log: it is beyond the log's end, or the write is a
+     * first attempt and the offset is older than the retry window. Nothing was applied: ask for a
+     * new offset and send again.
      */
     SEEN_OFFSET_TOO_OLD,
     /**

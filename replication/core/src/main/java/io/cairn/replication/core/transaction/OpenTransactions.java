@@ -37,7 +37,7 @@ public final class OpenTransactions {
   /** Takes back what an operation at this offset has changed. */
   private record Change(long offset, Runnable undo) {}
 
-  /** A part whose end is accepted, and perhaps not in the log yet. */
+  /** A part that an accepted operation ends. That operation may not be in the log yet. */
   private record Ended(long offset, TransactionId id, TransactionPart part) {}
 
   /** The parts that may still commit or abort. */
@@ -47,8 +47,8 @@ public final class OpenTransactions {
   private final Map<TransactionId, List<Integer>> decided = new ConcurrentSkipListMap<>();
 
   /**
-   * The parts that lock keys. A part holds its locks until its end is in the log, where readers see
-   * its writes.
+   * The parts that lock keys. A part holds its locks until the operation that ends it is in the
+   * log, where readers see its writes.
    */
   private final Map<TransactionId, TransactionPart> locking = new ConcurrentSkipListMap<>();
 
@@ -220,7 +220,10 @@ public final class OpenTransactions {
         || watching.values().stream().anyMatch(ranges -> ranges.overlaps(keys));
   }
 
-  /** Returns the memory for the writes of prepared parts, which must not be refused later. */
+  /**
+   * Returns the memory reserved for the writes of prepared parts. Those writes must not be refused
+   * later.
+   */
   public long preparedBytes() {
     return preparedBytes;
   }

@@ -197,7 +197,7 @@ class FeedProperties {
     }
   }
 
-  /** Returns false if the log no longer has what comes next. */
+  /** Returns false if the log no longer has the feed's next record. */
   private static boolean advance(
       Subscriber subscriber,
       int room,
@@ -223,8 +223,8 @@ class FeedProperties {
   }
 
   /**
-   * A feed ends where its shard gives up some of its keys, and another one continues with the rest.
-   * A feed without such keys notices nothing.
+   * A feed ends where its shard gives up some of its keys, and another feed continues with the
+   * rest. A feed that loses no keys notices nothing.
    */
   @Property(tries = 500)
   void aFeedEndsWhereItsShardIsDivided(@ForAll long seed) {

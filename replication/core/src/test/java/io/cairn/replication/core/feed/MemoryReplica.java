@@ -17,14 +17,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A replica with a log and a store in memory. A test decides when each of them moves on. */
+/** A replica with a log and a store in memory. A test decides when each of them advances. */
 final class MemoryReplica implements FeedSource {
 
   /** All records ever appended, including trimmed ones. */
   final List<LogRecord> records = new ArrayList<>();
 
   /**
-   * The states that were asked for, by offset. They stay true, because records are only appended.
+   * The cached results of {@link #stateAt}, by offset. They stay valid, because records are only
+   * appended.
    */
   private final Map<Long, NavigableMap<Key, Long>> states = new HashMap<>();
 

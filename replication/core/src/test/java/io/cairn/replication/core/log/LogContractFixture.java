@@ -9,7 +9,7 @@ import io.cairn.replication.core.record.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Opens the log of a contract, and makes records for it. */
+/** Opens the log that a contract test checks, and makes records for it. */
 abstract class LogContractFixture {
 
   /**

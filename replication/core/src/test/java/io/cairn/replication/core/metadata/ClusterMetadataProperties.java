@@ -126,7 +126,7 @@ class ClusterMetadataProperties {
     }
   }
 
-  /** The neighbour has the keys from its next epoch on, and all else stays. */
+  /** The neighbour has the keys from its next epoch on, and nothing else changes. */
   private static void checkMerge(
       ClusterMetadata before, MergeChange.Merge merge, ClusterMetadata after) {
     assertThat(after.isMerged(merge.shard())).isTrue();
@@ -173,7 +173,7 @@ class ClusterMetadataProperties {
               && alter.isr().stream().anyMatch(entry -> entry.nodeId() == shard.leader());
       assertThat(old.isr().contains(shard.memberOrNull(shard.leader())) || named).isTrue();
     }
-    // Only its leader lets anyone into the ISR, and only a living process of this incarnation.
+    // Only the shard's leader admits a node to the ISR, and only its current, living process.
     Set<IsrMember> entered = new HashSet<>(shard.isr());
     old.isr().forEach(entered::remove);
     if (!entered.isEmpty() && !forced) {
@@ -186,7 +186,7 @@ class ClusterMetadataProperties {
             .contains(new ProcessId(node.nodeId(), node.storeId(), node.incarnation()));
       }
     }
-    // One replica comes, or goes, or takes another's place; nothing overlaps.
+    // One replica comes, or goes, or takes another's place; such changes never overlap.
     Set<Integer> came = new HashSet<>(shard.replicas());
     old.replicas().forEach(came::remove);
     Set<Integer> went = new HashSet<>(old.replicas());

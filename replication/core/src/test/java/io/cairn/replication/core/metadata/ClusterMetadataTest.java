@@ -91,8 +91,8 @@ class ClusterMetadataTest {
   }
 
   /**
-   * The first replica that comes back may have an old copy of its disk. Only another log shows
-   * that.
+   * The first replica that comes back may have an old copy of its disk. Only a comparison with
+   * another replica's log shows that.
    */
   @Test
   void afterAPowerCutOfAllTheLongestLogOfSeveralLeads() {
@@ -303,7 +303,10 @@ class ClusterMetadataTest {
     assertThat(cluster.metadata.nodes()).containsOnlyKeys(2, 3, 4);
   }
 
-  /** The new replica would be the only copy, and could lose its disk before that is agreed. */
+  /**
+   * The new replica would be the only copy, and could lose its disk before the replacement is
+   * agreed.
+   */
   @Test
   void oneOfTheLastInSyncIsNotReplaced() {
     cluster.apply(cluster.alterIsr(1));

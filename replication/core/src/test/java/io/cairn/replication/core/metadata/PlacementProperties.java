@@ -174,7 +174,7 @@ class PlacementProperties {
     assertThat(plan().obstacles()).isEmpty();
   }
 
-  /** A node that joins gets its share, and hardly more is moved. */
+  /** A node that joins gets its share, and hardly any other replicas are moved. */
   @Test
   void aNewNodeGetsItsShare() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
@@ -230,7 +230,7 @@ class PlacementProperties {
                 + " space there.");
   }
 
-  /** Leaders leave a full disk, so balance must not bring them back. */
+  /** Leaders leave a full disk, so balancing must not bring them back. */
   @Test
   void noLeaderMovesToAFullDisk() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
@@ -405,7 +405,7 @@ class PlacementProperties {
     assertThat(plan().obstacles()).isEmpty();
   }
 
-  /** An unknown disk once counted as large, so replicas moved to every node that started. */
+  /** A disk of unknown size once counted as large, so replicas moved to every node that started. */
   @Test
   void aNodeWhoseDiskIsUnknownGetsNothing() {
     for (int nodeId = 1; nodeId <= 5; nodeId++) {

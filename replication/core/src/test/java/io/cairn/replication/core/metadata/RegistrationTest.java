@@ -8,7 +8,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * A process compares the starts in its data directory with the newest one that the cluster knows.
+ * A process compares the node starts that its data directory records with the newest start that the
+ * cluster knows.
  */
 class RegistrationTest {
   private static final int NODE = 3;

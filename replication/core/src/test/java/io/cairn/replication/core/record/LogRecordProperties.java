@@ -168,7 +168,7 @@ class LogRecordProperties {
     assertThat(walked).isEqualTo(record.count());
   }
 
-  /** An operator who has gone back to an older version sees this sentence. */
+  /** An operator who has gone back to an older version sees this error message. */
   @Example
   void whatANewerVersionWroteIsRefusedWithWhatItIs() {
     byte[] type =

@@ -145,7 +145,10 @@ class CatchUpTest {
     assertThat(later).isEmpty();
   }
 
-  /** The replica that it replaces had other records, even if its log ended at the same offset. */
+  /**
+   * The replica from before the rebuild had other records, even if its log ended at the same
+   * offset.
+   */
   @Test
   void aReplicaThatWasBuiltAnewTakesNoAnswerToAnOlderQuestion() {
     long asked = join(opened(0)).number();

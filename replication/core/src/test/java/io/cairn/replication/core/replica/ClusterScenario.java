@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * Three replicas of a shard and the cluster metadata. Takes lines of text, and returns what happens
- * as lines of text, until nothing more happens without time. Heartbeats are left out.
+ * as lines of text, until nothing more can happen without a tick. Heartbeats are left out.
  *
  * <pre>
  *   start                          node 1 leads, and all are in sync

@@ -64,7 +64,7 @@ class ExpiryTest {
     step(new Input.Propose(List.of(write), WALL, nanos(atMillis)));
   }
 
-  /** Writes the value if the key is absent; an empty one is not written. */
+  /** Writes the value if the key is absent; an empty value is not written. */
   private void putIfAbsent(String value, long atMillis) {
     Key key = Key.of("k".getBytes(UTF_8));
     byte[] put = Operation.put(text("k"), text(value), 0, 0);

@@ -120,7 +120,7 @@ class OffersTest {
     assertThat(sent(commit(leader, 3))).containsExactly(answer(7, 5L));
   }
 
-  /** The node that accepted it may have had a higher limit. */
+  /** The node that first accepted the write may have had a higher size limit. */
   @Test
   void aWriteThatIsLargerThanThisLeaderTakesFromClientsGetsARecordOfItsOwn() {
     Replica leader = leader(OPTIONS);
@@ -208,9 +208,7 @@ class OffersTest {
     assertThat(offer.writes()).extracting(OfferedWrite::offset).containsExactly(8L, 6L);
   }
 
-  /**
-   * The simulator found this. The clock of the next leader may be ahead of that of the last one.
-   */
+  /** The next leader's clock may be ahead of the previous leader's. Found by the simulator. */
   @Test
   void aKeyThatExpiresTakesAlongHowLongItHasLeft() {
     ShardClock clock = new ShardClock(new ShardClock.Mark(5_000, 0));
@@ -301,7 +299,7 @@ class OffersTest {
         .anyMatch(e -> e instanceof Effect.OfferSettled settled && settled.placed().size() == 1);
   }
 
-  /** The simulator found this. The answer names writes by their offsets. */
+  /** The answer to an offer names writes only by their offsets. Found by the simulator. */
   @Test
   void writesOfTwoEpochsThatHadTheSameOffsetAreOfferedOneAfterTheOther() {
     CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);

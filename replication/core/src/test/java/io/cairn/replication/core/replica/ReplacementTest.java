@@ -89,7 +89,9 @@ class ReplacementTest {
     }
   }
 
-  /** The learner would be the only copy, and could lose its disk before that is agreed. */
+  /**
+   * The learner would be the only copy, and could lose its disk before the replacement is agreed.
+   */
   @Test
   void notThatOfOneOfTheLastInSync() {
     leadReplacing(1);

@@ -140,7 +140,7 @@ final class Client {
     private final int ttlMillis;
     private final int entry;
 
-    /** The attempts that may have been applied, or may still be. */
+    /** The number of attempts that may have been applied, or may still be. */
     private int doubtful;
 
     private long seenOffset;
@@ -159,7 +159,8 @@ final class Client {
       boolean toAny = !shard.hasLeader() || (isRead && invocation.level() == Consistency.EVENTUAL);
       Host host = simulation.host(toAny ? chance.pick(shard.replicas()) : shard.leader());
       boolean first = doubtful++ == 0;
-      // After a division, a client may mistake the seen offset of one part for that of the other.
+      // After a division, a client may mistake the seen offset of one of the two shards for that of
+      // the other.
       int seenShard = chance.perMille(100) ? chance.pick(map.shardsByKey()).shard() : shard.shard();
       seenOffset = first ? seen.getOrDefault(seenShard, 0L) : seenOffset;
       long offset = seenOffset;

@@ -32,7 +32,10 @@ public class ElasticParts {
     replica.step(input, effects);
   }
 
-  /** Returns what a new shard begins with; null while the store lacks a part of the common log. */
+  /**
+   * Returns the snapshot that a new shard begins with; null until the old shard's store has reached
+   * the offset of the division.
+   */
   @Nullable Snapshot forkOrNull(Snapshot parent, ShardKeys.Origin origin) {
     return parent.offset() < origin.endOffset() ? null : parent;
   }

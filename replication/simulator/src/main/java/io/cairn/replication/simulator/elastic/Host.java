@@ -273,8 +273,8 @@ final class Host {
             ? null
             : replicas.get(origin.shard());
     if (origin == null || parent == null || !parent.endsAt(origin)) {
-      // After a restart the metadata may be older than the disk. The empty replica is deleted
-      // later.
+      // After a restart the metadata may be older than the disk. An empty replica that is created
+      // because of it is deleted later.
       boolean isOutdated = version < deletedAt.getOrDefault(agreed.shard(), 0L);
       if (isOutdated && origin != null && agreed.isr().contains(self.member())) {
         simulation.log(() -> "n" + id + " hears of a shard that it has deleted");

@@ -204,7 +204,7 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
     }
   }
 
-  /** Reads one or two keys, so that a copy has many slices. */
+  /** Reads one or two keys, so that copying a shard for a merge takes many slices. */
   @Override
   public void onReadKeys(Effect.ReadKeys read) {
     KeySelection wanted = KeySelection.of(List.of(read.range()));

@@ -93,7 +93,9 @@ final class Demand {
     }
   }
 
-  /** True if each needed state can be reached in time. Only valid before the first operation. */
+  /**
+   * True if each needed state can be reached in time. Only valid before any operation is placed.
+   */
   boolean canBeMet() {
     return IntStream.range(KeyHistory.ABSENT + 1, history.states)
         .allMatch(state -> comesInTime(state, openNeeding[state].nextSetBit(0)));

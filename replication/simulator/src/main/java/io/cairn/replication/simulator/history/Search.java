@@ -164,7 +164,9 @@ final class Search {
     return true;
   }
 
-  /** True if the last operation is an optional change, so the next one must need its state. */
+  /**
+   * True if the last placed operation is an optional change, so the next one must need its state.
+   */
   private boolean mustBeSeen() {
     return orderSize > 0 && history.isOptional(order[orderSize - 1]);
   }

@@ -64,8 +64,8 @@ public final class SessionChecker {
   }
 
   /**
-   * True if a read may have seen the change. An attempt of a CAS may have been cut off from its log
-   * before a later attempt found another value.
+   * True if a read may have seen this operation's write. That includes a failed CAS: an earlier
+   * attempt may have been visible before it was cut off from the log.
    */
   private static boolean maySeem(OperationRecord operation) {
     return operation.mayHaveWritten() || operation.action().kind() == Action.Kind.CAS;

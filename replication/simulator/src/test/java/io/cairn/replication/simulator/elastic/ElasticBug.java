@@ -83,7 +83,7 @@ public enum ElasticBug implements PlantedBug {
             return new Input.EarlierWrites(blank);
           })),
 
-  /** A read checks the range only before it looks, and the key is dropped meanwhile. */
+  /** A read checks the range only before it looks up its key, and the key is dropped meanwhile. */
   RANGE_CHECKED_BEFORE_THE_DATA(
       "a read missed a key ",
       new ElasticParts() {
@@ -139,7 +139,10 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A leader accepts a seen offset beyond its log. The client has it from the other part. */
+  /**
+   * A leader accepts a seen offset beyond its log. The client has it from the other shard of a
+   * division.
+   */
   OFFSET_OF_THE_OTHER_PART_ACCEPTED(
       "a write lies before its seen offset ",
       new ElasticParts() {
@@ -176,7 +179,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A node answers a scan also for keys that a division has dropped before it looked. */
+  /** A node answers a scan also for keys that a division has dropped before the node read them. */
   SCAN_COVERS_MORE_THAN_IT_SAW(
       "a scan has missed or repeated ",
       new ElasticParts() {
@@ -330,7 +333,9 @@ public enum ElasticBug implements PlantedBug {
     return expected;
   }
 
-  /** Returns unchanged parts, because a cluster with one shard does not have the bug. */
+  /**
+   * Returns {@link Parts} without a bug, because a cluster with one shard does not have the bug.
+   */
   @Override
   public Parts parts() {
     return new Parts();

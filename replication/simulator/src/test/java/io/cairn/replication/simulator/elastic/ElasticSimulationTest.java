@@ -35,7 +35,10 @@ class ElasticSimulationTest {
     }
   }
 
-  /** With these seeds a node deletes a shard, restarts, and hears of it in older metadata. */
+  /**
+   * With these seeds a node deletes a shard, restarts, and receives older metadata that still
+   * assigns the shard to it.
+   */
   @Test
   void oldMetadataAboutADeletedShardDoesNoHarm() {
     for (long seed : new long[] {419, 1_657, 3_416}) {

@@ -109,7 +109,7 @@ class SessionCheckerTest {
     add(2, Consistency.EVENTUAL, Action.delete(), Answer.done(), 1, 1, 11);
     read(1, null, 1, 1, -1).assertGood();
     write(1, "b", 1, 1, 12).read(1, null, 1, 1, -1).assertBad();
-    // It may have taken effect at any time, but not before it was invoked.
+    // This delete may have taken effect at any time, but not before it was invoked.
     add(2, Consistency.STRONG, Action.delete(), Answer.unknown(), 1, 1, -1);
     read(1, null, 1, 1, -1).assertBad();
   }
