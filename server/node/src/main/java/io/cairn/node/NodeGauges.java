@@ -27,7 +27,7 @@ final class NodeGauges {
     metrics.gauge(
         "cairn.problems",
         "",
-        "Things that are wrong with the node",
+        "Number of problems that cairn status reports for the node",
         node,
         n -> n.problems().size());
     shards.whenHeld(
@@ -40,19 +40,48 @@ final class NodeGauges {
 
   private void offsets(Shard shard) {
     int number = shard.number();
-    String meaning = "An offset in the shard's log; end offsets are exclusive";
     metrics.shardGauge(
-        number, "cairn.log.start.offset", "", meaning, shard, s -> s.log().startOffset());
+        number,
+        "cairn.log.start.offset",
+        "",
+        "The oldest offset that the log still has",
+        shard,
+        s -> s.log().startOffset());
     metrics.shardGauge(
-        number, "cairn.log.end.offset", "", meaning, shard, s -> s.status().logEndOffset());
+        number,
+        "cairn.log.end.offset",
+        "",
+        "The offset that the next operation will get",
+        shard,
+        s -> s.status().logEndOffset());
     metrics.shardGauge(
-        number, "cairn.durable.offset", "", meaning, shard, s -> s.status().durableEndOffset());
+        number,
+        "cairn.durable.offset",
+        "",
+        "Everything below this offset is on this node's disk",
+        shard,
+        s -> s.status().durableEndOffset());
     metrics.shardGauge(
-        number, "cairn.high.watermark", "", meaning, shard, s -> s.status().highWatermark());
+        number,
+        "cairn.high.watermark",
+        "",
+        "Everything below this offset is committed",
+        shard,
+        s -> s.status().highWatermark());
     metrics.shardGauge(
-        number, "cairn.applied.offset", "", meaning, shard, s -> s.status().appliedOffset());
+        number,
+        "cairn.applied.offset",
+        "",
+        "Everything below this offset is in the store",
+        shard,
+        s -> s.status().appliedOffset());
     metrics.shardGauge(
-        number, "cairn.flushed.offset", "", meaning, shard, s -> s.status().flushedOffset());
+        number,
+        "cairn.flushed.offset",
+        "",
+        "Everything below this offset is in the store's files",
+        shard,
+        s -> s.status().flushedOffset());
     metrics.shardGauge(
         number,
         "cairn.epoch",
@@ -89,7 +118,7 @@ final class NodeGauges {
         number,
         "cairn.store.keys",
         "",
-        "Keys in the store, about",
+        "Estimated number of keys in the store",
         shard,
         s -> s.store().estimateKeys());
     metrics.shardGauge(

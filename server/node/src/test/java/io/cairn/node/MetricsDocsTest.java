@@ -70,7 +70,7 @@ class MetricsDocsTest {
             `/livez` and `/readyz`, the [probes](operations.md#probes), are at the same address. The metrics of the Java virtual
             machine are there too (`jvm_*`, `process_*`, `system_*`).
 
-            Units stand last in a name. Offsets are exclusive ends.
+            A name ends with its unit. End offsets are exclusive.
 
             The write path has five stages (label `stage` of `cairn_stage_seconds`). Each is recorded once for a group of writes:
 
@@ -80,9 +80,9 @@ class MetricsDocsTest {
             | `append` | into the log's memory |
             | `fsync` | to disk |
             | `apply` | into the store |
-            | `reply` | until the answers are with the network |
+            | `reply` | until the answers are handed to the network |
 
-            This page is compared with the code by `MetricsDocsTest`, which can also write it anew.
+            This page is compared with the code by `MetricsDocsTest`, which can also regenerate it.
 
             | Metric | Type | Meaning |
             |---|---|---|
@@ -104,12 +104,12 @@ class MetricsDocsTest {
         | Metric | Type | Meaning |
         |---|---|---|
         | `cairn_follower_lag_operations` | gauge | Operations that the follower has not acknowledged |
-        | `cairn_follower_lag_seconds` | gauge | Since when it lacks something; 0 when it lacks nothing |
+        | `cairn_follower_lag_seconds` | gauge | How long the follower has been behind; 0 if it has caught up |
 
         ## What to watch
 
         - `cairn_problems` above 0: `cairn status` prints a sentence for each problem.
-        - `cairn_stage_seconds{stage="fsync"}`: the disk. Its tail is every STRONG write's tail.
+        - `cairn_stage_seconds{stage="fsync"}`: the disk. Slow syncs make STRONG writes slow.
         - `cairn_refused_total{reason="OVERLOADED"}` or `"DISK_FULL"` growing: clients are turned away.
         - `max by (shard) (cairn_follower_lag_seconds)`: a follower that stays behind makes STRONG writes wait until it leaves
           the in-sync replicas.

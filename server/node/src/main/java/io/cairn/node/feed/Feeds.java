@@ -77,7 +77,7 @@ final class Feeds implements AutoCloseable {
     metrics.gauge(
         "cairn.feeds.unsent",
         "bytes",
-        "Messages of change feeds that clients have not taken yet",
+        "Bytes of change feed messages that clients have not read yet",
         unsentBytes,
         AtomicLong::get);
     metrics.gauge(

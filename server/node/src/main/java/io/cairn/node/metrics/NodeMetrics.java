@@ -87,7 +87,7 @@ public final class NodeMetrics implements AutoCloseable {
       calls.put(
           call,
           Timer.builder("cairn.call")
-              .description("Time from a request's arrival to its answer, of those that succeeded")
+              .description("Time from a request's arrival to its answer, for successful requests")
               .tag("call", call.name().toLowerCase(Locale.ROOT))
               .serviceLevelObjectives(LATENCIES)
               .register(registry));

@@ -62,7 +62,7 @@ public final class ShardMetrics {
         counter(
             registry,
             "cairn.cut.off.operations",
-            "Operations of the log that another leader did not have and that were cut off",
+            "Operations cut from this log because a new leader did not have them",
             number);
     offersPlaced = offered(registry, number, "placed");
     offersSuperseded = offered(registry, number, "superseded");
@@ -72,7 +72,7 @@ public final class ShardMetrics {
         counter(
             registry,
             "cairn.insync.proposals",
-            "Times that this node, as leader, proposed other in-sync replicas",
+            "Changes of the in-sync replicas that this node proposed as leader",
             number);
     snapshotsSent =
         counter(
@@ -118,7 +118,7 @@ public final class ShardMetrics {
   private static Counter offered(MeterRegistry registry, String shard, String outcome) {
     return Counter.builder("cairn.cut.off.offered")
         .description(
-            "Operations that were cut off and offered to the leader, by what became of them")
+            "Writes cut from this log and offered to the leader to write again, by outcome")
         .tag("shard", shard)
         .tag("outcome", outcome)
         .register(registry);

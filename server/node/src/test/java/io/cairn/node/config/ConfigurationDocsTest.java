@@ -63,7 +63,7 @@ class ConfigurationDocsTest {
             The node checks all settings before it touches any data, and reports every mistake at once. For an unknown name it
             suggests the nearest one that exists.
 
-            This page is compared with the code by `ConfigurationDocsTest`, which can also write it anew.
+            This page is compared with the code by `ConfigurationDocsTest`, which can also regenerate it.
 
             | Setting | Type | Default | Range | Environment | Meaning |
             |---|---|---|---|---|---|
