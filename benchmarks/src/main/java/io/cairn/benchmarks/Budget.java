@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Budget(String subject, @Nullable String baseline, double limit) {
 
-  /** If subject time / baseline time is below this, the baseline was probably measured too slow. */
+  /** If subject time / baseline time is below this, the baseline's time is probably too high. */
   private static final double IMPLAUSIBLE_RATIO = 0.4;
 
   /**

@@ -25,7 +25,7 @@ final class ChildProcess implements AutoCloseable {
     this.port = port;
   }
 
-  /** Returns when the process has printed its port. */
+  /** Starts the process and waits until it has printed its port. */
   static ChildProcess start(Class<?> main, List<String> arguments) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

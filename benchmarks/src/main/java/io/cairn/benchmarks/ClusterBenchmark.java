@@ -28,8 +28,8 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Puts and gets as unary calls to the leader of one shard, on one or three nodes on this machine.
- * With three nodes, a STRONG put is on three disks before it returns, and the two others confirm a
- * STRONG get.
+ * With three nodes, a STRONG put is on three disks before it returns, and both followers confirm
+ * the leadership for each STRONG get.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

@@ -45,7 +45,7 @@ final class ClusterChanges {
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long REST_SECONDS = 20;
 
-  /** Placement counts as finished after this time without a move. */
+  /** Rebalancing counts as finished after this time without a move. */
   private static final long SETTLED_SECONDS = 15;
 
   private static final long PATIENCE_SECONDS = 900;

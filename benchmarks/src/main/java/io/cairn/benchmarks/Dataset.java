@@ -33,7 +33,7 @@ final class Dataset {
     return keys[index];
   }
 
-  /** Returns an existing key, another one at each call. For one thread. */
+  /** Returns an existing key, a different one at each call. Not thread-safe. */
   byte[] nextKey() {
     return keys[order[count++ & (order.length - 1)]];
   }

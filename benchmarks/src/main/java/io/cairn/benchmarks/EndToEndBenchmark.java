@@ -93,7 +93,7 @@ public class EndToEndBenchmark {
         observer -> stub.put(putOf(ThreadLocalRandom.current().nextInt(keys.length)), observer));
   }
 
-  /** Returns the text with which all keys of a shard begin. */
+  /** Returns the prefix of all keys in this shard. */
   private static String firstKey(int shard) {
     return String.format(Locale.ROOT, "%03d", shard);
   }

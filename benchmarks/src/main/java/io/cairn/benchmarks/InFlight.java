@@ -6,8 +6,9 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs asynchronous operations, a fixed number at a time. Each lane starts its next operation on
- * the thread that completes the previous one, so no thread hands work to another.
+ * Runs asynchronous operations, a fixed number at a time. Each of the parallel loops (lanes) starts
+ * its next operation on the thread that completes the previous one, so no thread hands work to
+ * another.
  */
 final class InFlight {
 

@@ -26,7 +26,7 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
   private static final Pattern NAME =
       Pattern.compile("(?<method>(?<class>\\w+)\\.\\w+)(\\((?<parameters>\\w+=[^()]+)\\))?");
 
-  /** A brief measurement shortens longer warm-ups to this time, because its JVM is already warm. */
+  /** {@link #brief} shortens longer warm-ups to this time, because its JVM is already warm. */
   private static final long LONG_WARMUP_MILLIS = 1_000;
 
   private static final TimeValue BRIEF_ITERATION = TimeValue.milliseconds(150);

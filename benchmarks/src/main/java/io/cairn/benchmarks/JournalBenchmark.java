@@ -51,7 +51,7 @@ public class JournalBenchmark {
    */
   private static final int FILLED_BYTES = 7 << 20;
 
-  /** The longest wait for the log to pre-fill its file. On a full disk it never does. */
+  /** How long to wait for the log to pre-fill its file with zeros, which a full disk prevents. */
   private static final Duration FILL_LIMIT = Duration.ofSeconds(60);
 
   private static final JournalOptions OPTIONS =

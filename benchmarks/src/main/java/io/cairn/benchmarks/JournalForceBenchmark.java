@@ -36,14 +36,19 @@ import org.openjdk.jmh.annotations.Warmup;
 public class JournalForceBenchmark {
   private static final int OPERATIONS = 64;
 
-  /** More groups than one iteration can force. After the last one, a new log is made. */
+  /**
+   * The number of 64-put groups, more than one iteration can force. After the last group, a new log
+   * is created.
+   */
   private static final int GROUPS = 4_000;
 
   private static final int FILE_BYTES = 64 << 20;
 
   private static final int PUTS = 128;
 
-  /** The number of groups that fit into the filled part of a file if each put is an entry. */
+  /**
+   * How many groups of puts fit into a file's pre-filled part if each put is its own queue entry.
+   */
   private static final int GROUPS_OF_PUTS = 2_500;
 
   private static final int PUT_BYTES = 144;

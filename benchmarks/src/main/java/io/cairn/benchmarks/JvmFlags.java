@@ -5,7 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The JVM flags of a benchmark: those that the libraries need, from the root pom, and quiet logs.
+ * A benchmark's JVM flags: those that the libraries need (from the root pom), and those that reduce
+ * logging.
  */
 final class JvmFlags {
   private JvmFlags() {}

@@ -45,7 +45,7 @@ public class LargeDataBenchmark {
   private static final int LOADING_LANES = 256;
   private static final long MIN_WRITE_BUFFER_BYTES = 2L << 20;
 
-  /** 10,000,000 need 12 GB of disk and minutes to load. */
+  /** The number of keys. 10,000,000 keys need 12 GB of disk and minutes to load. */
   @Param("80000")
   int keys;
 
@@ -56,7 +56,7 @@ public class LargeDataBenchmark {
     return Math.max(2 * MIN_WRITE_BUFFER_BYTES, (long) keys * VALUE_BYTES / 10);
   }
 
-  /** A part of the memory, as with the defaults of a node. */
+  /** Returns a quarter of the cache size, at most 32 MiB, in line with a node's defaults. */
   private long writeBufferBytes() {
     return Math.min(32L << 20, cacheBytes() / 4);
   }

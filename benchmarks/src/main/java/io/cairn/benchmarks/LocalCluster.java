@@ -57,7 +57,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * Returns when all nodes are in sync.
+   * Starts a cluster and waits until all nodes are in sync.
    *
    * @param more further settings of each node
    */
@@ -155,7 +155,7 @@ public final class LocalCluster implements AutoCloseable {
     processes.get(clientPorts.indexOf(leaderPort())).kill();
   }
 
-  /** Ends all processes as {@code kill -9} does, and starts them together with their data. */
+  /** Ends all processes as {@code kill -9} does, and restarts them all at once on their data. */
   void killAndStartAgain() {
     processes.forEach(ChildProcess::kill);
     processes.clear();
@@ -190,7 +190,7 @@ public final class LocalCluster implements AutoCloseable {
     processes.set(nodeId - 1, newProcess(settings.get(nodeId - 1)));
   }
 
-  /** Makes a change, as soon as a node accepts it. */
+  /** Requests a cluster change, and retries until a node accepts it. */
   void change(ChangeRequest request) {
     ask(nodes -> nodes.change(request));
   }
@@ -199,7 +199,7 @@ public final class LocalCluster implements AutoCloseable {
     return ask(nodes -> nodes.describe(DescribeRequest.getDefaultInstance()));
   }
 
-  /** Returns what the first node that answers knows of its shards. */
+  /** Returns the shard statuses reported by the first node that answers. */
   List<ShardStatus> statuses() {
     return ask(nodes -> nodes.status(StatusRequest.getDefaultInstance())).getShardsList();
   }

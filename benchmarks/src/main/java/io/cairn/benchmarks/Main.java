@@ -62,7 +62,7 @@ public final class Main {
     }
     if (rest.size() <= 1 && command.equals("budgets")) {
       List<Budget> budgets = readBudgets(rest.isEmpty() ? "" : rest.get(0));
-      // The brief round alone must find a planted slowdown.
+      // The first, brief round alone must detect a deliberate slowdown (see Planted).
       int measurements = Planted.Kind.asked() == Planted.Kind.NONE ? BudgetCheck.MEASUREMENTS : 1;
       JvmFlags.setProperties();
       BudgetCheck check =

@@ -7,9 +7,9 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A planted slowdown in every guarded benchmark, which shows that the budgets notice one. The
- * property {@code -Dcairn.benchmarks.planted=copy} switches it on. Otherwise it compiles to
- * nothing.
+ * Deliberately slows down every benchmark that has a {@link Budget}, to show that the budget check
+ * notices. The property {@code -Dcairn.benchmarks.planted=copy} switches it on. Otherwise it
+ * compiles to nothing.
  */
 final class Planted {
 
@@ -49,13 +49,13 @@ final class Planted {
 
   private Planted() {}
 
-  /** Call it first in a guarded benchmark whose call is one operation. */
+  /** Call this first in a benchmark method that has a {@link Budget} and runs one operation. */
   static void maybeSlowDown() {
     maybeSlowDown(1);
   }
 
   /**
-   * Call it first in a guarded benchmark.
+   * Call this first in a benchmark method that has a {@link Budget}.
    *
    * @param operations number of operations in one call of the benchmark
    */

@@ -37,7 +37,10 @@ import org.rocksdb.WriteOptions;
  * cannot restart. So it shows the least cost of a STRONG put.
  */
 final class RawReplica implements AutoCloseable {
-  /** A put is a key and a value of {@link Dataset}; the answer has as many bytes as a node's. */
+  /**
+   * The gRPC method for a put. Its request is a key and a value of {@link Dataset}. Its response is
+   * as long as a real node's.
+   */
   static final MethodDescriptor<byte[], byte[]> PUT =
       ByteArrayMarshaller.method(MethodType.UNARY, "benchmark.Replica/Put");
 

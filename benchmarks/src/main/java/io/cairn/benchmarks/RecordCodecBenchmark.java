@@ -20,8 +20,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Encodes, parses and reads a log record of 64 puts. The baselines are the copy and the CRC that
- * this needs at least.
+ * Encodes, parses and reads a log record of 64 puts. The baselines do only the unavoidable work: a
+ * copy and a CRC.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -26,8 +26,8 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
 /**
- * One STRONG scan of all keys with the Java client over a loopback connection. An operation is an
- * entry. The baseline is RocksDB's iterator in {@link RawRocksDb#scanAll}.
+ * One STRONG scan of all keys with the Java client over a loopback connection. Each scanned entry
+ * counts as one operation. The baseline is RocksDB's iterator in {@link RawRocksDb#scanAll}.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

@@ -110,13 +110,13 @@ final class ShardCosts {
     return CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
   }
 
-  /** Returns the text with which all keys of a shard begin. */
+  /** Returns the prefix of all keys in this shard. */
   private static String firstKey(int shard) {
     return String.format(Locale.ROOT, "%04d", shard);
   }
 
   /**
-   * Puts a key into each shard, all at the same time. The client tries again until each is done.
+   * Puts a key into each shard, all at the same time. The client retries until every put succeeds.
    */
   private static double secondsUntilAllTakePuts(AsyncCairnClient client, int shards)
       throws InterruptedException {

@@ -96,7 +96,7 @@ class BudgetCheckTest {
     assertThat(measured).containsExactly("Ours.put");
   }
 
-  /** A baseline that was measured too slow hides a slow subject. */
+  /** If the baseline's measured time is too high, a slow benchmark seems to keep its budget. */
   @Test
   void whatIsTooGoodToBeTrueIsMeasuredAgain() throws Exception {
     Measurement ours = new Measurement(160, 0);

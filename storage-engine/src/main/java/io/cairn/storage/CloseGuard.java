@@ -3,8 +3,9 @@ package io.cairn.storage;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Keeps native objects alive while calls use them. Calls enter and exit; the closer waits until no
- * call is inside. From then on, entering throws. Without it a late call would crash the process.
+ * Keeps native objects alive while calls use them. Calls enter and exit; the closing thread waits
+ * until no call is inside. From then on, entering throws. Without this guard a late call would
+ * crash the process.
  */
 final class CloseGuard {
   private static final int CLOSED = Integer.MIN_VALUE;
@@ -15,7 +16,7 @@ final class CloseGuard {
   private final String what;
 
   /**
-   * @param what the guarded object, for the message
+   * @param what names the guarded object in the exception's message
    */
   CloseGuard(String what) {
     this.what = what;

@@ -12,7 +12,7 @@ import org.rocksdb.RocksIterator;
 
 /**
  * Estimates how many keys a store has. RocksDB counts only its entries, which include old values
- * and deletions. A sample shows which share of the entries are keys.
+ * and deletions. A sample shows which share of the entries are live keys.
  */
 final class KeyEstimate {
   private static final int SAMPLED_KEYS = 4096;

@@ -50,7 +50,8 @@ public interface KeyValueStore extends AutoCloseable {
   StoreCursor scan(ScanRange range);
 
   /**
-   * Returns the next deadlines up to and including {@code untilMillis}, earliest first.
+   * Returns the next {@link Deadline}s (key expiries) up to and including {@code untilMillis},
+   * earliest first.
    *
    * @param after the last deadline that the previous call returned; null for the first call
    */
@@ -89,8 +90,8 @@ public interface KeyValueStore extends AutoCloseable {
   long flushedOffset();
 
   /**
-   * Writes memory to files and waits for it. Afterwards {@link #flushedOffset} is at least the
-   * {@link #appliedOffset} of the time of the call.
+   * Writes the data in memory to files, and waits until that is done. Afterwards {@link
+   * #flushedOffset} is at least the {@link #appliedOffset} of the time of the call.
    */
   void flush();
 
@@ -114,7 +115,7 @@ public interface KeyValueStore extends AutoCloseable {
   /** Estimates the number of keys. Reads a few thousand of them and may wait for the disk. */
   long estimateKeys();
 
-  /** Waits for running calls, writes memory to files and closes. Closing twice is allowed. */
+  /** Waits for running calls, flushes and closes. Closing twice is allowed. */
   @Override
   void close();
 }

@@ -16,7 +16,7 @@ import org.rocksdb.Slice;
  * of ranges, which it knows from its indexes, and reads only a few keys.
  */
 final class RangeSize {
-  /** Limits the binary search for the middle. Each step halves the range, using 8 key bytes. */
+  /** The most steps of the binary search for the middle key; see {@link #betweenOrNull}. */
   private static final int MAX_STEPS = 256;
 
   /** A division is not worthwhile if one part would get less than this share of the data. */
@@ -96,7 +96,7 @@ final class RangeSize {
     return iterator.key();
   }
 
-  /** Returns the first place with at least half of the data before it, as a stored key. */
+  /** Returns the smallest stored key, existing or not, with at least half of the data before it. */
   private byte[] place(byte[] first, byte[] last, long all) {
     byte[] low = first;
     byte[] high = last;

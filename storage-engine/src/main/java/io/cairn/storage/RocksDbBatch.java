@@ -4,8 +4,8 @@ import java.util.Arrays;
 
 /**
  * A batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and
- * no new object, and there is nothing native to use after closing. Measured against one native call
- * per operation: docs/decisions/0001-rocksdb-options.md.
+ * no new object, and there is nothing native to use after closing. For a comparison with one native
+ * call per operation, see docs/decisions/0001-rocksdb-options.md.
  *
  * <pre>
  *   u64 sequence number, filled in by RocksDB
@@ -45,7 +45,7 @@ final class RocksDbBatch implements StoreBatch {
   /** Records for the meta family, which are not counted as operations. */
   private int metaRecords;
 
-  /** Arrays passed to RocksDB, indexed by the power of two of their size. */
+  /** Reused arrays for passing the batch to RocksDB; the one at index n has 2^n bytes. */
   private final byte[][] sealed = new byte[Integer.SIZE][];
 
   /**

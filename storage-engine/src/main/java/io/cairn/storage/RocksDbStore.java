@@ -40,8 +40,9 @@ public final class RocksDbStore implements KeyValueStore {
   private static final int CAREFUL_READS = 8;
 
   /**
-   * For every this many misses in a row, one more read is reported as a miss without checking the
-   * cache. The check costs a fifth of a read from the system's file cache.
+   * After n misses in a row, the next {@code n / MISSES_PER_ASSUMED} reads (up to a limit) are
+   * reported as misses without checking the cache. The check costs a fifth of a read from the
+   * system's file cache.
    */
   private static final int MISSES_PER_ASSUMED = 4;
 
@@ -52,15 +53,17 @@ public final class RocksDbStore implements KeyValueStore {
   private volatile long appliedOffset;
 
   /**
-   * Number of cached reads that will first check whether the block is in the cache, because one
-   * recently was not. Threads may overwrite each other's counts, which affects only speed.
+   * Number of {@link #getCached} calls that will first check whether their block is in the cache,
+   * because of a recent miss. Threads may overwrite each other's counts, which affects only speed.
    */
   private int carefulReads;
 
-  /** Misses since the last cached read that found its answer. */
+  /** Misses since the last {@link #getCached} call that found its answer. */
   private int missesInARow;
 
-  /** Number of cached reads that will be reported as misses without checking the cache. */
+  /**
+   * Number of {@link #getCached} calls that will be reported as misses without checking the cache.
+   */
   private int assumedMisses;
 
   private RocksDbStore(Path path, RocksHandles handles) {
@@ -177,7 +180,7 @@ public final class RocksDbStore implements KeyValueStore {
     }
   }
 
-  /** Copies out of RocksDB into an array of this thread, and from there into the result. */
+  /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
   private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
     ReadScratch scratch = SCRATCH.get();
     byte[] storedKey = scratch.storedKey(key);

@@ -25,7 +25,7 @@ final class RocksOptions {
   private static final long MANIFEST_FILE_BYTES = 64 << 20;
   private static final long MANIFEST_PREALLOCATED_BYTES = 64 << 10;
 
-  /** Flush after this many range deletes, because reads must walk over those in memory. */
+  /** Flush after this many range deletes, because reads must walk over all unflushed ones. */
   private static final int MAX_RANGE_DELETES_IN_MEMORY = 100;
 
   /**

@@ -8,7 +8,7 @@ public final class StoreException extends RuntimeException {
   public enum Category {
     /** Data on disk is damaged, or a file is missing. */
     CORRUPTION,
-    /** The disk is full: free space and try again. */
+    /** The disk is full: free some space and try again. */
     NO_SPACE,
     /** The store cannot keep up at the moment: try again. */
     BUSY,

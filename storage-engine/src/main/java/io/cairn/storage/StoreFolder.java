@@ -30,7 +30,10 @@ final class StoreFolder {
     checkFamilies(path);
   }
 
-  /** Refuses tables without the file CURRENT. RocksDB would create a new store and delete them. */
+  /**
+   * Refuses a folder that has table files but no file CURRENT. RocksDB would create a new store and
+   * delete the table files.
+   */
   private static void checkHasNoTables(Path path) throws IOException {
     try (DirectoryStream<Path> tables = Files.newDirectoryStream(path, "*.sst")) {
       if (tables.iterator().hasNext()) {

@@ -13,7 +13,7 @@ public record StoredRecord(byte[] value, long version, long modifiedMillis, long
 
   private static final StoredRecord NOT_CACHED = new StoredRecord(new byte[0], -1, 0, 0);
 
-  /** Result of a read that may not use the disk but would need to. */
+  /** The result of {@link KeyValueStore#getCached} when the answer would need a disk read. */
   public static StoredRecord notCached() {
     return NOT_CACHED;
   }

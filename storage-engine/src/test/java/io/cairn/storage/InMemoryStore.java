@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory store for tests: it keeps the same promises without files. Its {@link Disk} survives
- * a crash; open another store on it to restart.
+ * An in-memory store for tests: it fulfils the contract of {@link KeyValueStore} without files. Its
+ * {@link Disk} survives a crash; open another store on it to restart.
  */
 public final class InMemoryStore implements KeyValueStore {
 
@@ -185,7 +185,7 @@ public final class InMemoryStore implements KeyValueStore {
     disk.appliedOffset = appliedOffset;
   }
 
-  /** Writes a folder with one line for each key, for people. It cannot be opened as a store. */
+  /** Writes a readable text file with one line for each key. It cannot be opened as a store. */
   @Override
   public synchronized long checkpoint(Path directory) {
     checkOpen();

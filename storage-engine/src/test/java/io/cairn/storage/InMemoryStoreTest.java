@@ -1,6 +1,6 @@
 package io.cairn.storage;
 
-/** Runs the contract on the in-memory store. */
+/** Runs {@link KeyValueStoreContract} on the in-memory store. */
 class InMemoryStoreTest extends KeyValueStoreContract {
   private final InMemoryStore.Disk disk = new InMemoryStore.Disk();
 

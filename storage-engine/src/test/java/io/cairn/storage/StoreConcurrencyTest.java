@@ -213,7 +213,9 @@ class StoreConcurrencyTest {
     }
   }
 
-  /** Returns the least of several runs, because the JVM itself sometimes allocates. */
+  /**
+   * Returns the fewest bytes allocated in several runs, because the JVM itself sometimes allocates.
+   */
   private static long allocatedByApply(KeyValueStore store, int operations) {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     byte[] array = new byte[200];

@@ -18,7 +18,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On a full disk, the store refuses writes at once, serves reads, and recovers with free space. */
+/**
+ * On a full disk, the store refuses writes at once, serves reads, and recovers once space is freed.
+ */
 class StoreDiskFullTest {
   @TempDir Path directory;
   private Path disk;

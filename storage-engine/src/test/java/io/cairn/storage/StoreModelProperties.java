@@ -21,8 +21,8 @@ import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Random histories must give the same result on the store and on a sorted map. They put and delete
- * a few keys with awkward bytes, with flushes, restarts and crashes in between.
+ * Random sequences of operations must give the same result on the store and on a sorted map. They
+ * put and delete a few keys with awkward bytes, with flushes, restarts and crashes in between.
  */
 class StoreModelProperties {
   private static final byte[][] KEYS = keys();
@@ -55,7 +55,7 @@ class StoreModelProperties {
     }
   }
 
-  /** Applies one history to RocksDB, the in-memory store and the map. */
+  /** Applies one sequence of operations to RocksDB, the in-memory store and the map. */
   private static final class History {
     private final Path directory;
     private final StoreResources resources;
@@ -205,7 +205,7 @@ class StoreModelProperties {
       assertThat(fields(actual)).isEqualTo(fields(expected));
     }
 
-    /** A recursive comparison would look at each byte of the value by reflection. */
+    /** Lists the fields for comparing. A recursive comparison would reflect on each value byte. */
     private static List<Object> fields(@Nullable StoredRecord record) {
       return record == null
           ? List.of()

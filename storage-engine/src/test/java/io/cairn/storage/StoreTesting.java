@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Shortcuts to fill and read a store in tests. */
 final class StoreTesting {
-  /** Small limits, so that a test reaches files and evictions. */
+  /** Small limits, so that a test causes flushes and cache evictions. */
   static final StoreOptions SMALL =
       new StoreOptions(
           8 << 20,
@@ -35,7 +35,7 @@ final class StoreTesting {
 
   static void put(
       StoreBatch batch, byte[] key, byte[] value, long version, long modified, long expiry) {
-    // Not at the start of the array, as in a log record.
+    // As in a log record, the key does not begin at index 0 of the array.
     byte[] array = new byte[3 + key.length + value.length];
     System.arraycopy(key, 0, array, 3, key.length);
     System.arraycopy(value, 0, array, 3 + key.length, value.length);

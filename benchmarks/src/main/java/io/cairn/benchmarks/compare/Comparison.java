@@ -12,7 +12,7 @@ import java.util.List;
  */
 record Comparison(List<Score> base, List<Score> head) {
 
-  /** Fewer rounds do not show how much the ratio varies by itself. */
+  /** The minimum rounds for a verdict. Fewer do not show the ratio's random variation. */
   static final int ROUNDS_TO_JUDGE = 3;
 
   /** Smaller changes of the ratio are not reported, however steady they are. */
@@ -54,7 +54,7 @@ record Comparison(List<Score> base, List<Score> head) {
     return Statistics.median(bytes(head));
   }
 
-  /** The ratios of head to base, round by round. */
+  /** Returns each round's score after the change (head) divided by that before it (base). */
   List<Double> ratios() {
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < base.size(); i++) {

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** A Markdown table that compares rounds of JMH with two builds. */
+/** A Markdown table that compares the JMH results of two builds over several rounds. */
 public final class ComparisonReport {
   private final Map<String, Comparison> comparisons = new LinkedHashMap<>();
   private final Set<String> onlyInBase;

@@ -25,8 +25,8 @@ final class Failures {
   }
 
   /**
-   * Returns the same object for all failures of one name, because YCSB has a counter for each
-   * status.
+   * Returns the same object for all failures of the same kind and reason, because YCSB has a
+   * counter for each status.
    */
   Status statusOf(CairnException failure) {
     return known.computeIfAbsent(

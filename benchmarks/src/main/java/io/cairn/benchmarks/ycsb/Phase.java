@@ -28,7 +28,7 @@ public enum Phase {
     this.workload = workload;
   }
 
-  /** The phases that a word of the command line names; empty if it is unknown. */
+  /** Returns the phases named by a command-line argument; empty if the name is unknown. */
   public static List<Phase> parse(String word) {
     return word.equals("all")
         ? ALL
@@ -39,7 +39,7 @@ public enum Phase {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** True if it writes the records that the others need. */
+  /** True if this phase writes the records on which the workload phases run. */
   public boolean loads() {
     return this == LOAD || this == RELOAD;
   }

@@ -103,7 +103,7 @@ record Settings(
     return utf8(prefix + table + '/' + key);
   }
 
-  /** The range from a record to the end of its table. */
+  /** Returns the key range from this YCSB key to the end of its table. */
   KeyRange from(String table, String key) {
     return KeyRange.between(key(table, key), utf8(prefix + table + (char) ('/' + 1)));
   }

@@ -61,7 +61,8 @@ final class SharedClient implements AutoCloseable {
   }
 
   /**
-   * The lock that a writer of this key holds, so that no other write of this program comes between.
+   * Returns the lock to hold while writing this key, so that this process's writes to the key do
+   * not interleave.
    */
   Object lockOf(byte[] key) {
     int hash = Arrays.hashCode(key);

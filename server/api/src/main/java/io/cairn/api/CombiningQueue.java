@@ -6,10 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Items for a stream that only one thread at a time may write to. The thread that adds an item also
- * writes what others add meanwhile, so no thread waits or hands over work. Items that arrive while
- * a message is built go into the next one. First in, first out. A <i>turn</i> is one run of the
- * task that writes.
+ * Queues items for a stream to which only one thread at a time may write. The thread that adds an
+ * item also writes what others add meanwhile, so no thread waits or hands over work. Items that
+ * arrive while a message is built go into the next one. First in, first out. A <i>turn</i> is one
+ * run of the task that writes.
  */
 public final class CombiningQueue<T> {
   private final Runnable turn;
@@ -26,7 +26,7 @@ public final class CombiningQueue<T> {
     this.turn = turn;
   }
 
-  /** Adds an item without a turn, so a {@link #drain} must follow. Any thread. */
+  /** Adds an item but does not write it, so a {@link #drain} must follow. Any thread. */
   public void add(T item) {
     items.add(item);
   }

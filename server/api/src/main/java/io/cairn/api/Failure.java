@@ -30,7 +30,7 @@ public enum Failure {
   INVALID_RANGE(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   INVALID_WRITE_ID(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   INVALID_CONSISTENCY(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
-  /** The answer's size depends on the values: ask for fewer keys, or scan. */
+  /** The values make the answer too large: ask for fewer keys, or scan. */
   ANSWER_TOO_LARGE(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** A queue or the budget of bytes in flight is full. */
   OVERLOADED(Status.Code.RESOURCE_EXHAUSTED, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(20)),
@@ -42,7 +42,10 @@ public enum Failure {
   NOT_LEADER(Status.Code.UNAVAILABLE, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(50)),
   /** The same request would fail again: it needs a newer {@code seen_offset}. */
   SEEN_OFFSET_TOO_OLD(Status.Code.ABORTED, WRITE_OUTCOME_NOT_APPLIED),
-  /** The write was sent again too late to be recognised: read, decide, send a new write. */
+  /**
+   * The retry came too late to be recognised as one. Read the key, then decide whether to send a
+   * new write.
+   */
   OUTSIDE_RETRY_WINDOW(Status.Code.ABORTED, WRITE_OUTCOME_UNKNOWN),
   /** The node accepted the write, but stopped before it could confirm it. */
   STOPPED(Status.Code.UNAVAILABLE, WRITE_OUTCOME_UNKNOWN, Duration.ofMillis(100)),
@@ -64,13 +67,13 @@ public enum Failure {
    * An operation of a pipelined stream whose request is missing, or of a kind unknown to the node.
    */
   INVALID_OPERATION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
-  /** An increment of something other than a whole number, or beyond 64 bits. */
+  /** The value to increment is not a whole number, or the result does not fit in 64 bits. */
   NOT_A_NUMBER(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /** A condition of a kind that the node does not know. */
   INVALID_CONDITION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** A time to live beyond 10 years. */
   INVALID_TTL(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
-  /** The node no longer has the changes after a cursor. Another one may still have them. */
+  /** The node no longer has the changes after a cursor. Another node may still have them. */
   FEED_TRIMMED(Status.Code.OUT_OF_RANGE, WRITE_OUTCOME_NOT_APPLIED),
   /** A change feed has delivered changes that the cluster has since discarded. */
   FEED_DIVERGED(Status.Code.OUT_OF_RANGE, WRITE_OUTCOME_NOT_APPLIED),
@@ -91,7 +94,7 @@ public enum Failure {
   /** The server does not accept the client's TLS settings or credentials. */
   UNAUTHENTICATED(Status.Code.UNAUTHENTICATED, WRITE_OUTCOME_NOT_APPLIED),
   PERMISSION_DENIED(Status.Code.PERMISSION_DENIED, WRITE_OUTCOME_NOT_APPLIED),
-  /** Any other gRPC code without a reason, or a reason of a newer version. */
+  /** Any other gRPC code without a reason, or a reason that only a newer Cairn version knows. */
   UNRECOGNISED(Status.Code.UNKNOWN, WRITE_OUTCOME_UNKNOWN),
   /** In the client: its limit of outstanding calls is reached; nothing was sent. */
   TOO_MANY_OUTSTANDING(

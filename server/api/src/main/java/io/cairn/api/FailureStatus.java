@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     read
  * @param retryDelay how long to wait before sending again; meaningless unless the failure is
  *     retryable
- * @param metadata names and values behind the message, for programs: a limit, a size, a shard
+ * @param metadata the message's details as names and values, for programs: a limit, a size, a shard
  */
 public record FailureStatus(
     Failure failure,

@@ -55,7 +55,7 @@ public final class KeyRanges {
     return starts.length;
   }
 
-  /** Returns the number of the range that has a key; the first has the number 0. */
+  /** Returns the number of the range that contains this key, counted from 0. */
   public int indexOf(byte[] key) {
     return indexOf(key, 0, key.length);
   }

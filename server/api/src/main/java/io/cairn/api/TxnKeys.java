@@ -27,7 +27,7 @@ public final class TxnKeys {
     return request.getUnchangedCount() > 0 ? first(request.getUnchanged(0)) : ByteString.EMPTY;
   }
 
-  /** Returns the key that a write changes, or the first of its range. */
+  /** Returns the key that a write changes, or the first key of the range that it deletes. */
   public static ByteString of(TxnWrite write) {
     return switch (write.getWriteCase()) {
       case PUT -> write.getPut().getKey();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks the protos against {@code wire-v1.txt}, which has a line for every field, enum value and
  * method. Nothing there may disappear or change its number, type or name. Additions must be added
- * to the file, and are promised from then on:
+ * to the file, and must stay compatible from then on:
  *
  * <pre>./mvnw -pl server/api test -Dtest=WireCompatibilityTest -Dcairn.wire.accept=true</pre>
  */
@@ -91,8 +91,8 @@ class WireCompatibilityTest {
   }
 
   /**
-   * Returns the promises that a change of kv.proto breaks. Asserts that the unchanged file breaks
-   * none.
+   * Returns the lines of wire-v1.txt that a change of kv.proto breaks. Asserts that the unchanged
+   * file breaks none.
    */
   private static List<String> broken(UnaryOperator<String> change) throws Exception {
     FileDescriptor kv = GetRequest.getDescriptor().getFile();

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 
 /**
  * Describes protos as lines of text, one for each thing that another program may rely on. A missing
- * line is a broken promise, a new line an addition.
+ * line is an incompatible change; a new line is an addition.
  */
 final class WireFormat {
 
@@ -80,7 +80,7 @@ final class WireFormat {
     }
   }
 
-  /** Returns the promised lines that are no longer present. */
+  /** Returns the lines of {@code promised} that are missing from {@code present}. */
   static List<String> broken(List<String> promised, List<String> present) {
     return promised.stream().filter(line -> !present.contains(line)).toList();
   }

@@ -15,13 +15,17 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 
 /**
- * Makes the archive of classes that commands and nodes map at start. The launcher runs this class
- * in the background if there is no archive. The process that locks the id file does the work;
- * others exit at once. A killed process leaves at most one folder, which the next process deletes.
+ * Makes the JVM's class data sharing (CDS) archive, which lets commands and nodes start faster. The
+ * launcher runs this class in the background if there is no archive. The process that locks the id
+ * file does the work; others exit at once. A killed process leaves at most one folder, which the
+ * next process deletes.
  */
 public final class ClassDataArchive {
 
-  /** No archive is made with less free space, because a node may soon need the space. */
+  /**
+   * No archive is made if the disk has less free space than this, because a node may soon need the
+   * space.
+   */
   private static final long MIN_FREE_BYTES = 512L << 20;
 
   private ClassDataArchive() {}

@@ -22,7 +22,7 @@ final class ClassDataTraining {
   private ClassDataTraining() {}
 
   /**
-   * Runs everything once.
+   * Runs the node, the cluster and the commands once.
    *
    * @param folder for the nodes' data
    */

@@ -1,6 +1,6 @@
 /**
- * The {@code cairn} command: its entry point, and the archive of classes that lets it start fast.
- * Each package below has some of the subcommands; {@code shell} has what they share.
+ * The {@code cairn} command: its entry point, and the class data sharing archive that lets it start
+ * fast. Each package below has some of the subcommands; {@code shell} has what they share.
  */
 @NullMarked
 package io.cairn.cli;

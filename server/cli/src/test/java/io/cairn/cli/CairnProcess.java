@@ -71,7 +71,7 @@ final class CairnProcess implements AutoCloseable {
     return run(folder, new byte[0], JAR, args);
   }
 
-  /** Starts a node on a free port and returns when it serves. */
+  /** Starts a node on a free port and returns once it accepts requests. */
   static CairnProcess startNode(Path folder, Path dataDirectory) throws IOException {
     return startNode(folder, dataDirectory, LAUNCHED);
   }
@@ -120,8 +120,8 @@ final class CairnProcess implements AutoCloseable {
                     "127.0.0.1:0"))
             .directory(folder.toFile())
             .redirectError(folder.resolve("node.err").toFile());
-    // These nodes end before the optimizing compiler pays off. Nodes that start without the
-    // launcher use both compilers, as a user's do.
+    // Test nodes exit before the optimizing JIT compiler pays off. Nodes that start without the
+    // launcher use both compilers, as in production.
     builder.environment().put("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     Process process = builder.start();
     BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);

@@ -11,7 +11,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how processes make the class data archive, started as the launcher starts them. */
+/**
+ * Tests the processes that create the JVM's class data sharing archive. They are started the same
+ * way as by {@code bin/cairn}.
+ */
 class ClassDataIT {
 
   @TempDir Path folder;

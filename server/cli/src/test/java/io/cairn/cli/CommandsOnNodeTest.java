@@ -361,7 +361,7 @@ class CommandsOnNodeTest {
     assertThat(folder).isDirectoryNotContaining("glob:**.part-*");
   }
 
-  /** Several commands print rows, each in several notations. */
+  /** Import must read the rows of every command that prints them, in each output format. */
   @Test
   void importReadsWhatCommandsPrint() throws IOException {
     run("put", "--escaped", "tab\\there", "line\\nfeed");

@@ -46,7 +46,7 @@ class DistributionIT {
 
   private static final byte[] NOTHING = new byte[0];
 
-  /** For the tests that need any node, and leave it running. */
+  /** The node shared by all tests that need no special node and do not stop it. */
   private static CairnProcess shared;
 
   @TempDir Path folder;
@@ -120,7 +120,7 @@ class DistributionIT {
   }
 
   /**
-   * The metrics server is blocked if unfinished requests occupy all its threads, but not forever.
+   * Half-sent requests can occupy all threads of the metrics server, but only for a limited time.
    */
   @Test
   void requestsThatNeverEndDoNotKeepTheOthersFromTheirAnswers() throws Exception {
@@ -158,7 +158,7 @@ class DistributionIT {
     assertThat(temporary).isEmptyDirectory();
   }
 
-  /** These signals are sent when logs are rotated or a terminal closes. */
+  /** SIGHUP and SIGUSR1 are sent when logs are rotated or a terminal closes. */
   @Test
   void aServiceStaysWhenLogsAreRotated() throws Exception {
     try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
@@ -170,7 +170,10 @@ class DistributionIT {
     }
   }
 
-  /** The answer is larger than the client accepts at once, so the node still has a part of it. */
+  /**
+   * The answer exceeds the client's flow control window, so part of it is still unsent when the
+   * client cancels.
+   */
   @Test
   void aClientThatGivesUpLeavesNoStackTrace() throws Exception {
     try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
@@ -397,7 +400,7 @@ class DistributionIT {
     return Files.readString(out);
   }
 
-  /** Skips the test where something is missing. On continuous integration it fails instead. */
+  /** Skips the test if a prerequisite is missing. On continuous integration it fails instead. */
   private static void require(boolean isThere, String otherwise) {
     if (System.getenv("CI") != null) {
       assertThat(isThere).as(otherwise).isTrue();

@@ -85,7 +85,7 @@ class HelpTest {
         .isEqualTo(new TestShell().run("--version").out());
   }
 
-  /** The launcher and Main recognize a node by the first word only. */
+  /** The launcher and Main look only at the first argument to recognize {@code cairn start}. */
   @Test
   void noOptionMayStandBeforeTheCommand() {
     TestShell.Result verbose = new TestShell().run("--verbose", "start");

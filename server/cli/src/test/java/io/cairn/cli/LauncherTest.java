@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 class LauncherTest {
 
   /**
-   * The fake Java. If asked for an archive, it waits until the pipe `begun` is read and then makes
-   * one. Otherwise it prints how it was called.
+   * The fake Java. If asked to create the class data archive, it first waits until the named pipe
+   * `begun` is read. Otherwise it prints how it was called.
    */
   private static final String JAVA =
       """
@@ -77,7 +77,10 @@ class LauncherTest {
     return Files.readString(out);
   }
 
-  /** The archive is made even if the command is killed, for example by a slow health check. */
+  /**
+   * The class data archive is made even if the command is killed, for example by a slow health
+   * check.
+   */
   @Test
   void noCommandWaitsForTheClassData() throws Exception {
     Path begun = folder.resolve("java/begun");

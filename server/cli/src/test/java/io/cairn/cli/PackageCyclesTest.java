@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class PackageCyclesTest {
 
-  /** For example, no command depends on {@link RootCommand}, which names all of them. */
+  /** For example, no command depends on {@link RootCommand}, which refers to all commands. */
   @Test
   void noTwoPackagesOfTheCommandDependOnEachOther() {
     slices()

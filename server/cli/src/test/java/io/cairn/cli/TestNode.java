@@ -28,7 +28,7 @@ public final class TestNode {
     return "127.0.0.1:" + node.ports().client();
   }
 
-  /** Returns a shell whose commands ask this node. */
+  /** Returns a shell whose commands connect to this node. */
   public static TestShell shell(CairnNode node) {
     return new TestShell(Map.of("CAIRN_ENDPOINTS", address(node)));
   }

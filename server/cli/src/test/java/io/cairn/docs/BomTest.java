@@ -11,7 +11,7 @@ import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.NodeList;
 
-/** The BOM has no parent, so Maven does not keep it in step with the modules. */
+/** The BOM has no parent, so Maven does not keep it consistent with the modules' POMs. */
 class BomTest {
   private static final Path ROOT = Path.of("..", "..");
   private static final Path BOM = ROOT.resolve("server/bom");

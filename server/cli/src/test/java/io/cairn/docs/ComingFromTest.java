@@ -8,7 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the programs of the pages for people who come from other stores. */
+/** Runs the sample programs in the migration guides, docs/coming-from-STORE.md. */
 class ComingFromTest {
   @TempDir private Path directory;
 

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 
-/** A Java block of a page, as a program named Sample. */
+/** Turns a Java code block from the documentation into a program named Sample. */
 final class JavaSample {
 
   private JavaSample() {}
@@ -22,7 +22,7 @@ final class JavaSample {
   /**
    * Compiles a block; a warning fails the test.
    *
-   * @param method head of the method whose body is the block
+   * @param method signature of the method whose body is the block
    * @param end statements after the block
    * @param directory for the source and the classes
    */

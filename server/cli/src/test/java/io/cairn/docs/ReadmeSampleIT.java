@@ -17,7 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
  * distribution and no JVM flags.
  */
 class ReadmeSampleIT {
-  /** The usage that the store was built for; it must not change. */
+  /**
+   * The API calls that the store was designed around. These lines of the sample must not change.
+   */
   private static final String USAGE =
       """
       DistributedKVStore store = new DistributedKVStore();

@@ -37,7 +37,10 @@ public final class AsyncCairnClient {
 
   private final ClientState client;
 
-  /** True for the view that {@link CairnClient} itself uses, whose threads wait anyway. */
+  /**
+   * True if calls block at the limit of outstanding calls instead of failing. Set only in the
+   * instance behind the blocking methods of {@link CairnClient}.
+   */
   private final boolean mayWait;
 
   AsyncCairnClient(ClientState client, boolean mayWait) {
@@ -218,7 +221,7 @@ public final class AsyncCairnClient {
    * something else, or if the sum does not fit a long.
    *
    * @param delta may be negative
-   * @param options a time to live counts only if the key does not exist yet
+   * @param options a time to live applies only if the key does not exist yet
    */
   public CompletableFuture<Long> increment(byte[] key, long delta, WriteOption... options) {
     long ttlMillis = WriteOptions.ofStrong(options).ttlMillis();
@@ -276,12 +279,15 @@ public final class AsyncCairnClient {
     return Watch.begin(client, options, listener);
   }
 
-  /** Returns the state and the limits of the node that the client prefers. */
+  /**
+   * Returns the state and the limits of one node: the one to which the client currently sends
+   * requests that any node can answer.
+   */
   public CompletableFuture<StatusResponse> status() {
     return call(Rpc.STATUS, Route.toAnyNode(client), StatusRequest.getDefaultInstance());
   }
 
-  /** Returns the cluster's metadata, as far as the node that the client prefers knows it. */
+  /** Returns the cluster's metadata, as known to the node that answers. */
   public CompletableFuture<DescribeResponse> describe() {
     return call(Rpc.DESCRIBE, Route.toAnyNode(client), DescribeRequest.getDefaultInstance());
   }

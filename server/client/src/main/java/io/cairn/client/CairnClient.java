@@ -180,9 +180,9 @@ public final class CairnClient implements AutoCloseable {
    * });
    * }</pre>
    *
-   * <p>If somebody else changes what the function has read, it runs again, so it must have no other
-   * effects. An exception that it throws ends the transaction without a write. Nothing is locked
-   * while it runs, so a program that hangs blocks nobody else.
+   * <p>If somebody else changes what the function has read, the function runs again, so it must
+   * have no other effects. An exception that it throws ends the transaction without a write.
+   * Nothing is locked while it runs, so a program that hangs blocks nobody else.
    *
    * @throws CairnException with the reason TRANSACTION_CONFLICT if the transaction keeps
    *     conflicting with other writers until the client's deadline
@@ -213,8 +213,8 @@ public final class CairnClient implements AutoCloseable {
    * Returns entries in key order, which are fetched while they are read. Close the scan unless you
    * read it to its end.
    *
-   * <p>A scan sees each shard at one point in time. If the connection breaks, it continues after
-   * the last entry by itself, and sees the shards as they are then.
+   * <p>A scan sees each shard at one point in time. If the connection breaks, the scan
+   * automatically resumes after the last entry, and sees the shards as they are then.
    */
   public CloseableIterator<KeyValue> scan(ScanOptions options) {
     return openScan(options);
@@ -275,16 +275,19 @@ public final class CairnClient implements AutoCloseable {
   /**
    * Joins a leader election as a candidate.
    *
-   * @param key of the lock that decides, which must have no other use
+   * @param key of the lock that the candidates compete for, which must have no other use
    * @param candidate the name that {@link Election#leaderOrNull} reports
    * @param ttl the time from the leader's death until the next election; at least 1 s in practice
-   * @param leads called when this candidate is elected; it leads until this returns
+   * @param leads called when this candidate is elected; it leads until the callback returns
    */
   public Election election(byte[] key, String candidate, Duration ttl, Consumer<Lock> leads) {
     return Election.begin(client, this, key, candidate, ttl, leads);
   }
 
-  /** Returns the state and the limits of the node that the client prefers. */
+  /**
+   * Returns the state and the limits of one node: the one to which the client currently sends
+   * requests that any node can answer.
+   */
   public StatusResponse status() {
     return await(awaited.status(), false);
   }

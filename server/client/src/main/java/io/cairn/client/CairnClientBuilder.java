@@ -27,8 +27,8 @@ public final class CairnClientBuilder {
   CairnClientBuilder() {}
 
   /**
-   * Addresses of nodes of one cluster. One node that can be reached is enough, because it names the
-   * others.
+   * Addresses of nodes of one cluster. One node that can be reached is enough, because the client
+   * learns the others from it.
    *
    * @param newEndpoints "host:port,host:port"; a missing port is 7400, an IPv6 address needs
    *     brackets
@@ -64,7 +64,7 @@ public final class CairnClientBuilder {
     return this;
   }
 
-  /** Level of calls that name none. Default: STRONG. */
+  /** The consistency level of calls that do not specify one. Default: STRONG. */
   public CairnClientBuilder defaultConsistency(ConsistencyLevel level) {
     options =
         new ClientOptions(
@@ -106,7 +106,7 @@ public final class CairnClientBuilder {
    * Longest wait for the answer to one attempt, and for each chunk of a scan. Default: 5 s.
    *
    * <p>If the request can be sent again, the first attempt waits only 1 s and the second 2 s, so
-   * that the client soon leaves a node that hangs.
+   * that the client soon gives up on a node that hangs.
    *
    * @param timeout more than zero, at most a day
    */

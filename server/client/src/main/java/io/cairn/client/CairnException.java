@@ -100,7 +100,9 @@ public class CairnException extends RuntimeException {
     return retryAfter;
   }
 
-  /** Details of the message by name, such as the limit that was exceeded; may be empty. */
+  /**
+   * Details of the failure as name-value pairs, such as the limit that was exceeded; may be empty.
+   */
   public Map<String, String> details() {
     return details == null ? Map.of() : details;
   }

@@ -12,9 +12,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of the user, and the future that the user holds. The {@link Route} names the node to
- * ask, an {@link Exchange} carries the request there and back, and the {@link RetryRule} decides
- * whether it may be sent again after a failure.
+ * One API call with all its attempts. It is also the future that is returned to the user. The
+ * {@link Route} names the node to ask, an {@link Exchange} carries the request there and back, and
+ * the {@link RetryRule} decides whether it may be sent again after a failure.
  *
  * <p>gRPC's own retries are not enough. A write must number its attempts, and the nodes must be
  * tried in turn. Whether a retry is safe depends on the outcome of the write, not only on the
@@ -62,7 +62,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
    *
    * @param write null unless each request carries a write id
    * @param request makes the request of each attempt; without {@code write} it ignores the id
-   * @param startNanos start of the deadline, on the client's {@link Timer}
+   * @param startNanos the time from which the deadline is measured, on the client's {@link Timer}
    */
   Call(
       ClientState client,
@@ -94,7 +94,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     return this;
   }
 
-  /** Starts a call that has already {@link ClientState#enter entered} the client. */
+  /** Starts a call that {@link ClientState#enter} has already counted as outstanding. */
   void begin() {
     if (rpc.retryRule() == RetryRule.ANY_NODE) {
       send(); // the shard map itself is fetched by such a call
@@ -216,8 +216,8 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   }
 
   /**
-   * Repeats the attempt as a separate call. The node does not support pipelined streams, so it has
-   * not received the request.
+   * Repeats the attempt as a separate gRPC call. The node does not support pipelined streams, so it
+   * has not received the request.
    */
   void onNoStream(Node node) {
     endAttempt();

@@ -22,7 +22,9 @@ public final class Change {
      * as many changes as the cluster has shards.
      */
     RANGE_DELETE(ChangeType.CHANGE_TYPE_RANGE_DELETE),
-    /** Not a change, but an entry of the initial copy with which the watch began. */
+    /**
+     * Not a change, but an existing key, sent first because of {@link WatchOptions#snapshotFirst}.
+     */
     ENTRY(ChangeType.CHANGE_TYPE_ENTRY);
 
     private final ChangeType wire;
@@ -35,7 +37,7 @@ public final class Change {
       return wire;
     }
 
-    /** Returns null for a type that only newer versions know. */
+    /** Returns null for a type that was added in a newer Cairn version. */
     static @Nullable Type ofOrNull(ChangeType wire) {
       for (Type type : values()) {
         if (type.wire == wire) {

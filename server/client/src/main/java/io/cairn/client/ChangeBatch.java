@@ -9,7 +9,8 @@ import java.util.List;
  * @param cursor the place after these changes, and after all earlier ones. A watch that begins
  *     {@linkplain WatchOptions#from from it} misses nothing and repeats nothing. A few bytes for
  *     each shard; not copied, so do not change it.
- * @param isCopying true until the watch's initial copy is complete
+ * @param isCopying true until the existing keys that {@link WatchOptions#snapshotFirst} asks for
+ *     have all been delivered
  */
 public record ChangeBatch(List<Change> changes, byte[] cursor, boolean isCopying) {
 

@@ -37,7 +37,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   private final WatchStreams streams;
   private final @Nullable KeptCursor kept;
 
-  /** The last changes that the reader got, until it asks for the next ones. */
+  /** The batch last returned to the reader. Kept until the reader asks for the next batch. */
   private @Nullable ChangeBatch taken;
 
   private Changes(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * The settings of a client.
  *
- * @param defaultLevel the level of calls that name none
+ * @param defaultLevel the consistency level of calls that do not specify one
  * @param requestTimeout longest wait for the answer to one attempt, and for each chunk of a scan
  * @param deadline longest time of a call with all its attempts
  * @param maxAttempts largest number of attempts of a call

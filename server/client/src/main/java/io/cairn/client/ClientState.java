@@ -49,7 +49,7 @@ final class ClientState implements AutoCloseable {
   private final Cluster cluster;
   private final WaitingCalls waiting;
 
-  /** Runs the listeners of watches. It has threads only while there are changes. */
+  /** Runs the listeners of watches. It has threads only while there are changes to deliver. */
   private final ThreadPoolExecutor listeners =
       new ThreadPoolExecutor(
           0,
@@ -98,8 +98,8 @@ final class ClientState implements AutoCloseable {
   }
 
   /**
-   * Counts a call that the user makes. The call must {@link #leave} when it ends, even if it is
-   * refused.
+   * Counts a call by the user as outstanding. The call must {@link #leave} when it ends, even if it
+   * is refused.
    *
    * @param mayWait true if the thread may wait until other calls have ended
    * @return why the call must fail; null if it may start
@@ -137,7 +137,7 @@ final class ClientState implements AutoCloseable {
             + " calls under way, its limit: wait for some to complete, or raise maxOutstanding.");
   }
 
-  /** Counts a call that the client makes itself. Such a call is never refused. */
+  /** Counts an internal call of the client as outstanding. Such a call is never refused. */
   void enter() {
     places.take();
   }

@@ -44,7 +44,7 @@ final class Cluster implements AutoCloseable {
   private boolean closed; // guarded by this
 
   /**
-   * A cluster that the client has not met yet.
+   * Creates the state of a client that has not contacted any node yet.
    *
    * @param describe asks any node to describe the cluster
    * @param onMap called with each map that was fetched
@@ -61,14 +61,14 @@ final class Cluster implements AutoCloseable {
     this.nextFetchNanos = timer.nanoTime();
   }
 
-  /** The newest map; null before the first fetch. */
+  /** The newest shard map; null before the first fetch. */
   @Nullable ShardMap mapOrNull() {
     return map;
   }
 
   /**
-   * Fetches the map and passes it to {@code then}. Calls {@code otherwise} if the fetch fails or
-   * times out.
+   * Fetches the shard map and passes it to {@code then}. Calls {@code otherwise} if the fetch fails
+   * or times out.
    *
    * @param nanos the longest time to wait
    */
@@ -108,7 +108,7 @@ final class Cluster implements AutoCloseable {
     fetch();
   }
 
-  /** Fetches the map, or joins the fetch that is under way. */
+  /** Fetches the shard map, or joins the fetch that is under way. */
   CompletableFuture<ShardMap> fetch() {
     CompletableFuture<ShardMap> mine = new CompletableFuture<>();
     long pauseNanos;
@@ -150,7 +150,10 @@ final class Cluster implements AutoCloseable {
         });
   }
 
-  /** Makes a map from a description, unless the client knows a newer one. */
+  /**
+   * Builds the shard map from a node's description of the cluster, unless the client knows a newer
+   * one.
+   */
   private synchronized ShardMap adopt(DescribeResponse answer, Node from) {
     ShardMap known = map;
     if (known != null && !known.clusterId().equals(answer.getHeader().getClusterId())) {
@@ -217,12 +220,12 @@ final class Cluster implements AutoCloseable {
     return false;
   }
 
-  /** A sentence about a node of another cluster that the client met; null if it met none. */
+  /** Error text about a node that turned out to belong to another cluster; null if none did. */
   @Nullable String foreignerOrNull() {
     return foreigner;
   }
 
-  /** The failure of a call that a node of another cluster has answered. */
+  /** The failure to report when the answer came from a node of another cluster. */
   FailureStatus foreign() {
     return FailureStatus.ofRead(Failure.OTHER_CLUSTER, String.valueOf(foreigner));
   }

@@ -6,15 +6,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Times out the exchanges that have passed their deadline. One task looks at all of them when the
- * earliest deadline has passed, because a timer for each would cost as much as sending the request.
- * Thread-safe.
+ * Times out each {@link Exchange} that has passed its deadline. One task looks at all of them when
+ * the earliest deadline has passed, because a timer for each would cost as much as sending the
+ * request. Thread-safe.
  *
  * <p>Like gRPC's deadlines, it uses {@link System#nanoTime} and not the client's {@link Timer}.
  */
 final class Deadlines {
 
-  /** The shortest pause between two runs of the task. */
+  /** The shortest pause between two checks for timeouts. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final Supplier<? extends Iterable<? extends Exchange>> exchanges;
@@ -25,14 +25,16 @@ final class Deadlines {
   /**
    * Watches a changing collection of exchanges.
    *
-   * @param exchanges returns all exchanges that can be late, and possibly some that have ended
+   * @param exchanges returns all exchanges that may still time out, and possibly some that have
+   *     ended
    */
   Deadlines(Supplier<? extends Iterable<? extends Exchange>> exchanges) {
     this.exchanges = exchanges;
   }
 
   /**
-   * Plans a check for timeouts at this deadline. The exchange must already be in the collection.
+   * Plans a check for timeouts at this deadline. The exchange must already be among those that the
+   * constructor's supplier returns.
    */
   void watch(long deadlineNanos) {
     long planned = nextNanos.get();

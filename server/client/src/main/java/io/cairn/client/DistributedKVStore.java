@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A durable key-value store for text. Keys and values are strings, stored as UTF-8.
  *
  * <p>{@link #DistributedKVStore()} and {@link #open} run a node in this program. {@link #connect}
- * uses nodes that run elsewhere. The methods promise the same in both cases. A write that has
+ * uses nodes that run elsewhere. The guarantees are the same in both cases. A write that has
  * returned is on disk, so nothing is lost if a program ends without closing its store. Threads of
  * the store do not keep the JVM alive.
  *
@@ -65,7 +65,7 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /**
    * Uses nodes that run elsewhere. The store connects with the first call. One node of the cluster
-   * that can be reached is enough, because it names the others.
+   * that can be reached is enough, because the client learns the others from it.
    *
    * @param endpoints "host:port,host:port"; a missing port is 7400
    * @throws IllegalArgumentException if an endpoint is malformed
@@ -179,7 +179,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * Adds to the number in a key, and returns the sum. A key that does not exist counts as 0.
    *
    * @param delta may be negative
-   * @param options a time to live counts only if the key does not exist yet
+   * @param options a time to live applies only if the key does not exist yet
    * @throws CairnException with the reason NOT_A_NUMBER if the value is not a whole number, or if
    *     the sum does not fit a long
    */
@@ -200,8 +200,8 @@ public final class DistributedKVStore implements AutoCloseable {
    * });
    * }</pre>
    *
-   * <p>If somebody else changes what the function has read, it runs again, so it must have no other
-   * effects. An exception that it throws ends the transaction without a write.
+   * <p>If somebody else changes what the function has read, the function runs again, so it must
+   * have no other effects. An exception that it throws ends the transaction without a write.
    *
    * @see CairnClient#transact
    */
@@ -300,7 +300,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * @param name a key that has no other use
    * @param candidate the name that {@link Election#leaderOrNull} reports
    * @param ttl the time from the leader's death until the next election; at least 1 s in practice
-   * @param leads called when this candidate is elected; it leads until this returns
+   * @param leads called when this candidate is elected; it leads until the callback returns
    */
   public Election election(String name, String candidate, Duration ttl, Consumer<Lock> leads) {
     return client.election(Text.encode("name", name), candidate, ttl, leads);
@@ -315,7 +315,7 @@ public final class DistributedKVStore implements AutoCloseable {
    *
    * <p>The listener gets one change after the other, on a thread of the store. Only committed
    * changes are reported, each once. The {@link Watch} runs until it or the store is closed, and
-   * continues by itself when a node fails.
+   * resumes automatically when a node fails.
    */
   public Watch watch(String prefix, Consumer<TextChange> listener) {
     return watch(WatchOptions.prefix(prefix), listener);
@@ -335,7 +335,9 @@ public final class DistributedKVStore implements AutoCloseable {
         batch -> batch.changes().forEach(change -> listener.accept(new TextChange(change))));
   }
 
-  /** Returns the client of this store, for bytes. It is closed with the store. */
+  /**
+   * Returns the underlying client, whose keys and values are bytes. It is closed with the store.
+   */
   public CairnClient client() {
     return client;
   }

@@ -107,8 +107,8 @@ public final class Election implements AutoCloseable {
   }
 
   /**
-   * Withdraws this candidate. If this candidate leads, its thread is interrupted, and this waits
-   * until the function has ended.
+   * Withdraws this candidate. If this candidate leads, its thread is interrupted, and this method
+   * waits until its callback has returned.
    */
   @Override
   public void close() {

@@ -49,7 +49,7 @@ final class EmbeddedNodes {
     }
   }
 
-  /** The directory of a store that names none. */
+  /** The data directory of a store that is opened without specifying one. */
   static Path defaultDirectory() {
     return defaultDirectory(
         System.getenv("CAIRN_DATA_DIR"),

@@ -12,7 +12,7 @@ interface Exchange {
   /** Sends the request; called once. The exchange may end before this returns. */
   void start();
 
-  /** Ends the exchange with a failure, unless it has already ended. Any thread. */
+  /** Ends the exchange with a failure, unless it has already ended. Thread-safe. */
   void cancel(String why);
 
   /** The deadline, in terms of {@link System#nanoTime}. */

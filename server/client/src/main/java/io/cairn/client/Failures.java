@@ -50,7 +50,7 @@ final class Failures {
     return FailureStatus.ofRead(Failure.DEADLINE_EXCEEDED, "No answer from " + node + " in time.");
   }
 
-  /** Rewords the failure of one request that the node or gRPC reported. */
+  /** Rewrites the message of a request's failure, as reported by the node or gRPC, for the user. */
   static FailureStatus worded(FailureStatus failure, String node) {
     return switch (failure.failure()) {
       case DEADLINE_EXCEEDED -> noAnswer(node);
@@ -58,7 +58,8 @@ final class Failures {
           FailureStatus.ofRead(
               Failure.UNIMPLEMENTED,
               node + " does not know the call: is it a Cairn node of this version?");
-      // A reason that only newer versions know. Its outcome and its retry delay still apply.
+      // A reason that was added in a newer Cairn version. Its outcome and its retry delay still
+      // apply.
       case UNRECOGNISED -> failure.withMessage(node + " answered " + failure.message());
       default -> failure;
     };
@@ -72,7 +73,7 @@ final class Failures {
     return status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof IOException;
   }
 
-  /** True if the failure concerns the node, so that another node may do better. */
+  /** True if the failure concerns the node, so the request may succeed at another node. */
   static boolean isTheNodes(FailureStatus failure) {
     return failure.failure().code() == Status.Code.UNAVAILABLE
         || failure.failure() == Failure.DEADLINE_EXCEEDED
@@ -122,8 +123,8 @@ final class Failures {
   /**
    * Adds the number of attempts, and a warning if the outcome of a write is unknown.
    *
-   * @param foreigner a sentence about a node of another cluster that the client met; null if it met
-   *     none
+   * @param foreigner error text about a node that turned out to belong to another cluster; null if
+   *     none did
    */
   static FailureStatus withStory(
       FailureStatus failure, int attempts, long spentNanos, @Nullable String foreigner) {

@@ -29,7 +29,7 @@ public final class KeyRange {
   }
 
   /**
-   * All keys between two.
+   * All keys from {@code start} up to {@code end}.
    *
    * @param start inclusive; empty for the first key that exists
    * @param end exclusive; empty for no end
@@ -42,7 +42,7 @@ public final class KeyRange {
             .build());
   }
 
-  /** All keys that start with these bytes; every key if there are none. */
+  /** All keys that start with these bytes; every key if the prefix is empty. */
   public static KeyRange prefix(byte[] prefix) {
     return new KeyRange(
         io.cairn.v1.KeyRange.newBuilder().setPrefix(ByteString.copyFrom(prefix)).build());

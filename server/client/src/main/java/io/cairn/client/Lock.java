@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 public final class Lock implements AutoCloseable {
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** The longest random delay of a waiter, so that not all ask at once when the lock is free. */
+  /**
+   * The longest random delay before a waiter tries again. It keeps the waiters from all trying at
+   * once when the lock becomes free.
+   */
   private static final int JITTER_MILLIS = 50;
 
   private final ClientState state;

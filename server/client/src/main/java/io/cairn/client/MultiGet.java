@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads several keys. The values have the order of the keys, whichever nodes they are on.
  *
- * <p>It has a part for each node that must be asked, and each part is a {@link Call}. If a node no
- * longer leads all shards of its part, the part is replaced by one for each shard, which finds its
- * leader by itself.
+ * <p>The keys are split into parts, one for each node that must be asked. Each part is a {@link
+ * Call}. If a node no longer leads all shards of its part, the part is replaced by one call for
+ * each shard, which looks up that shard's leader.
  */
 final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
   private final ClientState client;

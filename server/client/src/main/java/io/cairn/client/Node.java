@@ -35,7 +35,7 @@ final class Node {
   private final Object streamLock = new Object();
   private volatile @Nullable NodeStream stream; // written under streamLock
 
-  /** True if the node has answered that it does not know pipelined streams. */
+  /** True if the node has answered that it does not support pipelined streams. */
   private volatile boolean streamsUnknown;
 
   private final Set<SingleExchange<?, ?>> calls = ConcurrentHashMap.newKeySet();
@@ -74,9 +74,9 @@ final class Node {
   }
 
   /**
-   * Makes the exchange of one request, which the caller has to start. The request goes by the
-   * node's stream if the stream takes it, otherwise by a gRPC call of its own. For an embedded
-   * node, single calls are cheaper than a stream, and each thread does its own reads.
+   * Creates the {@link Exchange} for one request, which the caller has to start. The request goes
+   * by the node's stream if the stream takes it, otherwise by a gRPC call of its own. For an
+   * embedded node, single calls are cheaper than a stream, and each thread does its own reads.
    */
   <Q, A> Exchange exchange(
       boolean pipelining, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
@@ -90,7 +90,7 @@ final class Node {
     return new SingleExchange<>(this, rpc, request, timeoutNanos, caller);
   }
 
-  /** The stream for a request of this size; null if the request needs a call of its own. */
+  /** The stream for a request of this size; null if the request needs a separate gRPC call. */
   @Nullable NodeStream streamOrNull(int requestBytes) {
     if (streamsUnknown || requestBytes > NodeStream.MAX_REQUEST_BYTES) {
       return null;
@@ -134,7 +134,7 @@ final class Node {
     }
   }
 
-  /** Watches the deadline of an exchange until it has ended. */
+  /** Registers a gRPC call that has started, so that it is timed out at its deadline. */
   void onStarted(SingleExchange<?, ?> call) {
     calls.add(call);
     deadlines.watch(call.deadlineNanos());

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
-  /** Larger requests are sent by a call of their own, because they would delay the others. */
+  /** Larger requests are sent as separate gRPC calls, because they would delay the others. */
   static final int MAX_REQUEST_BYTES = 32 << 10;
 
   /** Size limit of a message, unless a single operation is larger. */
@@ -91,12 +91,14 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     return requestBytes <= maxMessageBytes / 2;
   }
 
-  /** Makes the exchange of one request; it is sent when the exchange starts. */
+  /** Creates the {@link Exchange} for one request. The request is sent when the exchange starts. */
   <Q, A> Exchange exchange(
       Rpc.Piped<Q, A> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
     PipelineOperation.Builder message = PipelineOperation.newBuilder();
     message.setId(lastId.incrementAndGet()); // never 0
-    // The node gives up later than the client. Its answer then frees the operation's share of the
+    // The node's timeout ends just after the client's. The node's answer then frees the operation's
+    // share
+    // of the
     // limit on unanswered bytes.
     message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + timeoutNanos / MILLI_NANOS));
     rpc.request().accept(message, request);

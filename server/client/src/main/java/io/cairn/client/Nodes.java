@@ -25,7 +25,7 @@ final class Nodes implements AutoCloseable {
 
   private final List<Node> seeds;
 
-  /** Makes the node of an address; returns null if the address is malformed. */
+  /** Creates a {@link Node} for an address; returns null if the address is malformed. */
   private final Function<String, @Nullable Node> opener;
 
   private final Network network;
@@ -35,7 +35,7 @@ final class Nodes implements AutoCloseable {
 
   private volatile Node preferred;
 
-  /** The nodes that can be preferred, in turn. */
+  /** The nodes that take turns as the preferred node, in that order. */
   private volatile List<Node> candidates;
 
   private final Map<String, Node> byAddress = new HashMap<>(); // guarded by this
@@ -43,7 +43,7 @@ final class Nodes implements AutoCloseable {
   private final Set<Node> retired = new LinkedHashSet<>(); // guarded by this
   private boolean closed; // guarded by this
 
-  /** A seed that reaches a node under another address than the node's own, {@code address}. */
+  /** A seed whose address differs from the {@code address} that the cluster lists for that node. */
   private record Seed(Node node, String address) {}
 
   /**
@@ -111,7 +111,8 @@ final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Returns the node of an address that another node named; null if the address cannot be used.
+   * Returns the {@link Node} for an address that another node reported; null if the address cannot
+   * be used.
    *
    * @param by the node that named the address; it is assumed not to have named itself
    */

@@ -41,7 +41,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private static final Cleaner FORGOTTEN = Cleaner.create();
 
-  /** Something that the reading thread waits for. */
+  /**
+   * An event that wakes the reading thread: a chunk, the end of the stream, or the end of a pause.
+   */
   private sealed interface Event {}
 
   private record Chunk(Object message) implements Event {}

@@ -6,13 +6,18 @@ import io.cairn.api.FailureStatus;
 /** Decides whether a request may be sent again after a failure. */
 enum RetryRule {
 
-  /** Asks about the cluster. Any node can answer, and the client needs no shard map to ask. */
+  /**
+   * For requests about the cluster. Any node can answer, and the client needs no shard map to ask.
+   */
   ANY_NODE,
 
-  /** Reads keys. Reading twice does no harm. */
+  /** For reads of keys. Reading twice does no harm. */
   READ,
 
-  /** Carries a write id, by which the node recognises a write that it has already applied. */
+  /**
+   * For writes that carry a write id, by which the node recognises a write that it has already
+   * applied.
+   */
   WRITE_WITH_ID,
 
   /** A write without an id. Sent again only if certainly nothing was done. */

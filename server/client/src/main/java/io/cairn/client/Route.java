@@ -13,11 +13,12 @@ import org.jspecify.annotations.Nullable;
  * The routing of one call: where each attempt goes, and how long to wait before the next.
  *
  * <p>Requests that need the leader of a shard go to the node that the shard map names. If that node
- * does not lead, they follow its hint: the first time at once, later with pauses. If the leader is
- * unknown, the map is fetched while the call waits. The call continues as soon as the map names
- * another node, or another call has found the leader.
+ * does not lead, they go to the leader that its answer names (the hint): the first time at once,
+ * later with pauses. If the leader is unknown, the map is fetched while the call waits. The call
+ * continues as soon as the map names another node, or another call has found the leader.
  *
- * <p>All other requests go to the preferred node, and to the next in turn if that fails.
+ * <p>All other requests go to the preferred node (see {@link Nodes}), and to the next node if that
+ * fails.
  */
 final class Route {
 
@@ -26,7 +27,7 @@ final class Route {
 
   private final ClientState client;
 
-  /** The keys of the call, which name its shard; none if it concerns no shard. */
+  /** The keys of the call, which determine its shard; empty if the call concerns no shard. */
   private final List<byte[]> keys;
 
   private final boolean toLeader;
@@ -183,18 +184,18 @@ final class Route {
     return Backoff.delayNanos(pauses++, failure.retryDelay().toNanos(), client.random());
   }
 
-  /** True while the call waits for another leader than the one that failed. */
+  /** True while the call waits for a leader other than the one at which it failed. */
   boolean awaitsLeader() {
     return awaitsLeader;
   }
 
-  /** True if a map names another leader than the one that failed. */
+  /** True if this shard map names a leader other than the one at which the call failed. */
   boolean goesElsewhere(ShardMap newer) {
     Node leader = newer.leaderOrNull(shardIn(newer));
     return leader != null && !leader.equals(failed);
   }
 
-  /** Adds the leader that failed, if one did. */
+  /** Adds the leader at which this call failed, if any, to {@code nodes}. */
   void addFailed(Set<Node> nodes) {
     Node node = failed;
     if (node != null) {
@@ -207,7 +208,10 @@ final class Route {
     return soughtShard;
   }
 
-  /** Drops the last hint, because the leader in the map has answered another call. */
+  /**
+   * Forgets the leader that the last answer named, because the leader in the shard map has answered
+   * another call.
+   */
   void onLeaderFound() {
     named = null;
   }
@@ -218,15 +222,18 @@ final class Route {
     return map.seenOffset(shardIn(map));
   }
 
-  /** Returns what the client has seen of the shard, for a session read. */
+  /**
+   * Returns the newest offset and epoch that the client has seen in the shard, for a SESSION read.
+   */
   List<Seen> seen() {
     ShardMap map = map();
     return map.seen(List.of(shardIn(map)));
   }
 
   /**
-   * Forgets a write's seen offset, which the leader refused as too old. The next map is fetched
-   * from the leader, because the offsets that followers know may be too old as well.
+   * Forgets the high watermark that was sent in a write id, after the leader refused it as too old.
+   * The next map is fetched from the leader, because the offsets that followers know may be too old
+   * as well.
    *
    * @return false if the client has seen another offset since
    */

@@ -38,8 +38,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method of the node with one answer: how to call it, how to read the answer, and whether the
- * request may be sent again. A new kind of call has a constant here and a method in {@link
+ * A unary gRPC method of the node: how to call it, how to read the answer, and whether the request
+ * may be sent again. A new kind of call has a constant here and a method in {@link
  * AsyncCairnClient}.
  *
  * @param <Q> request

@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method of the node that answers with a stream of chunks.
+ * A gRPC method of the node that answers with a stream of chunks.
  *
  * @param <Q> request
  * @param <A> chunk
@@ -43,7 +43,7 @@ record ScanRpc<Q, A, T>(
    *
    * @param after the last key that was read; empty at the start
    * @param limit 0 for all
-   * @param seen what the client has seen, for a session read
+   * @param seen the newest offsets and epochs that the client has seen, for a SESSION read
    * @param maxStalenessMillis for a session read; 0 for data of any age
    */
   record Rest(

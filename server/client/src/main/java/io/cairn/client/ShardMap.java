@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client's knowledge of its cluster: the limits, and for each shard its keys, its leader, its
- * replicas, and what the client has seen of it. Only leaders and what was seen can change; the rest
- * is fixed until the next map. Thread-safe.
+ * replicas, and the newest offset and epoch that the client has seen. Only leaders, offsets and
+ * epochs can change; the rest is fixed until the next map. Thread-safe.
  */
 final class ShardMap {
 
@@ -77,13 +77,13 @@ final class ShardMap {
   private final Map<Integer, Integer> merged = new HashMap<>();
 
   /**
-   * The progress of each shard, by number. All maps of a cluster share this object, so it may
-   * include a shard that a division created after this map was fetched.
+   * The {@link Progress} of each shard, by shard number. All maps of a cluster share this object,
+   * so it may include a shard that a division created after this map was fetched.
    */
   private final Map<Integer, Progress> progress;
 
   /**
-   * The map that a node describes.
+   * Builds the map from a node's description of the cluster.
    *
    * @param nodes the nodes of the description, by node id
    * @param known the previous map of the same cluster; null if there is none
@@ -127,12 +127,18 @@ final class ShardMap {
     saw(answer);
   }
 
-  /** True if all keys of a range of a newer map belong to the given shard in this map. */
+  /**
+   * True if, in this map, {@code shard} has all keys of the range at {@code index} in {@code
+   * newer}.
+   */
   private boolean hasAll(int shard, KeyRanges newer, int index) {
     return shardOf(newer.start(index)) == shard && shardBefore(newer.end(index)) == shard;
   }
 
-  /** Returns the described leader, unless a hint has already named one of a newer epoch. */
+  /**
+   * Returns the leader in the shard's description, unless the previous map has one of a newer
+   * epoch.
+   */
   private Leader newer(ShardDescription shard, @Nullable Shard before) {
     Leader told = before == null ? null : before.leader;
     return told != null && told.epoch > shard.getEpoch() && nodes.containsValue(told.node)
@@ -193,7 +199,7 @@ final class ShardMap {
     return heir;
   }
 
-  /** Returns the first key of a shard that the map has. */
+  /** Returns the first key of a shard. The shard must be in this map. */
   byte[] startOf(int shard) {
     for (int i = 0; i < byKey.size(); i++) {
       if (byKey.get(i).number == shard) {
@@ -225,7 +231,7 @@ final class ShardMap {
   /**
    * Returns a node that has a replica of the shard.
    *
-   * @param preferred chosen if it has one
+   * @param preferred chosen if it has a replica
    * @param turn the number of nodes that were tried before
    */
   Node replica(int shard, Node preferred, int turn) {
@@ -251,9 +257,9 @@ final class ShardMap {
   }
 
   /**
-   * Learns from a node that does not lead the shard and names the leader. The map adopts the named
-   * leader if its epoch is newer. With the same epoch, it does so only if its current leader is
-   * {@code denied}.
+   * Updates the map after a node has answered that it does not lead the shard. The map adopts the
+   * named leader if its epoch is newer. With the same epoch, it does so only if its current leader
+   * is {@code denied}.
    *
    * @param denied the node that does not lead the shard
    * @param named the leader according to that node; null if it knows none
@@ -319,7 +325,9 @@ final class ShardMap {
     }
   }
 
-  /** Learns only the offsets of a description. */
+  /**
+   * Records each shard's high watermark from a description of the cluster, and ignores the rest.
+   */
   void saw(DescribeResponse answer) {
     for (ShardDescription shard : answer.getShardsList()) {
       raise(progress(shard.getShard()).offset, shard.getHighWatermark());
@@ -327,8 +335,8 @@ final class ShardMap {
   }
 
   /**
-   * Forgets a write's seen offset, which the leader refused. The offset is too old, or it is beyond
-   * the log of a node that was restored from a backup.
+   * Forgets the high watermark that was sent in a write id, after the leader refused it. The offset
+   * is too old, or it is beyond the log of a node that was restored from a backup.
    *
    * @return false if the client has seen another offset since
    */

@@ -27,7 +27,10 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private static final CallOptions ON_EVENT_LOOP =
       CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor());
 
-  /** Notices whether a connection took the request. If none did, a write is not applied. */
+  /**
+   * Records whether gRPC handed the request to a connection. If not, a write was certainly not
+   * applied.
+   */
   private static final class Departure extends ClientStreamTracer.Factory {
 
     private volatile boolean happened;

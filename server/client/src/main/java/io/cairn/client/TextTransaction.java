@@ -5,8 +5,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view of the store that a function in {@link DistributedKVStore#transact} has. It reads the
- * store and what it has itself written. Its writes happen together when the function has returned.
+ * The transaction that {@link DistributedKVStore#transact} passes to its function. Reads see the
+ * store and the transaction's own writes. Its writes happen together when the function has
+ * returned.
  *
  * <p>Only for the thread that runs the function, and only until it returns.
  */
@@ -68,7 +69,7 @@ public final class TextTransaction {
    * Adds to a number, as {@link DistributedKVStore#increment} does. This is not a read, so a
    * concurrent increment does not make the function run again.
    *
-   * @param options a time to live counts only if the key does not exist yet
+   * @param options a time to live applies only if the key does not exist yet
    */
   public void increment(String key, long delta, WriteOption... options) {
     transaction.increment(Text.encode("key", key), delta, options);

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view of the store that a function in {@link CairnClient#transact} has. It reads the store and
- * what it has itself written. Its writes are buffered until the function has returned.
+ * The transaction that {@link CairnClient#transact} passes to its function. Reads see the store and
+ * the transaction's own writes. Its writes are buffered until the function has returned.
  *
  * <p>Only for the thread that runs the function, and only until it returns.
  */
@@ -159,7 +159,7 @@ public final class Transaction {
    * Adds to a number, as {@link CairnClient#increment} does. This is not a read, so a concurrent
    * increment does not make the function run again.
    *
-   * @param options a time to live counts only if the key does not exist yet
+   * @param options a time to live applies only if the key does not exist yet
    */
   public void increment(byte[] key, long delta, WriteOption... options) {
     requireOpen();

@@ -62,7 +62,7 @@ final class Transactions {
     }
   }
 
-  /** Returns null if there is nothing to check or write. */
+  /** Sends the request that checks the reads and applies the writes; null if none is needed. */
   private @Nullable TxnResult endOrNull(Transaction transaction, boolean withWrites) {
     return transaction.needsNoCheck(withWrites)
         ? null

@@ -12,16 +12,16 @@ import java.util.TreeMap;
 
 /**
  * A transaction in one request: checks, writes that happen together if all checks hold, and gets
- * that see one moment. Without checks it is an atomic batch.
+ * that all read at the same point in time. Without checks it is an atomic batch.
  *
  * <pre>{@code
  * TxnResult result =
  *     client.txn(new Txn().ifAbsent(order).ifVersion(stock, 7).put(order, item).increment(sold, 1));
  * }</pre>
  *
- * <p>If the writes depend on more than conditions, use {@link CairnClient#transact}. Each key can
- * be written once. The order of the method calls only decides the order of the results, but {@link
- * #clear} comes before all other writes.
+ * <p>If the writes depend on logic that these checks cannot express, use {@link
+ * CairnClient#transact}. Each key can be written once. The order of the method calls only decides
+ * the order of the results, but {@link #clear} comes before all other writes.
  *
  * <p>Not thread-safe. An instance can be sent more than once.
  */
@@ -137,7 +137,7 @@ public final class Txn {
   /**
    * Adds to a number, as {@link CairnClient#increment} does.
    *
-   * @param options a time to live counts only if the key does not exist yet
+   * @param options a time to live applies only if the key does not exist yet
    */
   public Txn increment(byte[] key, long delta, WriteOption... options) {
     request.addWrites(
@@ -153,7 +153,7 @@ public final class Txn {
   /**
    * Adds to a number, as {@link CairnClient#increment} does.
    *
-   * @param options a time to live counts only if the key does not exist yet
+   * @param options a time to live applies only if the key does not exist yet
    */
   public Txn increment(String key, long delta, WriteOption... options) {
     return increment(Text.encode("key", key), delta, options);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param versions the version of each write, in their order; empty if nothing was written
  * @param found what each {@link Txn#get} found, in their order, with null for keys that did not
  *     exist
- * @param checked if a check did not hold: what the key of each check had, with null for those that
- *     did not exist. Empty if that is not known, or more than an answer can hold.
+ * @param checked if a check did not hold: the value of each check's key, with null for those that
+ *     did not exist. Empty if that is not known, or too large for an answer.
  */
 public record TxnResult(
     boolean done,

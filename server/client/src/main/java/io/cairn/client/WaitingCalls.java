@@ -25,7 +25,7 @@ final class WaitingCalls {
     this.client = client;
   }
 
-  /** Makes the next attempt of a call after a pause, or earlier if there is a reason. */
+  /** Makes the next attempt of a call after a pause, or earlier if the client finds the leader. */
   void retryLater(Call<?, ?, ?> call, long pauseNanos) {
     pausing.add(call);
     Route route = call.route();
@@ -57,7 +57,10 @@ final class WaitingCalls {
     }
   }
 
-  /** Continues the calls that seek the leader which has just answered another call. */
+  /**
+   * Retries the calls that are waiting to find a shard's leader, because it has just answered
+   * another call.
+   */
   void onLeaderAnswered(Route answered) {
     Set<Call<?, ?, ?>> calls = seeking.isEmpty() ? null : seeking.remove(answered.shard());
     if (calls != null) {

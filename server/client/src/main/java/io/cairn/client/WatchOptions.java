@@ -103,7 +103,7 @@ public final class WatchOptions {
   }
 
   /**
-   * Continues where another watch was.
+   * Resumes from the cursor of an earlier watch.
    *
    * @param newCursor the cursor of a {@link ChangeBatch}; this watch must have the same keys as
    *     that one, or a subset
@@ -113,9 +113,9 @@ public final class WatchOptions {
   }
 
   /**
-   * Gives the cursor a name: the watch keeps it in a key of the store, and the next watch with the
-   * same key continues there, on whichever machine it runs. If the key does not exist, the watch
-   * begins as the other options say.
+   * Makes the watch save its cursor in a key of the store, and the next watch with the same key
+   * continues there, on whichever machine it runs. If the key does not exist, the watch begins as
+   * the other options say.
    *
    * <p>The cursor moves on when the program has taken the changes: when the listener has returned,
    * or when the next batch is asked for. It is written once a second. So after a crash, the changes
@@ -128,7 +128,7 @@ public final class WatchOptions {
     return new WatchOptions(request, cursor, copies, level, newKey.clone());
   }
 
-  /** Gives the cursor a name. See {@link #cursorIn(byte[])}. */
+  /** Makes the watch save its cursor in a key of the store. See {@link #cursorIn(byte[])}. */
   public WatchOptions cursorIn(String newKey) {
     return cursorIn(Text.encode("key", newKey));
   }

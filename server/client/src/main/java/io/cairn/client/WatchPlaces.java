@@ -10,7 +10,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a watch in each shard, after what its reader has taken. Not thread-safe.
+ * A watch's place in each shard's change feed: the position after the last change that its reader
+ * has taken. Not thread-safe.
  *
  * <p>Only the nodes know which keys a shard had at a given place. If the shard was divided, they
  * report a place for each part. A merged shard keeps its place until the watch reaches the merge in
@@ -20,10 +21,10 @@ final class WatchPlaces {
   private final TreeMap<Integer, FeedPlace> places = new TreeMap<>();
   private ByteString clusterId = ByteString.EMPTY;
 
-  /** The cluster's {@link ShardMap#keyChanges} at the time the places were reported. */
+  /** The cluster's {@link ShardMap#keyChanges} at the time a node reported the watch's cursor. */
   private int keyChanges;
 
-  /** Adopts the places of a cursor, and returns their shards. */
+  /** Stores the cursor's position for each shard that it lists, and returns those shards. */
   Set<Integer> take(FeedCursor cursor) {
     clusterId = cursor.getClusterId();
     keyChanges = Math.max(keyChanges, cursor.getShards());
@@ -39,7 +40,9 @@ final class WatchPlaces {
     shards.forEach(places::remove);
   }
 
-  /** True if the places reflect a division or merge that the map does not have yet. */
+  /**
+   * True if the watch's cursor reflects a shard division or merge that the map does not have yet.
+   */
   boolean areNewerThan(ShardMap map) {
     return map.keyChanges() < keyChanges;
   }
@@ -49,8 +52,8 @@ final class WatchPlaces {
   }
 
   /**
-   * Keeps only the places that these ranges need, and returns their shards; null if part of a range
-   * has no place.
+   * Narrows the cursor to the shards that these key ranges need, and returns those shards; null if
+   * the cursor does not cover all of the ranges.
    */
   @Nullable Set<Integer> narrowOrNull(ShardMap map, List<KeyRange> ranges) {
     Set<Integer> needed = new TreeSet<>();
@@ -72,8 +75,8 @@ final class WatchPlaces {
   }
 
   /**
-   * Returns this shard if it has a place, otherwise the nearest shard with a place from which it
-   * was divided. Returns {@link Route#NONE} if there is none.
+   * Returns this shard if the cursor lists it, otherwise its nearest ancestor by division that the
+   * cursor lists. Returns {@link Route#NONE} if there is none.
    */
   private int placeOf(ShardMap map, int shard) {
     int known = shard;

@@ -17,7 +17,7 @@ final class WatchRoute {
   private final ClientState client;
   private final WatchOptions options;
 
-  /** The nodes that have failed since a stream last started or the last pause. */
+  /** The nodes that failed recently. Cleared when a stream starts or a retry pause begins. */
   private final Set<Node> avoided = new HashSet<>();
 
   /** By shard, the nodes that cannot continue the watch, although others may. */
@@ -59,7 +59,7 @@ final class WatchRoute {
   /**
    * Notes that a stream for these shards has sent its first message.
    *
-   * @param isLast true if all keys have a node now
+   * @param isLast true if every watched key is now served by a node
    */
   void onBegun(Set<Integer> shards, boolean isLast) {
     shards.forEach(unable::remove);
@@ -96,7 +96,7 @@ final class WatchRoute {
   }
 
   /**
-   * Notes why some keys have no node.
+   * Records why no node serves some of the watched keys.
    *
    * @param tookNanos the time that the failed attempt has waited
    */
@@ -108,7 +108,8 @@ final class WatchRoute {
   }
 
   /**
-   * Returns why no node has served some of the watched keys for longer than the client's deadline.
+   * Returns the last failure if some watched keys have been without a node for longer than the
+   * client's deadline; otherwise null.
    */
   @Nullable FailureStatus lostOrNull() {
     FailureStatus failure = lastFailure;

@@ -45,7 +45,7 @@ final class WatchStreams implements AutoCloseable {
 
   private static final long SILENCE_NANOS = 3 * HEARTBEAT_NANOS;
 
-  /** Something that has happened to a stream. */
+  /** A message from a stream, or the end of a stream. */
   private sealed interface Event {
     Stream stream();
   }
@@ -67,10 +67,12 @@ final class WatchStreams implements AutoCloseable {
   /** Messages that came before all streams had begun. */
   private final Deque<Message> early = new ArrayDeque<>();
 
-  /** The shards in which the watch has a place, but no stream. */
+  /** The shards that are in the watch's cursor but have no open stream. */
   private final TreeSet<Integer> missing = new TreeSet<>();
 
-  /** The keys for which no stream has begun or is being opened. */
+  /**
+   * The key ranges that still need their first stream: none has begun, and none is being opened.
+   */
   private final List<KeyRange> fresh = new ArrayList<>();
 
   private boolean planned;
@@ -159,7 +161,7 @@ final class WatchStreams implements AutoCloseable {
   // For the reader
 
   /**
-   * Begins to look for nodes.
+   * Starts the watch by looking for nodes that can serve it.
    *
    * @throws CairnException if the cursor of the options is invalid
    */
@@ -220,13 +222,14 @@ final class WatchStreams implements AutoCloseable {
     return null;
   }
 
-  /** Returns the place after all that was polled. */
+  /** Returns the cursor just after the last change that was polled. */
   synchronized byte[] cursor() {
     return places.cursor().toByteArray();
   }
 
   /**
-   * Returns why no node has served some of the watched keys for longer than the client's deadline.
+   * Returns the last failure if some watched keys have been without a node for longer than the
+   * client's deadline; otherwise null.
    */
   synchronized @Nullable FailureStatus lostOrNull() {
     return route.lostOrNull();
@@ -470,7 +473,10 @@ final class WatchStreams implements AutoCloseable {
     return options.copies() ? request.setSnapshot(true) : request.setNow(true);
   }
 
-  /** Tries all nodes again after a pause, unless no node can have what the watch needs. */
+  /**
+   * Tries all nodes again after a pause, or fails the watch if no node can continue it in this
+   * shard.
+   */
   private void onNoNode(ShardMap map, int shard) {
     FailureStatus failure = route.finalFailureOrNull(map, shard);
     if (failure != null) {
@@ -479,7 +485,10 @@ final class WatchStreams implements AutoCloseable {
     client.timer().schedule(onNews, route.pause());
   }
 
-  /** Ends the streams of silent nodes. Runs on the timer, because the reader may be blocked. */
+  /**
+   * Ends the streams whose nodes have sent nothing for too long. Runs on the timer, because the
+   * reader may be blocked.
+   */
   private void watchForSilence() {
     boolean anySilent = false;
     synchronized (this) {

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param done true if the condition held and the write is applied
  * @param version the key's new version; 0 if nothing was written
- * @param found what the key had instead; null if the write is done, or if the key did not exist
+ * @param found the key's current value, if the condition did not hold; null if the write is done,
+ *     or if the key did not exist
  */
 public record Written(boolean done, long version, @Nullable VersionedValue found) {}

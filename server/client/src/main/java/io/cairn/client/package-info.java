@@ -1,6 +1,6 @@
 /**
  * The Java client. Most programs use {@link io.cairn.client.DistributedKVStore}; {@link
- * io.cairn.client.CairnClient} is for bytes.
+ * io.cairn.client.CairnClient} takes keys and values as bytes.
  */
 @NullMarked
 package io.cairn.client;

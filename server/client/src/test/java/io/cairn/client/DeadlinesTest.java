@@ -22,7 +22,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node that does not answer, in real time. */
+/** Tests timeouts on the real clock, against a node that does not answer. */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
 class DeadlinesTest {

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compiles each Java block of these pages as it stands there, and runs the first of each. */
+/**
+ * Compiles each Java block of some documentation pages unchanged, and runs the first block of each
+ * page.
+ */
 class DocExamplesTest {
 
   private static final Pattern BLOCK = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL);

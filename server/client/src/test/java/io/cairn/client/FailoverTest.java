@@ -111,7 +111,10 @@ class FailoverTest {
     assertThat(fixture.timer.delaysNanos.get(1)).isPositive();
   }
 
-  /** The key belongs to a newer shard, whose leader need not lead the shard in the client's map. */
+  /**
+   * The key has moved to a shard that the client's map lacks. That shard's leader need not lead the
+   * key's old shard.
+   */
   @Test
   void aRedirectionWithinAnotherShardDoesNotChangeTheMap() {
     client.put(KEY, VALUE);
@@ -385,7 +388,9 @@ class FailoverTest {
         .hasMessageStartingWith("The node says NOT_ENOUGH_REPLICAS. Tried ");
   }
 
-  /** The pauses grow to a second, and a leader may be elected during the last pause. */
+  /**
+   * The pauses between retries grow to a second, and a leader may be elected during the last pause.
+   */
   @Test
   void aCallWithoutALeaderUsesItsWholeDeadline() {
     node(0).faults.addAll(Collections.nCopies(1000, FakeNode.refuse(Failure.NOT_SERVING)));

@@ -63,7 +63,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FakeNode implements AutoCloseable {
 
-  /** Something that happens to a call instead of an answer. */
+  /** An injected fault that handles a call in place of the normal answer. */
   interface Fault {
     void strike(Runnable apply, StreamObserver<?> caller);
   }
@@ -88,7 +88,7 @@ final class FakeNode implements AutoCloseable {
 
   String address;
 
-  /** The old description that a node returns while it is cut off from the others. */
+  /** The outdated cluster description that a node returns while it is cut off from the others. */
   @Nullable DescribeResponse staleDescription;
 
   PipelineLimits limits =
@@ -147,7 +147,7 @@ final class FakeNode implements AutoCloseable {
     return FailureStatus.ofWrite(failure, "The node says " + failure + ".");
   }
 
-  /** The connection breaks before the request is done. */
+  /** The connection breaks before the request is applied. */
   static Fault breakBefore() {
     return (apply, caller) -> caller.onError(Status.UNAVAILABLE.asRuntimeException());
   }

@@ -13,7 +13,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.BiConsumer;
 
-/** The pipelined stream of a {@link FakeNode}. Its operations are done like single calls. */
+/**
+ * The pipelined stream of a {@link FakeNode}. Each operation is handled like a separate gRPC call.
+ */
 final class FakePipeline implements StreamObserver<PipelineRequest> {
 
   private final KvImplBase node;
@@ -66,7 +68,10 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
     stream.onCompleted();
   }
 
-  /** A broken connection ends the stream. Any other failure answers one operation. */
+  /**
+   * Puts one operation's result on the stream. A broken connection ends the whole stream; any other
+   * failure is sent as that operation's answer.
+   */
   private final class Caller<R> extends ServerCallStreamObserver<R> {
 
     private final long id;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class LateLockTest {
   private static final Duration TTL = Duration.ofSeconds(2);
 
-  /** Answers a put after the lock's time to live. */
+  /** Answers a put only after the lock's time to live has passed. */
   @SuppressWarnings("unchecked")
   private static FakeNode.Fault late(ManualTimer timer, long version) {
     return (apply, caller) -> {

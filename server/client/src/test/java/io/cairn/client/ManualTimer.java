@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** A clock that moves only when a task waits or when the test advances it. */
+/** A clock that moves only when a delayed task is scheduled or when the test advances it. */
 final class ManualTimer implements Timer {
 
   /** The delays of all tasks, in order. */
   final List<Long> delaysNanos = new ArrayList<>();
 
-  /** The tasks that wait while the test holds the timer. */
+  /** The tasks that were scheduled while {@link #hold} was true, and so were not run. */
   final Deque<Runnable> held = new ArrayDeque<>();
 
   boolean hold;

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A session must not go back in time when its keys move to another shard. */
+/** A client's reads must not return older data after its keys move to another shard. */
 class ShardMapTest {
   private static ShardDescription shard(int number, String start, long epoch) {
     return ShardDescription.newBuilder()

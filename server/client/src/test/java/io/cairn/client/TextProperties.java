@@ -12,7 +12,7 @@ import net.jqwik.api.Property;
 
 class TextProperties {
 
-  /** Any UTF-16, including halves of surrogate pairs. */
+  /** The text is any sequence of UTF-16 code units, including unpaired surrogates. */
   @Property
   void textSurvivesOrIsRefused(@ForAll String text) {
     boolean wellFormed = StandardCharsets.UTF_16.newEncoder().canEncode(text);

@@ -26,7 +26,10 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Writes without a connection, and with one that comes later. Uses real connections. */
+/**
+ * Tests writes to a node that is unreachable, or becomes reachable only later. Uses real
+ * connections.
+ */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
 class UnreachableNodeTest {
@@ -65,7 +68,8 @@ class UnreachableNodeTest {
   }
 
   /**
-   * A client that knows the node. Its next write has sequence 2, seen offset 1001 and attempt 1.
+   * Returns a client that has written to the node once. The {@link WriteId} of its next write has
+   * sequence 2, seen offset 1001 and attempt 1.
    */
   private CairnClient client(int maxAttempts) {
     CairnClient client =
@@ -83,7 +87,7 @@ class UnreachableNodeTest {
     await().until(() -> channel.getState(false) != ConnectivityState.READY);
   }
 
-  /** Makes gRPC fail requests while they are being sent. */
+  /** Waits until gRPC has failed to connect. From then on it fails each request immediately. */
   private void awaitThatGrpcKnows() {
     await().until(() -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
   }

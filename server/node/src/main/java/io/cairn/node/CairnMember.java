@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>EVENTUAL reads return what this member has, without a network. Everything else goes to the
- * leader, which may be this member too.
+ * <p>EVENTUAL reads return this member's local data, without using the network. Everything else
+ * goes to the leader, which may be this member too.
  *
  * <p>The member leaves the settings of the process alone: it installs no shutdown hook and no
  * signal handler, and its threads do not keep the JVM alive. It logs with SLF4J. Thread-safe.
@@ -43,7 +43,7 @@ public final class CairnMember implements EmbeddedNode {
 
   private final CairnNode node;
 
-  /** The clients that the program has not closed, and perhaps some that it has. */
+  /** All open clients of this member. May also contain clients that are already closed. */
   private final Set<CairnClient> clients = new HashSet<>(); // guarded by this
 
   private CairnMember(CairnNode node) {

@@ -60,7 +60,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private static final long HAND_OVER_MILLIS = 3_000;
 
   /**
-   * How long a failed node waits for its last answers, which report an unknown outcome, to go out.
+   * How long a failed node waits until its last answers are sent. They report an unknown outcome.
    */
   private static final long FAILED_ANSWERS_MILLIS = 3_000;
 
@@ -97,7 +97,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   /**
-   * Starts a node and returns when it serves.
+   * Starts a node and returns once it accepts requests.
    *
    * @throws NodeStartException with the reason; everything that was opened is closed again
    */
@@ -208,8 +208,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   /**
-   * Runs the code that refuses a call and describes the cluster, and drops the results. Its first
-   * run costs 0.1 s of processor time, which would otherwise delay a failover.
+   * Warms up the code for refusing a call and for describing the cluster. Its first run costs 0.1 s
+   * of processor time, which would otherwise delay a failover.
    */
   private static void prepareForFailover(ClusterService service) {
     Thread thread =

@@ -85,7 +85,8 @@ final class DiskEngines implements Engines {
   private static JournalOptions journalOptions(NodeConfig config, int shards) {
     return new JournalOptions(
         config.log().segmentBytes(),
-        // A file is two blocks longer than its segment, and a recovery searches those too.
+        // Block size, at most the segment size: each file is two blocks longer than its segment,
+        // and recovery scans those blocks too.
         (int) Math.min(BLOCK_BYTES, Long.highestOneBit(config.log().segmentBytes())),
         config.log().retentionBytes() / shards,
         config.log().diskReserveBytes(),

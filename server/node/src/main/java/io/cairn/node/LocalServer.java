@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-process gRPC server for the program that embeds the node. It starts only when the first
- * channel is opened, because most nodes need none. Requests run on the caller's thread. Any thread.
+ * channel is opened, because most nodes need none. Requests run on the caller's thread.
+ * Thread-safe.
  */
 final class LocalServer {
   private final String name = "cairn-" + UUID.randomUUID();
@@ -32,7 +33,10 @@ final class LocalServer {
     this.maxMessageBytes = maxMessageBytes;
   }
 
-  /** The channel's callbacks run on the answering thread, so they must not block. */
+  /**
+   * Opens a channel to this server. Its callbacks run on the thread that sends the answer, so they
+   * must not block.
+   */
   synchronized ManagedChannel newChannel() {
     if (server == null) {
       server = start();

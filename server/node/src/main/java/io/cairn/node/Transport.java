@@ -5,7 +5,7 @@ import io.grpc.BindableService;
 import java.io.IOException;
 import java.util.List;
 
-/** Brings requests to the services and provides the threads that answer them. */
+/** Delivers clients' requests to the gRPC services, and provides the threads that answer them. */
 interface Transport {
 
   Lanes lanes();

@@ -150,7 +150,7 @@ class ChangeFeedTest {
     }
   }
 
-  /** Otherwise a cursor would grow old while its keys do not change. */
+  /** A cursor must advance even if its keys do not change, or it would fall behind the log. */
   @Test
   void theCursorOfAQuietKeyMovesOn() throws Exception {
     try (CairnNode node = TestNodes.start(directory)) {

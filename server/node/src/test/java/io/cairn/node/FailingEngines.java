@@ -41,9 +41,9 @@ final class FailingEngines implements Engines {
   }
 
   /**
-   * Starts a node with such engines.
+   * Starts a node whose log and store can be made to fail.
    *
-   * @param engines receives them before they open anything
+   * @param engines is set to the node's engines before they open a log or store
    */
   static CairnNode start(
       Path directory, Map<String, String> settings, AtomicReference<FailingEngines> engines) {
@@ -75,12 +75,12 @@ final class FailingEngines implements Engines {
     forceFails = true;
   }
 
-  /** Holds every force until the latch is open. */
+  /** Blocks every sync of a log until the latch is open. */
   void holdForces(CountDownLatch until) {
     forceWaits = until;
   }
 
-  /** Holds every read of the store that may go to the disk until the latch is open. */
+  /** Blocks every read of the store that may go to the disk until the latch is open. */
   void holdReads(CountDownLatch until) {
     readWaits = until;
   }
@@ -105,7 +105,7 @@ final class FailingEngines implements Engines {
     appendsWithSpace.set(records);
   }
 
-  /** Makes the logs fail like one whose background thread met an error. */
+  /** Makes each log fail as if its background thread had met an error. */
   void failLogsInBackground() {
     logFailed = true;
   }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Names the right version of a library if the class path has a wrong one. */
+/** If the class path has a wrong version of a library, the error names the right version. */
 class LibrariesTest {
 
   @ParameterizedTest

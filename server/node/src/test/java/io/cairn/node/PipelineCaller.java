@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The client's end of a pipelined stream. It follows the rules only if the test does. */
+/** The client's end of a pipelined stream. A test can use it to break the protocol's rules. */
 final class PipelineCaller implements ClientResponseObserver<PipelineRequest, PipelineResponse> {
   private static final long WAIT_SECONDS = 30;
 

@@ -14,7 +14,7 @@ import java.util.Map;
 
 /**
  * Finds writes that the log of a stopped node contains twice. The data would not show it: the first
- * application was never confirmed, and the second wrote the same value.
+ * write was never confirmed, and the second wrote the same value.
  */
 final class AppliedOnce implements LogInspector.Visitor {
 

@@ -17,7 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads every key of a node twice, by a scan and by point reads, and compares it with the ledger.
+ * Reads every key of a node twice, by a scan and by point reads, and compares it with the {@link
+ * Ledger}.
  */
 final class Check {
   private static final int KEYS_PER_REQUEST = 50;

@@ -95,8 +95,8 @@ final class ClusterMember implements AutoCloseable {
   }
 
   /**
-   * Returns the file with the output of all processes, which is beside the experiment's other
-   * files.
+   * Returns the file with the output of all of this node's processes. It is beside the experiment's
+   * other files.
    */
   Path log() {
     return log;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a cluster under load in rounds. Each round has some seconds of faults. Then all nodes must
- * get in sync again, and the history and the contents are checked.
+ * get in sync again, and the history of calls and the nodes' data are checked.
  */
 final class ClusterRounds implements AutoCloseable {
   private static final int CLIENTS = 3;
@@ -230,7 +230,7 @@ final class ClusterRounds implements AutoCloseable {
     nemesis.strike(stage);
   }
 
-  /** Reads all keys as part of the history, so that a lost write makes the history impossible. */
+  /** Reads all keys as part of the history, so that a lost write fails the history's check. */
   private void readAll(Registers registers) {
     for (String key : registers.keys()) {
       for (int attempt = 0; attempt < 5; attempt++) {

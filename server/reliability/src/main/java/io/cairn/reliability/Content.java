@@ -29,7 +29,7 @@ final class Content {
     return text.matches("key-\\d{6}") ? Integer.parseInt(text.substring(4)) : -1;
   }
 
-  /** True if the write is a delete. Sequence 0 means "never written". */
+  /** True if the write is a delete. Sequence number 0 means "never written". */
   static boolean isDelete(int index, long sequence) {
     return sequence == 0 || mix(index, sequence) % 16 == 0;
   }
@@ -43,7 +43,10 @@ final class Content {
     return ByteString.copyFrom(bytes);
   }
 
-  /** Returns the sequence in a value; -1 if the value cannot belong to this key. */
+  /**
+   * Returns the sequence number of the write that made this value; -1 if the value cannot belong to
+   * this key.
+   */
   static long sequence(int index, ByteString value) {
     if (value.size() < HEADER_BYTES) {
       return -1;

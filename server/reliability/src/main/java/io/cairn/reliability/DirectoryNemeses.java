@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Mistakes with data directories and addresses. */
+/** Faults that imitate an operator's mistakes with data directories and addresses. */
 final class DirectoryNemeses {
   private static final String OLD_COPY = "The data directory is an old copy";
 
@@ -31,7 +31,7 @@ final class DirectoryNemeses {
 
   /**
    * Replaces a node's data directory by a copy that was made before its last start. The node has
-   * lost what it confirmed since then, so it must end. No other node may end.
+   * lost what it confirmed since then, so it must exit. No other node may exit.
    */
   static final class OldCopy implements Nemesis {
     @Override

@@ -41,7 +41,7 @@ record Experiment(Path cairn, Path directory, Random random, PrintStream out) {
         .collect(Collectors.joining(","));
   }
 
-  /** The most writes that are acknowledged before a fault, and the time limit for them. */
+  /** The fault comes after at most this many acknowledged writes, or {@link #LOAD_LIMIT_MILLIS}. */
   static final int MAX_WRITES = 4_000;
 
   static final int LOAD_LIMIT_MILLIS = 5_000;
@@ -59,7 +59,7 @@ record Experiment(Path cairn, Path directory, Random random, PrintStream out) {
       lost += complaints.size();
     }
 
-    /** Adds a check that does not count as a run. */
+    /** Counts each complaint of an extra check as a lost write, without counting a run. */
     void addCheck(List<String> complaints) {
       lost += complaints.size();
     }

@@ -75,7 +75,7 @@ final class FaultyCluster implements AutoCloseable {
   /**
    * Creates a node without starting it.
    *
-   * @param place its place in the network: the number of a node, or a number beyond all nodes
+   * @param place its number in the {@link Wires}: a node id, or a higher number for a clone
    */
   private ClusterMember newMember(int nodeId, int place, Path data) throws IOException {
     int clientPort = NodeProcess.freePort();
@@ -123,8 +123,8 @@ final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Creates a node with the same configuration on another machine. The other nodes still find the
-   * first one under its name.
+   * Creates a node with the same configuration on another machine. The host name still leads the
+   * other nodes to the original.
    *
    * @param data the data directory of the clone
    */
@@ -231,7 +231,7 @@ final class FaultyCluster implements AutoCloseable {
     return List.copyOf(starts);
   }
 
-  /** Waits until the shard has a leader, and returns its number. */
+  /** Waits until the shard has a leader, and returns the leader's node id. */
   int awaitLeader(int shard) {
     int[] leader = new int[1];
     await(

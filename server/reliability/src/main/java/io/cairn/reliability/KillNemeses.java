@@ -27,7 +27,8 @@ final class KillNemeses {
     }
 
     /**
-     * Returns a shard that the controller does not lead. {@link Controller} kills the controller.
+     * Returns a shard that the controller does not lead; killing that node is left to {@link
+     * Controller}.
      */
     private static int shardOfAnother(Stage stage) {
       DescribeResponse view = stage.cluster().view();

@@ -14,8 +14,8 @@ final class Ledger {
   private final AtomicLongArray attempted;
 
   /**
-   * By key, the last sequence sent before a crash. Of the writes up to it, only the acknowledged
-   * one may ever be read again.
+   * For each key, the sequence number of the last write sent before a crash. Of the writes up to
+   * it, only the acknowledged one may ever be read again.
    */
   private final AtomicLongArray dead;
 
@@ -29,7 +29,7 @@ final class Ledger {
     return acknowledged.length();
   }
 
-  /** Records that a write of the key is sent. Returns its sequence, from 1. */
+  /** Records that a write of the key is sent. Returns its sequence number, from 1. */
   long begin(int index) {
     return attempted.incrementAndGet(index);
   }
@@ -38,12 +38,14 @@ final class Ledger {
     acknowledged.set(index, sequence);
   }
 
-  /** Returns each key's last acknowledged sequence. To be called before the power is cut. */
+  /**
+   * Returns the number of each key's last acknowledged write. To be called before the power is cut.
+   */
   long[] acknowledgedNow() {
     return copy(acknowledged);
   }
 
-  /** Returns each key's last sent sequence. To be called after the power is cut. */
+  /** Returns the number of each key's last sent write. To be called after the power is cut. */
   long[] attemptedNow() {
     return copy(attempted);
   }

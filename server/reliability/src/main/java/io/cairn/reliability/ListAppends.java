@@ -139,7 +139,7 @@ final class ListAppends {
     return violation == null ? List.of() : List.of(violation);
   }
 
-  /** Returns a text about the first thing that is wrong, or null. */
+  /** Describes the first violation; null if there is none. */
   static @Nullable String violationOrNull(
       List<Append> history, SortedMap<String, List<Integer>> last) {
     List<SeveralLogsChecker.Transaction> transactions = new ArrayList<>();

@@ -41,7 +41,7 @@ final class Nemeses {
 
   private Nemeses() {}
 
-  /** Returns the names of all nemeses that can run on this machine. */
+  /** Returns the names of all faults ({@link Nemesis}) that can run on this machine. */
   static List<String> possible() {
     List<String> names = new ArrayList<>(ALL.keySet());
     if (!Disks.areAllowed()) {

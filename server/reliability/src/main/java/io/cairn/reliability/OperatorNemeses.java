@@ -203,9 +203,9 @@ final class OperatorNemeses {
   }
 
   /**
-   * Upgrades the nodes one after the other to a program that knows one feature level more.
+   * Upgrades the nodes one after the other to a version that supports one more feature level.
    * Sometimes first upgrades one node and rolls it back. Raises the level at the end, after which
-   * the old program must be refused.
+   * the old version must be refused.
    */
   static final class Upgrade implements Nemesis {
     @Override

@@ -65,16 +65,16 @@ final class Registers {
   }
 
   /**
-   * Returns a further key of this round.
+   * Returns the key of this round that has this number and name.
    *
-   * @param number any; keys with successive numbers are in different shards
+   * @param number chooses the shard: keys with successive numbers are in different shards
    */
   String key(int number, String name) {
     char letter = (char) (FIRST.charAt(0) + number % FaultyCluster.SHARDS);
     return String.format(Locale.ROOT, "%c%03d%s-%05d", letter, number, name, round);
   }
 
-  /** Returns a key between those of the registers, whatever their round. */
+  /** Returns a random key that sorts among the registers' keys and belongs to no round. */
   static String anyPlace(Random random) {
     char letter = (char) (FIRST.charAt(0) + random.nextInt(FaultyCluster.SHARDS));
     return String.format(Locale.ROOT, "%c%03d", letter, random.nextInt(KEYS));

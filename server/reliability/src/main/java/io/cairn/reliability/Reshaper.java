@@ -26,8 +26,8 @@ final class Reshaper {
   private static final int MOVE_SECONDS = 60;
 
   /**
-   * A nemesis may wait until no replica moves, and each division leads to further moves. So no new
-   * change is requested once a nemesis has waited this long.
+   * A {@link Nemesis} may wait until no replica moves, and each division leads to further moves. So
+   * no new change is requested once a nemesis has waited this long.
    */
   private static final int YIELD_SECONDS = 20;
 
@@ -78,7 +78,7 @@ final class Reshaper {
         maybeMove(view.getShards(random.nextInt(view.getShardsCount())));
       }
     } catch (StatusRuntimeException | FaultyCluster.NotInTimeException notNow) {
-      // A fault is in the way. The next turn tries again.
+      // A fault prevented the change. The next iteration tries again.
     }
   }
 

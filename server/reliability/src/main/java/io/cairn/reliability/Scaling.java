@@ -50,7 +50,7 @@ final class Scaling {
     return keys.failed() == 0;
   }
 
-  /** Returns the puts a second with this number of machines. */
+  /** Returns the puts per second with this number of machines. */
   private long measure(int nodes) throws IOException, InterruptedException {
     for (Machines.Machine machine : machines.all()) {
       machine.limitProcessor(100);
@@ -93,7 +93,7 @@ final class Scaling {
     return rate;
   }
 
-  /** Waits until each machine has and leads about as many shards as the others. */
+  /** Waits until replicas and leaders are spread about evenly over the machines. */
   private static void awaitSpread(CairnClient client, int nodes) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
     while (!isSpread(client.describe(), nodes)) {

@@ -122,8 +122,8 @@ final class SingleNodeUser {
 
   /**
    * Returns the answer of a write, with its epoch only if that is certain. An answer contains the
-   * epoch at the time of the answer. That is known to be the write's epoch only if the shard's
-   * previous answer had the same one.
+   * shard's epoch at the time when it is sent. That is known to be the write's epoch only if the
+   * shard's previous answer had the same one.
    */
   private Told written(ResponseHeader header, long version) {
     Long before = epochs.get(header.getShard());

@@ -14,9 +14,9 @@ import java.util.stream.IntStream;
 
 /**
  * Machines come and go while keys are written. The cluster starts with five, one of them with a
- * much smaller disk. A sixth joins. Then one of the first is cut off from the network, and comes
- * back when others have its replicas. No write may fail, and every confirmed key must be there at
- * the end.
+ * much smaller disk. A sixth joins. Then one of the first five is cut off from the network, and
+ * comes back after its replicas were rebuilt elsewhere. No write may fail, and every confirmed key
+ * must be there at the end.
  */
 final class SixMachines {
   private static final int ALL = 6;

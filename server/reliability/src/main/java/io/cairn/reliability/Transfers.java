@@ -188,8 +188,8 @@ final class Transfers {
   }
 
   /**
-   * Returns the changes that somebody has seen. A transfer without an answer is among them if
-   * anybody has read what it wrote; otherwise it makes no difference.
+   * Returns the account writes that a client has seen. An unanswered transfer is included if its
+   * write was read; otherwise it does not affect the check.
    */
   private Changes changes() {
     Changes changes = new Changes();

@@ -157,7 +157,7 @@ final class Wires implements AutoCloseable {
       try {
         server.close();
       } catch (IOException ignored) {
-        // It no longer accepts connections in any case.
+        // The listener no longer accepts connections, even if closing it failed.
       }
     }
     heal();

@@ -15,7 +15,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 /**
  * Uses Cairn as a user's program does. It has an embedded store and one that it reaches over the
  * network. It calls both from threads of several kinds, and writes a last time when Spring destroys
- * its beans. The second run checks what the first one left.
+ * its beans. The second run checks the data that the first run wrote.
  */
 @SpringBootApplication
 public class Program implements ApplicationRunner {
@@ -31,7 +31,7 @@ public class Program implements ApplicationRunner {
 
   @Override
   public void run(ApplicationArguments arguments) {
-    // The common pool's threads do not have the program's class loader as their own.
+    // The common pool's threads do not have the program's class loader as context loader.
     DistributedKVStore embedded =
         CompletableFuture.supplyAsync(
                 () -> DistributedKVStore.open(Path.of(value(arguments, "data"))))

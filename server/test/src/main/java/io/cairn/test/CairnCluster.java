@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 
 /**
  * Real nodes on this machine, each in a process of its own: a standalone node, or a cluster. Their
- * data is in a temporary folder. They end with this process, however it ends.
+ * data is in a temporary folder. They exit when this process ends, even if it is killed.
  */
 public final class CairnCluster implements AutoCloseable {
   private static final int START_ATTEMPTS = 3;
@@ -135,8 +135,8 @@ public final class CairnCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until there is a leader that runs, and returns it. With several shards, returns the
-   * leader of the first shard.
+   * Waits until there is a running leader, and returns it. With several shards, returns the leader
+   * of the first shard.
    */
   public TestNode leader() {
     TestNode[] found = new TestNode[1];

@@ -63,7 +63,7 @@ public final class CairnExtension
     return this;
   }
 
-  /** Returns the nodes, from the start of the test class or test on. */
+  /** Returns the nodes. They exist once the test class or the test has started. */
   public CairnCluster cluster() {
     CairnCluster started = cluster;
     if (started == null) {

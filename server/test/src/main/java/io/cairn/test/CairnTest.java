@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * types {@link io.cairn.client.DistributedKVStore}, {@link io.cairn.client.CairnClient} and {@link
  * CairnCluster}.
  *
- * <p>The nodes of a class are started once. All members run when a test begins; the data of earlier
- * tests is still there.
+ * <p>The nodes of a class are started once. All nodes are running when a test begins; the data of
+ * earlier tests is still there.
  */
 @Documented
 @Inherited

@@ -19,8 +19,8 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * The log of a {@link TestNode}, on stderr. The logging of the user's project might log too much or
- * nothing, or write to the project's files.
+ * Writes a {@link TestNode}'s log messages to stderr. It replaces the logging of the user's
+ * project, which might log too much or nothing, or write to the project's files.
  */
 public final class NodeLog implements SLF4JServiceProvider, ILoggerFactory {
   private final Map<String, Logger> loggers = new ConcurrentHashMap<>();

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /** The process of a {@link TestNode}. It ends with the process that started it. */
 final class NodeMain {
-  /** The line that is printed when the node serves. */
+  /** The line that is printed when the node accepts calls. */
   static final String SERVES = "serves";
 
   private NodeMain() {}
@@ -41,7 +41,7 @@ final class NodeMain {
     Runtime.getRuntime().halt(1);
   }
 
-  /** Ends this process when stdin closes. The system closes that pipe however the parent ends. */
+  /** Ends this process when stdin closes. That pipe closes even if the parent is killed. */
   private static void endWithParent(Path folder) {
     Thread thread =
         new Thread(

@@ -53,7 +53,7 @@ public final class TestNode {
   private final Path log;
   private @Nullable Process process;
 
-  /** Kills the paused node if the test's process ends, which a paused node cannot notice. */
+  /** A process that kills this node if the test's process ends while the node is paused. */
   private @Nullable Process guard;
 
   /**
@@ -132,7 +132,7 @@ public final class TestNode {
         .collect(Collectors.joining(File.pathSeparator));
   }
 
-  /** Waits until the process has printed that it serves. */
+  /** Waits until the process has printed that it accepts calls. */
   void awaitServing() {
     Process started = Objects.requireNonNull(process);
     // Not closed, because the process needs an open pipe.

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster of three, as a test of a program uses it. */
+/** A cluster of three, used as an application's test would use it. */
 @Tag("cluster")
 @CairnTest(nodes = 3, settings = "limits.max-keys=7")
 class CairnClusterTest {

@@ -72,7 +72,7 @@ final class Outages {
         session.servers().stream()
             .map(server -> server.endpoint() + "=" + server.child().pid())
             .collect(Collectors.joining(","));
-    // With this variant, etcd's client knows all members. Cairn's client always does.
+    // With the variant "all", etcd's client knows all members. Cairn's client always does.
     return Long.parseLong(session.client("all").ask("failover " + processes)) / 1e6;
   }
 

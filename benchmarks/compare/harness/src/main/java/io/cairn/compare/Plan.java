@@ -4,7 +4,7 @@ import io.cairn.compare.client.Operation;
 import java.util.List;
 import java.util.Set;
 
-/** The sections of the comparison and their contenders. */
+/** Lists the comparison's {@link Section}s and the {@link Contender}s in each. */
 final class Plan {
   private static final Contender CAIRN = new Contender("cairn", "", "Cairn");
   private static final Contender CAIRN_UNARY =

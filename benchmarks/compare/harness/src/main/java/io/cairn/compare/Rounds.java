@@ -17,7 +17,8 @@ import java.util.function.Consumer;
 /**
  * Runs the rounds. In each round, every store in turn does all of its work, alone on the machine,
  * with new processes and empty directories. The order of the stores rotates from round to round.
- * The order of a store's work is reversed each time, because later work meets a warmer server.
+ * The order of a store's loads is reversed in every other round, because later loads meet a warmer
+ * server.
  */
 final class Rounds {
   private static final Work WARM_UP = new Work(64, 128);
@@ -103,7 +104,7 @@ final class Rounds {
     }
   }
 
-  /** Returns the work in its order for odd rounds, reversed for even ones. */
+  /** Returns a copy of the list: in the same order in odd rounds, reversed in even rounds. */
   private static <T> List<T> inTurn(List<T> work, int round) {
     List<T> order = new ArrayList<>(work);
     if (round % 2 == 0) {
@@ -112,7 +113,7 @@ final class Rounds {
     return order;
   }
 
-  /** Returns the work for a store. The echo server has only one size of message. */
+  /** Returns the load sizes to measure for a store. The echo server has only one message size. */
   private List<Work> works(Store store) {
     return options.works().stream()
         .filter(work -> !store.name().equals("echo") || work.valueBytes() == WARM_UP.valueBytes())

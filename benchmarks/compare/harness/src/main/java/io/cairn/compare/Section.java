@@ -4,7 +4,7 @@ import io.cairn.compare.client.Operation;
 import java.util.List;
 
 /**
- * Contenders that do the same work; a section of the report.
+ * A section of the report: the {@link Contender}s that are compared on one operation.
  *
  * @param id file name of the section's chart
  * @param subjects contenders whose rate is also reported as a ratio to the others' rates

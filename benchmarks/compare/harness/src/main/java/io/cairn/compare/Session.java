@@ -43,7 +43,10 @@ final class Session implements AutoCloseable {
     return servers;
   }
 
-  /** Returns the client with this variant. The first call starts it and waits for the servers. */
+  /**
+   * Returns the client process for this {@link Contender#variant}. The first call starts it and
+   * waits for the servers.
+   */
   ClientProcess client(String variant) throws IOException, InterruptedException {
     ClientProcess running = clients.get(variant);
     if (running != null) {
@@ -75,7 +78,7 @@ final class Session implements AutoCloseable {
   record Cost(Measured measured, double cpuSeconds) {}
 
   /**
-   * Runs a load and measures the window at its end.
+   * Puts the store under load, and measures only the last part of that time, the window.
    *
    * @param settleMillis time under load before the window
    */

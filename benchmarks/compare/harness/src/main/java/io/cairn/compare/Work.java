@@ -1,7 +1,7 @@
 package io.cairn.compare;
 
 /**
- * The size of a load.
+ * The size of a benchmark load: its concurrency and its value size.
  *
  * @param inFlight operations under way at the same time
  */

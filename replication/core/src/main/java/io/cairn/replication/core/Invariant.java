@@ -26,7 +26,10 @@ public final class Invariant {
     }
   }
 
-  /** Puts two values into the message. Allocates nothing if the condition holds. */
+  /**
+   * Throws a {@link Violation} with both values in its message, unless the condition holds.
+   * Allocates nothing if it holds.
+   */
   public static void check(boolean holds, String invariant, long a, long b) {
     if (!holds) {
       throw new Violation(invariant + ": " + a + ", " + b);

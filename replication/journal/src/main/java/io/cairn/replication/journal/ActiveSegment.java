@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * thread, once the segment is {@link #activate}d.
  */
 final class ActiveSegment implements AutoCloseable {
-  /** Space for what the library writes besides records: its header and index pages. */
+  /** Space for what Chronicle Queue writes besides records: its header and index pages. */
   static final int OWN_BYTES = 128 << 10;
 
   /** Space kept free after every record; larger than an index page. */
@@ -142,8 +142,8 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /**
-   * Writes every page that the library may touch when it opens the queue, and gives the file its
-   * full length.
+   * Writes every page that Chronicle Queue may touch when it opens the queue, and gives the file
+   * its full length.
    */
   private static void writeAll(
       Path directory,
@@ -155,7 +155,7 @@ final class ActiveSegment implements AutoCloseable {
       throws IOException {
     Path file = Segment.cycleFile(directory);
     Path metadataFile = directory.resolve(Segment.METADATA_FILE);
-    // The library sets the length of a file that is too short for its next mapping. That could cut
+    // Chronicle sets the length of a file that is too short for its next mapping. That could cut
     // off what is filled meanwhile, so the file gets its full length now.
     long length = options.segmentBytes() + 2L * options.blockBytes();
     disk.write(cycle, file, ByteBuffer.allocate(1), length - 1);
@@ -172,7 +172,10 @@ final class ActiveSegment implements AutoCloseable {
     return Math.min(segmentBytes, start + OWN_BYTES);
   }
 
-  /** Begins an entry and rolls it back, so that the library maps what the first record needs. */
+  /**
+   * Begins an entry and rolls it back, so that Chronicle maps the part of the file that the first
+   * record needs.
+   */
   private void start(long end) {
     position = end;
     filledEnd = filledEnd(end, options.segmentBytes());
@@ -183,14 +186,17 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Renames the directory. Log thread; the lock keeps other threads from filling meanwhile. */
+  /**
+   * Renames the directory. Called on the log thread. The lock keeps other threads from filling the
+   * file with zeros meanwhile.
+   */
   synchronized void moveTo(Path newDirectory) throws IOException {
     Files.move(directory, newDirectory, StandardCopyOption.ATOMIC_MOVE);
     directory = newDirectory;
     file = Segment.cycleFile(newDirectory);
   }
 
-  /** Gives the segment to a log, and makes its name durable. Log thread. */
+  /** Gives the segment to a log, and makes its directory name durable. Called on the log thread. */
   synchronized void activate(long newSalt, ChronicleSetup.Failable newOwner) throws IOException {
     salt = newSalt;
     owner = newOwner;
@@ -315,8 +321,8 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /**
-   * Stores small records through the library's mapping, and writes large ones into the file. Each
-   * page stored through a mapping costs a page fault and, at the next force, a change of its
+   * Stores small records through Chronicle's memory mapping, and writes large ones into the file.
+   * Each page stored through a mapping costs a page fault and, at the next force, a change of its
    * protection on all processors. Together they take several times as long as writing the page.
    */
   private void writeBytes(Bytes<?> target, byte[] bytes) throws IOException {
@@ -341,12 +347,17 @@ final class ActiveSegment implements AutoCloseable {
     forcedEnd = Math.max(forcedEnd, end);
   }
 
-  /** Returns the number of bytes that are neither on disk here nor in the shared journal. */
+  /**
+   * Returns the number of bytes that are not yet on disk, in this segment's file or in the shared
+   * journal.
+   */
   long newBytes() {
     return position - durableEnd;
   }
 
-  /** Adds an entry for the shared journal with the new bytes. */
+  /**
+   * Writes a {@link SharedJournal} entry into the buffer, with the bytes that are not durable yet.
+   */
   void copyNewTo(ByteBuffer target) throws IOException {
     int length = Math.toIntExact(newBytes());
     int start = target.position();

@@ -88,7 +88,7 @@ public final class ChronicleLog implements ReplicaLog {
    * @param journal shared by the logs of a node; null for a standalone log
    * @throws LogCorruptedException if records that had been on disk are damaged or missing
    * @throws LogFailedException if the disk fails or is full, or the log has an unknown format
-   * @throws IllegalStateException if the JVM denies the library what it needs
+   * @throws IllegalStateException if the JVM denies Chronicle Queue the access that it needs
    */
   public static ChronicleLog open(
       Path directory, JournalOptions options, @Nullable SharedJournal journal) {
@@ -349,9 +349,9 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   /**
-   * Continues with the segments that a cut leaves, all of them sealed. Readers see the cut before
-   * it is durable and before files are deleted. If a write then fails, nobody can read the log
-   * anyway.
+   * Switches to the segments that remain after a cut (truncation), all of them sealed. Readers see
+   * the cut before it is durable and before files are deleted. If a write then fails, nobody can
+   * read the log anyway.
    */
   private void goOnWith(long cutOffset, SegmentList kept) throws IOException {
     deleteOnceWritten(contents.segments().without(kept));
@@ -372,7 +372,10 @@ public final class ChronicleLog implements ReplicaLog {
     }
   }
 
-  /** Returns the end of the record before this offset; null if the log has none. */
+  /**
+   * Returns the sealed end that a cut at this offset needs: the end of the preceding record. Null
+   * if the log has no such record.
+   */
   private @Nullable Seal findCutOrNull(long offset) {
     Segment holder = contents.segments().holderOrNull(offset - 1);
     try {

@@ -11,29 +11,29 @@ import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures the library for this process: it must not use the network, monitor the disk or hide an
- * error that affects a log.
+ * Configures Chronicle Queue for this process: it must not use the network, monitor the disk or
+ * hide an error that affects a log.
  */
 final class ChronicleSetup {
   /** The logs that are open in this process. */
   private static final Set<Failable> OPEN = ConcurrentHashMap.newKeySet();
 
-  /** The log for which this thread is using the library. */
+  /** The log on whose behalf this thread is calling Chronicle Queue. */
   private static final ThreadLocal<@Nullable Failable> CURRENT = new ThreadLocal<>();
 
   private static boolean done;
 
   private ChronicleSetup() {}
 
-  /** A log, which stops working when the library reports an error about it. */
+  /** A log, which stops working when Chronicle Queue reports an error about it. */
   interface Failable {
-    /** True if an error text is about its files. */
+    /** True if the error text is about this log's files. */
     boolean isMeantBy(String text);
 
     void fail(String message, @Nullable Throwable cause);
   }
 
-  /** Must be called before any other use of the library. */
+  /** Must be called before any other use of Chronicle Queue. */
   static synchronized void ensure() {
     if (done) {
       return;
@@ -52,7 +52,9 @@ final class ChronicleSetup {
     done = true;
   }
 
-  /** Opens the queue of one segment. Its clock stands still, so it stays in one cycle file. */
+  /**
+   * Opens the queue of one segment. Its clock is fixed at 0, so it never rolls to a second file.
+   */
   static SingleChronicleQueue queue(Path directory, JournalOptions options) {
     return SingleChronicleQueueBuilder.binary(directory)
         .blockSize(options.blockBytes())
@@ -69,7 +71,7 @@ final class ChronicleSetup {
     OPEN.remove(log);
   }
 
-  /** Sets the log for which this thread uses the library from now on; null for none. */
+  /** Sets the log that fails if Chronicle Queue reports an error on this thread; null for none. */
   static void enter(@Nullable Failable log) {
     CURRENT.set(log);
   }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The log's directory and those of its segments, which hold only files. */
+/** File operations on the log's directory and its segment directories, which hold only files. */
 final class Directories {
   private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
   private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
@@ -44,7 +44,7 @@ final class Directories {
     }
   }
 
-  /** Frees the space that was filled ahead after the end of a sealed segment. */
+  /** Truncates a sealed segment's file, to free the preallocated pages after its end. */
   static void shrink(Path file, long endPosition) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       long pages = (endPosition + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES;

@@ -14,15 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log's background thread: it fills segments ahead of their use, prepares the next one, deletes
- * old ones and watches the free space.
+ * The log's background thread: it fills (preallocates) segment files, prepares the next one,
+ * deletes old ones and watches the free space.
  */
 final class Housekeeper implements AutoCloseable {
   static final String THREAD_PREFIX = "cairn-log-files-";
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
   private static final long TURN_NANOS = 200_000_000;
 
-  /** The time between two turns while nothing is written. */
+  /** The pause between two calls of {@link #turn} while nothing is written. */
   private static final long QUIET_TURN_NANOS = 1_000_000_000;
 
   /**
@@ -34,7 +34,10 @@ final class Housekeeper implements AutoCloseable {
   private static final long LEAST_AHEAD_BYTES = 1 << 20;
   private static final long STEP_BYTES = 4 << 20;
 
-  /** Pause before the next segment is filled. It leaves the disk to a new epoch's first writes. */
+  /**
+   * How long after a segment becomes active the next one is filled. The delay keeps the disk free
+   * for a new epoch's first writes.
+   */
   private static final long REST_NANOS = 1_000_000_000;
 
   /**
@@ -108,7 +111,7 @@ final class Housekeeper implements AutoCloseable {
    *
    * @param recordBytes length of its first record. If that is too large for the current segments,
    *     the next ones are made larger too, because similar records will follow.
-   * @param target the directory that the segment has afterwards
+   * @param target the path to which the segment's directory is moved
    */
   ActiveSegment takeSegment(int recordBytes, Path target) throws IOException {
     resting = false;
@@ -126,7 +129,7 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Sets the segment to fill from now on; null for none. Log thread. */
+  /** Sets the active segment, in which space is preallocated; null for none. Log thread. */
   void active(@Nullable ActiveSegment segment) {
     ActiveSegment before = active;
     if (before != null) {
@@ -147,7 +150,9 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Wakes the background thread if there is something to fill. Log thread, after an append. */
+  /**
+   * Wakes the background thread if more space must be preallocated. Log thread, after an append.
+   */
   void appended(long position) {
     if (position >= wakeAtPosition) {
       wakeAtPosition = Long.MAX_VALUE;
@@ -206,8 +211,8 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * True if free space is getting low. The log then gives up its retention, long before puts are
-   * refused.
+   * True if free space is getting low. The log then stops retaining records that it no longer
+   * needs, long before puts are refused.
    */
   boolean isShortOfSpace() {
     return usableBytes() / 2 < options.reserveBytes();
@@ -271,7 +276,10 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Keeps the last value if the query fails, because that need not mean a broken disk. */
+  /**
+   * Measures the free space. Keeps the last value if the query fails, because that need not mean a
+   * broken disk.
+   */
   private void lookAtSpace() {
     lookedAtNanos = System.nanoTime();
     try {
@@ -326,8 +334,8 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * Forces what was filled, because the first record would otherwise wait for it. A failed force is
-   * final, because the state of the disk is then unknown.
+   * Forces the preallocated pages, so that the first record need not wait for them. A failed force
+   * is final, because the state of the disk is then unknown.
    */
   private void forceFilled(ActiveSegment segment) {
     try {
@@ -337,7 +345,9 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Returns how many bytes to fill ahead of the last record; fewer for a log with few records. */
+  /**
+   * Returns how many bytes to preallocate after the last record; fewer for a log with few records.
+   */
   private long aheadBytes(ActiveSegment segment) {
     long appended = appendedBytes + segment.position();
     return Math.max(LEAST_AHEAD_BYTES, Math.min(appended, options.inFlightBytes()))
@@ -355,8 +365,8 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * True if there is space to fill ahead. The last quarter of the disk's reserve is left to records
-   * that have been accepted.
+   * True if the disk has enough space to preallocate. The last quarter of the disk's reserve is
+   * left to records that have been accepted.
    */
   private boolean hasRoomToFill() {
     return usableBytes - STEP_BYTES >= options.reserveBytes() / 4;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file of the {@link SharedJournal}: groups of entries, one after the other. It is filled with
- * zeros ahead and used again from its beginning, so that a force finds no new metadata to write.
+ * zeros in advance and reused from its beginning, so that a force finds no new metadata to write.
  *
  * <pre>
  *   group, at a multiple of 4096:
@@ -57,7 +57,7 @@ final class JournalFile implements AutoCloseable {
   private long filledEnd;
 
   /**
-   * @param bytes about how large the file gets
+   * @param bytes the approximate size that the file will reach
    */
   JournalFile(Path path, long bytes, Disk disk) throws IOException {
     fillBytes = (int) Math.min(MOST_FILLED_BYTES, bytes);

@@ -24,10 +24,10 @@ public record JournalOptions(
     long inFlightBytes,
     long recentBytes) {
 
-  /** Smallest mapping that the library accepts. */
+  /** Smallest memory mapping that Chronicle Queue accepts. */
   static final int MIN_BLOCK_BYTES = 64 << 10;
 
-  /** Smallest segment: the library's own pages, plus as much again for records. */
+  /** Smallest segment: Chronicle Queue's own pages, plus as much again for records. */
   static final int MIN_SEGMENT_BYTES = 2 * ActiveSegment.OWN_BYTES;
 
   public JournalOptions {

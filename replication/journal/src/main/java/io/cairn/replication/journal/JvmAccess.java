@@ -14,7 +14,7 @@ import net.openhft.chronicle.core.Jvm;
  * <p>Must run before any class of the library is initialised.
  */
 final class JvmAccess {
-  /** The JVM flags that are needed if this class cannot open the JDK. */
+  /** The JVM flags that are needed if this class cannot open the JDK's internal packages. */
   static final String FLAGS =
       "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED"
           + " --add-exports=java.base/sun.nio.ch=ALL-UNNAMED";
@@ -36,7 +36,7 @@ final class JvmAccess {
   private JvmAccess() {}
 
   /**
-   * Makes sure that the library can run.
+   * Makes sure that Chronicle Queue can run.
    *
    * @throws IllegalStateException if it cannot, naming the flags that would help
    */
@@ -44,7 +44,7 @@ final class JvmAccess {
     if (ensured) {
       return;
     }
-    // Jvm.class is only a name here and does not initialise the library.
+    // Jvm.class is only a name here and does not initialise Chronicle Queue.
     Module library = Jvm.class.getModule();
     try {
       if (!isOpen(library)) {

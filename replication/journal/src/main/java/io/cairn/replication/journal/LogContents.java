@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The log thread writes the fields, any thread reads them.
  */
 final class LogContents {
-  /** The cut offset of a reset. It is below the offset of every reader. */
+  /** The {@link #cutOffset} after a reset of the log. It is below every reader's offset. */
   static final long RESET = -1;
 
   private final long cutOffset;
@@ -24,7 +24,7 @@ final class LogContents {
     this.endOffset = segments.sealedEndOffset();
   }
 
-  /** The offset at which the log was cut. Readers beyond it have lost their place. */
+  /** The offset at which the log was cut. A reader past this offset cannot continue. */
   long cutOffset() {
     return cutOffset;
   }
@@ -50,7 +50,7 @@ final class LogContents {
     endOffset = newEndOffset;
   }
 
-  /** The contents after the next cut; null if there was none. */
+  /** The contents that replaced these when the log was cut; null if these are current. */
   @Nullable LogContents nextOrNull() {
     return next;
   }

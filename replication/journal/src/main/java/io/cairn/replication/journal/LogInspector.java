@@ -143,7 +143,7 @@ public final class LogInspector {
     return Segment.cycleFile(Segment.directory(directory, segment));
   }
 
-  /** Returns the CRC that the next segment must continue. */
+  /** Reports a segment's records and problems. Returns the next segment's expected previous CRC. */
   private int walk(SegmentInfo segment, @Nullable Seal seal, Visitor visitor) throws IOException {
     try (FileWindow window = FileWindow.open(fileOf(segment), patches(segment))) {
       long limit = seal == null ? window.fileBytes() : seal.endPosition();
@@ -163,7 +163,7 @@ public final class LogInspector {
     }
   }
 
-  /** Returns what the next start will add to the file of an open segment. */
+  /** Returns the bytes that a restart will copy from the shared journal to an unsealed segment. */
   private List<FileWindow.Patch> patches(SegmentInfo segment) throws IOException {
     List<FileWindow.Patch> patches = new ArrayList<>();
     if (journal != null && segment.sealOrNull() == null) {

@@ -14,7 +14,7 @@ final class LogReader implements ReplicaLog.Reader {
   private final ChronicleLog log;
   private final RecentRecords recent;
 
-  /** The contents that are read, until a later cut is seen. */
+  /** The contents being read. Replaced when this reader notices that the log was cut. */
   private LogContents contents;
 
   private long nextOffset;

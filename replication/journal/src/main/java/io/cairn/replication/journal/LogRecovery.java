@@ -66,7 +66,7 @@ final class LogRecovery {
     return path.getFileName().toString().startsWith(SegmentInfo.NAME_PREFIX);
   }
 
-  /** Deletes what an interrupted deletion or preparation left. */
+  /** Deletes what is left of segments whose deletion or preparation was interrupted. */
   private void sweep(Manifest manifest) throws IOException {
     List<String> kept = manifest.segments().stream().map(SegmentInfo::name).toList();
     for (Path path : Directories.list(directory)) {

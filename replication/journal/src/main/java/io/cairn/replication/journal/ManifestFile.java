@@ -23,7 +23,7 @@ final class ManifestFile {
   static final String TEMPORARY = "manifest.tmp";
   private static final int SPARE_BYTES = 64 << 10;
 
-  /** More than a manifest grows by when one segment is sealed and another one is started. */
+  /** An upper bound on the manifest's growth when one segment is sealed and another is started. */
   private static final int GROWTH_BYTES = 512;
 
   private ManifestFile() {}

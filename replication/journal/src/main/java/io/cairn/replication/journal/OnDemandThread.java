@@ -17,8 +17,8 @@ public final class OnDemandThread {
   private volatile boolean started;
 
   /**
-   * The current thread; null before the start and during a rest. After the task has ended for good,
-   * the last thread that ran it.
+   * The current thread; null before {@link #start} and during a {@link #rest}. After the task has
+   * ended for good, the last thread that ran it.
    */
   private volatile @Nullable Thread thread; // written under lock
 
@@ -49,7 +49,10 @@ public final class OnDemandThread {
     }
   }
 
-  /** Unparks the thread, or starts it again after a rest. Does nothing before the start. */
+  /**
+   * Unparks the thread, or starts a new one after {@link #rest}. Does nothing before {@link
+   * #start}.
+   */
   public void wake() {
     Thread own = thread;
     if (own != null) {
@@ -59,13 +62,14 @@ public final class OnDemandThread {
     }
   }
 
-  /** True before the start and during a rest. */
+  /** True if there is no thread: before {@link #start}, and during a {@link #rest}. */
   public boolean isAway() {
     return thread == null;
   }
 
   /**
-   * Begins a rest. Only the thread itself calls this, and its task returns afterwards.
+   * Lets the thread end until the next {@link #wake}. Only the thread itself calls this, and its
+   * task returns afterwards.
    *
    * @param isNeeded true if there is work after all; then a new thread starts at once. This catches
    *     work that arrived just before the rest, when {@link #wake} did not start a thread.

@@ -8,7 +8,7 @@ import java.util.Locale;
 
 /** A segment as readers see it: its entry in the manifest, and an index of its records. */
 record Segment(SegmentInfo info, Path directory, PositionIndex index) {
-  /** The only cycle file of a queue whose clock stands at 0. */
+  /** The segment's data file. Chronicle Queue names it by its clock, which is fixed at 0. */
   static final String CYCLE_FILE = "19700101-0000H.cq4";
 
   static final String METADATA_FILE = "metadata.cq4t";
@@ -60,7 +60,7 @@ record Segment(SegmentInfo info, Path directory, PositionIndex index) {
     }
   }
 
-  /** Returns the exception for a next record that should be readable but is not. */
+  /** Returns the exception to throw if the cursor's next record is damaged. */
   LogCorruptedException unreadable(SegmentCursor at) {
     return new LogCorruptedException(
         String.format(

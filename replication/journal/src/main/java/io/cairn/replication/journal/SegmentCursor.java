@@ -6,13 +6,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns the records of a segment's file that continue one another, and ignores everything else in
- * it.
+ * Reads the unbroken chain of records in a segment's file, and ignores everything else in it.
  *
- * <p>The library's own structure need not be intact. If it leads to no record, the cursor searches
- * the file for the next one, so a lost index page costs no record. A record counts only if its
- * bytes match its CRC32C, its epoch is the segment's, and its offset and previous CRC continue the
- * record before it.
+ * <p>Chronicle Queue's own structure need not be intact. If it leads to no record, the cursor
+ * searches the file for the next one, so a lost index page costs no record. A record counts only if
+ * its bytes match its CRC32C, its epoch is the segment's, and its offset and previous CRC continue
+ * the record before it.
  */
 final class SegmentCursor {
   /** First four bytes of a record: magic, format version and type. */
@@ -48,7 +47,10 @@ final class SegmentCursor {
     this(window, segment, limit, 0, segment.baseOffset(), segment.previousCrc());
   }
 
-  /** Begins in the middle, after the record that ends at {@code nextOffset}. */
+  /**
+   * Creates a cursor in the middle of the segment, after the record that ends at {@code
+   * nextOffset}.
+   */
   SegmentCursor(
       FileWindow window,
       SegmentInfo segment,
@@ -102,7 +104,10 @@ final class SegmentCursor {
     return recordsBeyond;
   }
 
-  /** True if the last record is followed by something other than records and the library's data. */
+  /**
+   * True if the last record is followed by something other than records and Chronicle Queue's
+   * metadata.
+   */
   boolean isTorn() throws IOException {
     for (long at = endPosition; at + Entry.HEADER_WORD_BYTES <= limit; ) {
       int headerWord = window.intAt(at);
@@ -125,7 +130,7 @@ final class SegmentCursor {
     return record == null ? searchOrNull() : record;
   }
 
-  /** Follows the library's headers to the next record. */
+  /** Follows Chronicle Queue's entry headers to the next record. */
   private @Nullable LogRecord followOrNull() throws IOException {
     long at = position;
     while (at + Entry.HEADER_WORD_BYTES <= limit) {
@@ -149,7 +154,7 @@ final class SegmentCursor {
     long zerosFrom = endPosition;
     for (long at = endPosition; at <= last && at - zerosFrom <= MOST_ZEROS; at += 4) {
       if (window.longAt(at + Entry.OVERHEAD_BYTES) == 0) {
-        // Files that were filled ahead are mostly zeros, and no record begins with a zero. Subtract
+        // Preallocated files are mostly zeros, and no record begins with a zero. Subtract
         // the 4 that the loop adds.
         at += (window.zerosAt(at + Entry.OVERHEAD_BYTES) & -4) - 4;
         continue;

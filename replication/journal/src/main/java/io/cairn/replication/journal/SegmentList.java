@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a log, oldest first, and the log's start: the manifest, and what readers need.
- * Immutable. No method changes a file.
+ * The segments of a log, oldest first, and the log's start. Like {@link Manifest}, but with each
+ * segment's directory and index, for readers. Immutable. No method changes a file.
  *
  * @param nextNumber number of the next segment
  */

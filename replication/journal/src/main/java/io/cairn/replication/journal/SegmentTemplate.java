@@ -14,15 +14,15 @@ import net.openhft.chronicle.wire.DocumentContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a segment's files before its first record. The library writes them through memory
- * mappings, where a full disk ends the process (SIGBUS). So the library creates them only once. All
- * segments are then copied from this template with plain writes, where a full disk is an {@link
- * IOException}.
+ * The contents of a segment's files before its first record. Chronicle Queue writes them through
+ * memory mappings, where a full disk ends the process (SIGBUS). So the library creates them only
+ * once. All segments are then copied from this template with plain writes, where a full disk is an
+ * {@link IOException}.
  */
 final class SegmentTemplate {
   private static final String DIRECTORY = ChronicleLog.PREPARED_PREFIX + "template";
 
-  /** Free space required to create the template; more than the library writes. */
+  /** Free space required to create the template; more than Chronicle Queue writes. */
   private static final int ROOM_BYTES = ActiveSegment.OWN_BYTES + (256 << 10);
 
   private static final long MAGIC = 0x474553_4E52494143L; // "CAIRNSEG"
@@ -43,8 +43,8 @@ final class SegmentTemplate {
   }
 
   /**
-   * Returns the template for these options. The first time, it lets the library create the files in
-   * a temporary directory of the log.
+   * Returns the template for these options. The first time, it lets Chronicle Queue create the
+   * files in a temporary directory of the log.
    *
    * @throws IOException if the disk is full
    */
@@ -95,7 +95,7 @@ final class SegmentTemplate {
   }
 
   /**
-   * @return the position after the title, which is the entry that holds {@link #MAGIC}
+   * @return the file position after the entry that holds {@link #MAGIC}
    */
   private static int letLibraryMake(Path directory, JournalOptions options) {
     try (SingleChronicleQueue queue = ChronicleSetup.queue(directory, options);

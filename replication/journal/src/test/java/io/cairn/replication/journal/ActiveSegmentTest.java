@@ -154,8 +154,8 @@ final class ActiveSegmentTest {
   }
 
   /**
-   * The system may take pages out of its cache that were filled long ago. It reads them again when
-   * a record is stored there, and must not read them in large units.
+   * The kernel may evict preallocated pages from its cache. It reads them again when a record is
+   * stored there, and must not read them in large units.
    */
   @Test
   void aSmallRecordMakesFewPagesDirtyAfterTheCacheWasNeededForOthers()

@@ -46,7 +46,9 @@ final class CrashDisk implements Disk, AutoCloseable {
   private boolean forceFails;
   private boolean dead;
 
-  /** How often the log may still use the disk, not counting its background thread. */
+  /**
+   * Disk operations left until the disk dies. Those of the log's background thread do not count.
+   */
   private int usesLeft = Integer.MAX_VALUE;
 
   /** Creates a disk on which everything in the directory is already forced. */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cuts and resets on disk: what a crash leaves of them, and the names of their segments. */
+/** Truncations and resets of the log: the state on disk after a crash, and the segment names. */
 final class CutsTest {
   @TempDir Path root;
 
@@ -55,8 +55,8 @@ final class CutsTest {
   }
 
   /**
-   * A power cut after a segment is renamed but before the manifest is written leaves such a
-   * segment.
+   * A power cut after a segment is renamed but before the manifest is written leaves a segment that
+   * the manifest does not list.
    */
   @Test
   void aSegmentThatTheManifestDoesNotNameIsInNobodysWay() throws IOException {
@@ -154,12 +154,12 @@ final class CutsTest {
     private final ChronicleLog log;
     private final Random random;
 
-    /** The records in the log, including those that a running call was to add. */
+    /** The records in the log, including one whose append the power cut interrupted. */
     private final List<LogRecord> held = new ArrayList<>();
 
     private int durable;
 
-    /** The records that remain after the cut in progress; null if no cut is in progress. */
+    /** The records that remain after the running truncation or reset; null if none is running. */
     private @Nullable List<LogRecord> cut;
 
     Life(ChronicleLog log, long seed) {

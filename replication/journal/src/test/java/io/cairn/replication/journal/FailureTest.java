@@ -145,7 +145,7 @@ final class FailureTest {
     assertFailedForGood(log, 0);
   }
 
-  /** One failed write in the background may be repeated, a failed force may not. */
+  /** A background write that fails once is retried, but a failed force is not. */
   @Test
   void aForceInTheBackgroundThatFailedIsFinal() {
     disk.failBackgroundForces("Input/output error");

@@ -90,7 +90,7 @@ final class FullDiskTest {
         return;
       } catch (IOException e) {
         assertThat(directory).as("after %s", e).doesNotExist();
-        // The library may have released what it had mapped before.
+        // Chronicle Queue may have released what it had mapped before.
         assertThat(Files.getFileStore(disk).getUsableSpace()).isGreaterThanOrEqualTo(free);
       }
     }
@@ -137,7 +137,7 @@ final class FullDiskTest {
     }
   }
 
-  /** A new replica may have accepted the records of many epochs when its disk is filled. */
+  /** A new replica may have accepted the records of many epochs when its disk becomes full. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aRecordWithoutSpaceIsRefusedUntilThereIsSome(boolean newEpochs) throws Exception {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Segments follow one another, and are read, trimmed and deleted. */
 final class SegmentsTest {
-  /** Segments that are large enough to be filled ahead. */
+  /** Segments that are large enough for background preallocation. */
   private static final JournalOptions LARGE =
       new JournalOptions(32 << 20, 1 << 20, 0, 512 << 10, 128 << 10, 64 << 10);
 

@@ -63,7 +63,7 @@ class SharedJournalTest {
     }
   }
 
-  /** A log, what was appended to it, and what it must keep. */
+  /** A log, the records appended to it, and the offset below which they must survive a crash. */
   private static final class Written {
     final ReplicaLog log;
     private final List<LogRecord> records = new ArrayList<>();
@@ -99,7 +99,7 @@ class SharedJournalTest {
     }
   }
 
-  /** Writes several logs, mostly some of them together. */
+  /** In each round, appends to a random subset of the logs and forces them through the journal. */
   private static final class Writer extends Thread {
     private final SharedJournal journal;
     private final List<Written> logs;

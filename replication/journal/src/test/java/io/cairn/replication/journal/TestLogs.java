@@ -14,7 +14,8 @@ import java.util.Random;
 /** Logs that are quick to fill and copy, and records for them. */
 final class TestLogs {
   /**
-   * Segments of 256 KiB, including Chronicle Queue's own pages, little memory, and no retention.
+   * Options with 256 KiB segments (including Chronicle Queue's own pages), few records in memory,
+   * and no retention.
    */
   static final JournalOptions SMALL =
       new JournalOptions(256 << 10, 64 << 10, 0, 512 << 10, 128 << 10, 64 << 10);

@@ -13,7 +13,7 @@ final class FullDisk {
    * True if a member stopped only because its disk is full.
    *
    * @param cause null if Ratis did not report one
-   * @param needed a disk with this many free bytes is not full
+   * @param needed the disk counts as full with fewer free bytes than this
    */
   static boolean stopped(@Nullable Throwable cause, Path directory, long needed) {
     for (Throwable each = cause; each != null; each = each.getCause()) {

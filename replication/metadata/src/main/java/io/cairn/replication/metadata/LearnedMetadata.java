@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The metadata of a node that is not a member of the quorum. Members send it the metadata and
- * propose changes for it. It is never the controller.
+ * The metadata of a node that is not a member of the quorum. Members send the metadata to this node
+ * and propose changes on its behalf. This node is never the controller.
  */
 public final class LearnedMetadata implements MetadataQuorum {
   private final Function<MetadataChange, CompletableFuture<ChangeResult>> forward;

@@ -76,7 +76,8 @@ final class MetadataMessages {
   }
 
   private static ClusterSettings settings(Metadata message) {
-    // Sets the longest lease first, so it stays on record when the shorter, current one is set.
+    // The settings remember the longest read lease ever set. So set that first, then the current
+    // one.
     ClusterSettings settings =
         ClusterSettings.DEFAULTS
             .with(ClusterSetting.READ_LEASE, message.getLongestReadLeaseMillis())

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata that results from the quorum's log. It applies {@link MetadataChange}s in the log's
- * order by the core's rules, which are deterministic. Ratis changes it from one thread only.
+ * order by the rules in {@code replication/core}, which are deterministic. Ratis changes it from
+ * one thread only.
  */
 final class MetadataStateMachine extends BaseStateMachine {
 

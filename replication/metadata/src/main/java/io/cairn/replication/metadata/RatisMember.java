@@ -54,8 +54,8 @@ final class RatisMember implements AutoCloseable {
   private final RaftClientRpc rpc;
 
   /**
-   * Addresses used by this run, by node id. A member without an entry has the address in Raft's
-   * configuration.
+   * The members' addresses that this Ratis server uses, by node id. A member without an entry has
+   * the address in Raft's configuration.
    */
   private final Map<Integer, Peer> places = new ConcurrentHashMap<>();
 
@@ -197,8 +197,8 @@ final class RatisMember implements AutoCloseable {
   }
 
   /**
-   * True if this run uses the given address for the member. Learns the address if the member is
-   * new.
+   * True if this Ratis server contacts the given member at the given address. Adopts the address if
+   * it has none for that member.
    */
   boolean calls(Peer found) {
     RaftPeerId peerId = RatisSettings.peerId(found.nodeId());
@@ -248,7 +248,10 @@ final class RatisMember implements AutoCloseable {
             });
   }
 
-  /** Reconnects, so that a new member does not wait for the back-off of the one it replaces. */
+  /**
+   * Reconnects, so that a new member does not inherit the connection back-off of the member it
+   * replaces.
+   */
   private void reconnect(List<Peer> added) {
     for (Peer peer : added) {
       reconnect(RatisSettings.peerId(peer.nodeId()), "the members change");

@@ -39,7 +39,7 @@ final class RatisSettings {
     RaftProperties properties = new RaftProperties();
     server(properties, options);
     log(properties, options.storage());
-    // Longer than a proposal lasts: see Proposals.
+    // Call ids must be remembered for longer than a proposal is retried: see Proposals.
     Duration remembered = options.timing().proposalLimit().multipliedBy(2).plusMinutes(1);
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(remembered));
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(options.timing().electionMin()));

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps Ratis running on this node. Starts it, and starts it again when a full disk has free space
- * again, or when another member has moved. Each run is a {@link RatisMember}.
+ * again, or when another member's address has changed. Each run is a {@link RatisMember}.
  *
  * <p>Its owner receives the events of all runs. {@code onStopped} reaches the owner only if the
  * member cannot run again by itself.
@@ -86,14 +86,16 @@ final class RatisSupervisor implements AutoCloseable {
         });
   }
 
-  /** Sets the listener for a lost term and vote. The member does not start in that case. */
+  /**
+   * Sets the listener to call if the stored Raft term and vote are lost. The member does not start
+   * in that case.
+   */
   void whenVoteIsLost(Runnable listener) {
     voteLostListener = listener;
   }
 
   /**
-   * Sets the listener for a member that Ratis stops without reporting a cause. The owner is then
-   * not notified.
+   * Sets the listener to call, instead of the owner, if Ratis stops this member without a cause.
    */
   void whenRemoved(Runnable listener) {
     removedListener = listener;
@@ -203,7 +205,7 @@ final class RatisSupervisor implements AutoCloseable {
     }
   }
 
-  /** Restarts Ratis if another member has moved, because Ratis keeps the first address. */
+  /** Restarts Ratis if a member's address has changed, because Ratis keeps using the old one. */
   void onFound(Peer found) {
     later(() -> maybeRestart(found), 0); // a restart is slow and must not block the caller
   }
@@ -223,7 +225,10 @@ final class RatisSupervisor implements AutoCloseable {
     }
   }
 
-  /** Handles the end of a run. Must not close the member: that may wait for this thread. */
+  /**
+   * Called when the {@link RatisMember} has stopped. Must not close it, because closing may wait
+   * for this thread.
+   */
   private void onStopped(@Nullable Throwable cause) {
     if (closing) {
       return;
@@ -282,7 +287,7 @@ final class RatisSupervisor implements AutoCloseable {
     }
   }
 
-  /** Forwards the events of one run. Reports the end of the run at most once. */
+  /** Forwards the events of one {@link RatisMember}. Reports at most once that it has stopped. */
   private final class Run implements MetadataStateMachine.Owner {
     private final AtomicBoolean ended = new AtomicBoolean();
 

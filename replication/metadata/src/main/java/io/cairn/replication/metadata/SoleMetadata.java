@@ -123,7 +123,7 @@ public final class SoleMetadata implements MetadataQuorum {
   @Override
   public void campaign() {}
 
-  /** Persists the changes that have begun, then closes. */
+  /** Persists the changes already proposed, then closes. */
   @Override
   public void close() {
     thread.shutdown();

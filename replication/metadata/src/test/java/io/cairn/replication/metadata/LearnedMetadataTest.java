@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that is not a member, next to one that is. */
+/** Tests a node outside the quorum, which gets its metadata from a member. */
 class LearnedMetadataTest extends MetadataQuorumContract {
   private final SoleMetadata member;
   private final LearnedMetadata learned;

@@ -162,7 +162,7 @@ class RatisFaultsTest {
       List<ClusterMetadata> heard = new CopyOnWriteArrayList<>();
       cluster.start(3).listen(heard::add);
       cluster.awaitAllKnow(last);
-      // The gap shows that the changes were not replayed.
+      // The listener missed versions, which shows that the changes were not replayed one by one.
       assertThat(heard.size()).isLessThan(100);
       assertThat(heard).extracting(ClusterMetadata::version).isSorted().doesNotHaveDuplicates();
 
@@ -195,7 +195,7 @@ class RatisFaultsTest {
       cluster.awaitAllKnow(before);
       assertThat(fourth.members()).containsExactlyInAnyOrderElementsOf(cluster.peers);
 
-      // Three of four are needed now, so the fourth must agree.
+      // A majority is now three of four, so with one member stopped the new member must take part.
       cluster.stop(controller);
       ClusterMetadata after = RatisCluster.applyBy(fourth, Changes.minInsyncReplicas(2));
       cluster.stop(4);

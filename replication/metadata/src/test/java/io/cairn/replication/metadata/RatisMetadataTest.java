@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Three members, used through one that does not lead. */
+/** Tests a quorum of three members through a member that is not the leader. */
 @Tag("cluster")
 @Execution(ExecutionMode.CONCURRENT)
 class RatisMetadataTest extends MetadataQuorumContract {

@@ -34,12 +34,13 @@ final class Answers {
     /** The operations; several for a transaction, none for one that only reads. */
     final List<Key> operations;
 
-    /** The offset of its first operation in the log. */
+    /** The log offset of the proposal's first operation. */
     long offset = NOT_APPENDED;
 
     Attempt(Proposal proposal) {
       write = proposal.context() instanceof PendingWrite request ? request : null;
-      // Copies, because the leader sets the joined flag in the originals.
+      // Copies the operations, because the leader sets a flag in the originals to join them into a
+      // transaction.
       operations =
           proposal.operations().stream().map(byte[]::clone).map(DiskTruth::operation).toList();
     }

@@ -13,7 +13,7 @@ final class Applier {
   private final SimulatedStore store;
   private final ArrayDeque<LogRecord> queue = new ArrayDeque<>();
 
-  // Reports on their way to the replica; each queue stays in order
+  // Progress reports not yet delivered to the replica. Each queue is delivered in order.
   private final ArrayDeque<Input> reports = new ArrayDeque<>();
   private final ArrayDeque<Input> flushReports = new ArrayDeque<>();
 

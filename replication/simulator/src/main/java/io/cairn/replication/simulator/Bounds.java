@@ -8,9 +8,9 @@ import io.cairn.replication.core.replica.ReplicaOptions;
 import java.util.ArrayDeque;
 
 /**
- * Checks I8, that every queue of a replica is bounded. It counts the inputs and effects, and does
- * not trust the replica's own numbers. A new leader may exceed its limits by the backlog that it
- * built up as a follower.
+ * Checks invariant I8, that every queue of a replica is bounded. It counts the inputs and effects,
+ * and does not trust the replica's own numbers. A new leader may exceed its limits by the backlog
+ * that it built up as a follower.
  */
 final class Bounds {
   private final ReplicaOptions limits;
@@ -26,8 +26,8 @@ final class Bounds {
   private int inheritedRanges;
 
   /**
-   * @param largestOfferBytes the most that another replica offers at once. An idle leader accepts a
-   *     whole offer, even from a node with larger limits.
+   * @param largestOfferBytes the most bytes of truncated writes that another replica offers to the
+   *     leader at once. An idle leader accepts a whole offer, even from a node with larger limits.
    */
   Bounds(ReplicaOptions limits, long largestOfferBytes) {
     this.limits = limits;

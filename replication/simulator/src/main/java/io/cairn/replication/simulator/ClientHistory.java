@@ -182,7 +182,10 @@ final class ClientHistory {
     open.clear();
   }
 
-  /** The client got no answer that settles the operation, and stops asking. */
+  /**
+   * Records that the client stopped retrying. The outcome is unknown if {@code maybeApplied}, and
+   * failed otherwise.
+   */
   void giveUp(boolean maybeApplied) {
     complete(maybeApplied ? Answer.unknown() : Answer.failed());
   }

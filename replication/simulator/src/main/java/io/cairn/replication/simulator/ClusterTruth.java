@@ -48,10 +48,10 @@ final class ClusterTruth {
   private final Consumer<LogRecord> onCommitted;
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
-  /** Proposals that were sent and can still be accepted. */
+  /** Proposed ISR changes that were sent and can still be accepted. */
   private final List<AlterIsr> proposals = new ArrayList<>();
 
-  /** The log position of the last division; null if there was none. */
+  /** The log position at which the shard was last split; null if it never was. */
   private ShardKeys.@Nullable Origin divided;
 
   private boolean isrChecked = true;
@@ -97,7 +97,7 @@ final class ClusterTruth {
     disks.remove(storeId);
   }
 
-  /** An old copy has taken the place of the disk. */
+  /** Records that the disk with this store id was replaced by an old copy of it. */
   void onRestored(UUID storeId, DiskTruth copy) {
     copy.mayBeOld();
     disks.put(storeId, copy);
@@ -161,8 +161,8 @@ final class ClusterTruth {
   }
 
   /**
-   * An operator has forced this leader. From now on the committed log is the one on its disk. The
-   * rest is given up.
+   * Called when an operator has forced this replica to lead. From now on the committed log is the
+   * one on its disk. Committed records that it lacks are given up.
    *
    * @throws Undecidable if the leader's snapshot brings back records that were given up when an
    *     earlier leader was forced

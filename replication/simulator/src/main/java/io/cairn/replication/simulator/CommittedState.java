@@ -22,7 +22,7 @@ final class CommittedState {
   private final Map<String, Long> lastChanges = new HashMap<>();
   private final Map<Long, Put> puts = new HashMap<>();
 
-  /** The end offset of the committed log, by the time of the commit in microseconds. */
+  /** Maps the time of each commit, in microseconds, to the committed log's end offset then. */
   private final NavigableMap<Long, Long> endOffsets = new TreeMap<>();
 
   /** The offsets at which each key was changed, and whether it existed afterwards. */
@@ -112,8 +112,8 @@ final class CommittedState {
   }
 
   /**
-   * Returns the oldest state of the key that a STRONG read may see if it starts now. The read is
-   * checked against it when it is answered.
+   * Returns the key's current committed state. A STRONG read that starts now must not see an older
+   * one, which is checked when the read is answered.
    */
   Sight sight(String key) {
     return new Sight(key, entries.get(key), lastChanges.getOrDefault(key, NEVER));

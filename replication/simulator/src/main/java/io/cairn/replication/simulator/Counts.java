@@ -39,7 +39,7 @@ final class Counts {
   int feedRestarts;
   int feedsTrimmed;
 
-  /** Disks that were lost or went back in time. */
+  /** Returns how often a disk was wiped, unmounted or replaced by a copy. */
   int lostDisks() {
     return wipes + restores + takeovers + unmounts;
   }

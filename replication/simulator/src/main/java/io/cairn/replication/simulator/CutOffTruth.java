@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows all writes that were cut off from logs. Checks that such a write takes effect later only if
- * nothing newer has changed its key.
+ * Tracks all writes that were truncated from logs. Checks that such a write takes effect later only
+ * if nothing newer has changed its key.
  */
 final class CutOffTruth {
   private final Records committed;
@@ -40,8 +40,9 @@ final class CutOffTruth {
   }
 
   /**
-   * Fails if the offered write is not in the committed log. Also fails if another operation changed
-   * its key between the cut offset and the write.
+   * Checks a truncated write that was offered to the leader and written again. Fails if it is not
+   * in the committed log. Also fails if another operation changed its key between the cut offset
+   * and the write.
    */
   void onOfferPlaced(OfferedWrite write, long cutOffset) {
     Key operation = DiskTruth.operation(write.operation());

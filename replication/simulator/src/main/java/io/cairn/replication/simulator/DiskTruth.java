@@ -36,7 +36,7 @@ final class DiskTruth {
   /** The largest high watermark that any process on this disk has had. */
   private long highestWatermark;
 
-  /** True if the disk may hold committed records that were given up when a leader was forced. */
+  /** True if the disk may hold committed records that were discarded by a forced leader change. */
   private boolean givenUp;
 
   /** True if the disk is an old copy that may lack committed records. */
@@ -74,7 +74,7 @@ final class DiskTruth {
     return copy;
   }
 
-  /** A process on a copy of this disk has taken the node's place. */
+  /** Records that the node's process now runs on this copy of the disk. */
   void replacedBy(DiskTruth copy) {
     successor = copy;
   }
@@ -184,7 +184,10 @@ final class DiskTruth {
         told.endOffset());
   }
 
-  /** A leader was forced. Committed records that this leader lacks are given up. */
+  /**
+   * Called when an operator has forced a replica to lead. Committed records that this replica lacks
+   * are discarded.
+   */
   void onForced(boolean leads) {
     givenUp = !leads && (givenUp || !cluster.agrees(this, highestWatermark));
     expectedInStore.clear();
@@ -264,8 +267,8 @@ final class DiskTruth {
   }
 
   /**
-   * Checks T1: the keys that a write depends on do not change between the state on which it was
-   * judged and its offset in the log.
+   * Checks T1: the keys that a write depends on do not change between the evaluation of its
+   * conditions and its offset in the log.
    *
    * @param offset of the write
    */
@@ -346,11 +349,11 @@ final class DiskTruth {
         offset);
   }
 
-  /** Bit 4 of the flags of an encoded operation: the next one belongs to the same transaction. */
+  /** Flag (bit 4) of an encoded operation: the next operation belongs to the same transaction. */
   private static final int JOINED = 16;
 
   /**
-   * Returns the operation without the fields that the leader sets: the expiry and the joined flag.
+   * Returns the operation without the fields that the leader sets: the expiry and {@link #JOINED}.
    */
   static Key operation(byte[] proposed) {
     if (!Operation.isExpiring(proposed) && !Operation.isJoined(proposed)) {

@@ -27,7 +27,7 @@ final class ExpiryTruth {
   /** The send time and TTL of each expiring put, by its value. Each value is written only once. */
   private final Map<String, Life> lives = new HashMap<>();
 
-  /** Uncommitted expiries in a leader's log. */
+  /** For each uncommitted expiry in a leader's log, the id of its operation in the history. */
   private final Map<Place, Integer> open = new HashMap<>();
 
   ExpiryTruth(Simulation simulation) {

@@ -25,7 +25,7 @@ final class FeedHost {
    * A message of a feed to its subscriber.
    *
    * @param changes the changes to apply to the subscriber's copy
-   * @param place the position after the changes
+   * @param place the feed's position after the changes
    * @param version of the metadata that the node knows
    * @param obstacle why the feed has ended; null if it has not
    */
@@ -34,7 +34,7 @@ final class FeedHost {
 
   /** One change of the subscriber's copy. */
   interface Item {
-    /** Returns the offset of the change; -1 for an entry of the store. */
+    /** Returns the offset of the change; -1 for an entry copied from the store. */
     long offset();
 
     void applyTo(NavigableMap<String, Versioned> copy);
@@ -67,7 +67,7 @@ final class FeedHost {
     return source;
   }
 
-  /** The replica was stepped, and may have committed more. */
+  /** Called after each step of the replica, which may have committed more records. */
   void onStepped() {
     long highWatermark = replica.machine().highWatermark();
     if (highWatermark > seenHighWatermark) {
@@ -143,7 +143,7 @@ final class FeedHost {
     }
   }
 
-  /** One subscription, whose turns never overlap. */
+  /** One subscription. It reads its feed in turns, and at most one turn is scheduled at a time. */
   private final class Session implements ShardFeed.Sink {
     private final SimulatedFeed subscriber;
     private final long number;

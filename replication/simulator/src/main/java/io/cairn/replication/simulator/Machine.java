@@ -50,7 +50,9 @@ public interface Machine {
   /** Returns the offset below which the replica claims that everything is committed. */
   long highWatermark();
 
-  /** Returns the offset that clients get as their seen offset. */
+  /**
+   * Returns the offset that clients get in answers and send back as {@code Proposal.seenOffset}.
+   */
   long seenOffset();
 
   /** Returns the replica without a planted bug. */

@@ -71,7 +71,8 @@ final class MetadataAgent {
   }
 
   /**
-   * Returns true if the process is registered and this metadata is not older than the known one.
+   * Adopts the metadata, unless a newer version is known. Returns true if it was adopted and the
+   * process is registered.
    */
   boolean onMetadata(ClusterMetadata metadata) {
     if (known == null || metadata.version() >= known.version()) {
@@ -129,7 +130,7 @@ final class MetadataAgent {
     toAuthority(() -> simulation.authority.onLeaving(process.self()));
   }
 
-  /** Both the proposal and its answer may get lost. */
+  /** Proposes a metadata change. Both the proposal and its answer may get lost. */
   void propose(MetadataChange change, Consumer<ChangeResult> onAnswer) {
     toAuthority(
         () ->

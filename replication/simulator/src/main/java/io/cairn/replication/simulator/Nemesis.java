@@ -143,8 +143,8 @@ final class Nemesis {
   }
 
   /**
-   * Returns the ISR after the pending change. The change may be agreed at the moment the disk is
-   * lost.
+   * Returns the ISR after the pending membership change. The change may be agreed at the moment the
+   * disk is lost.
    */
   private List<IsrMember> onceReplaced(List<IsrMember> isr, PendingMembership pending) {
     List<IsrMember> after = new ArrayList<>(isr);
@@ -232,7 +232,10 @@ final class Nemesis {
     }
   }
 
-  /** Both ends close a silent connection after a while. */
+  /**
+   * Breaks the connection between two nodes if their link is blocked for longer than a random
+   * keep-alive timeout.
+   */
   private void maybeNotice(int a, int b, int micros) {
     int keepAlive = chance.between(100_000, 1_500_000);
     if (keepAlive < micros) {

@@ -38,7 +38,7 @@ final class Network {
   private final TreeMap<Pair, Connection> connections = new TreeMap<>();
 
   /**
-   * @param places the number of network positions for machines, which are numbered from 1
+   * @param places the number of machines that the network can hold; they are numbered from 1
    */
   Network(Simulation simulation, int places) {
     this.simulation = simulation;

@@ -23,7 +23,7 @@ final class NodeDisk {
   /** True if this disk is a copy that has taken the place of the original. */
   final boolean isCopy;
 
-  /** True if a process on it has registered. */
+  /** True if a process on this disk has registered with the cluster. */
   boolean accepted;
 
   /** True while a snapshot replaces log and store. They cannot be used until that is done. */

@@ -119,7 +119,10 @@ final class Operator {
         result -> simulation.counts.merges += result instanceof ChangeResult.Applied ? 1 : 0);
   }
 
-  /** Forces a leader. The metadata's rules refuse that as long as another replica can lead. */
+  /**
+   * Forces a random replica to lead if the shard has no leader. The change is refused as long as
+   * another replica can lead.
+   */
   private void maybeForce() {
     simulation.schedule(chance.between(100_000, 1_000_000), this::maybeForce);
     ShardMetadata shard = simulation.shardOrNull();

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the mistakes of operators: they start a copy of a data directory beside the original, or
+ * Simulates operators' mistakes: they start a copy of a data directory beside the original, or
  * start a node while its data directory or the folder of a shard is not mounted. In the same runs
  * nodes have different limits, and come back at other addresses.
  */
@@ -17,7 +17,7 @@ final class OperatorFaults {
   private final Nemesis nemesis;
   private final Chance chance;
 
-  /** A machine with a copied data directory, which has the id of another node. */
+  /** A machine that runs on a copy of a node's data directory, and so has that node's id. */
   private @Nullable SimulatedNode second;
 
   OperatorFaults(Simulation simulation, World world, Nemesis nemesis) {

@@ -44,7 +44,7 @@ public class Parts {
     return node;
   }
 
-  /** Returns what a shard prepares for a transaction. */
+  /** Returns the part of a transaction that one shard prepares. */
   TransactionPart transactionPart(TransactionPart part) {
     return part;
   }
@@ -54,7 +54,7 @@ public class Parts {
     return FolderCheck.of(owner, self, heldData);
   }
 
-  /** Applies a change by the rules of the metadata. */
+  /** Applies a change with {@link ClusterMetadata#apply}. */
   public ChangeResult apply(ClusterMetadata metadata, MetadataChange change) {
     return metadata.apply(change);
   }
@@ -71,7 +71,9 @@ public class Parts {
     return saved;
   }
 
-  /** Returns the position that a node sends with a message, given where the message really ends. */
+  /**
+   * Returns the feed position that a node reports in a message, given the true position after it.
+   */
   FeedPosition feedPlace(FeedPosition position, FeedSource source) {
     return position;
   }

@@ -114,19 +114,21 @@ final class PendingWrite implements Guard.Judge {
     return met && !operations.isEmpty() ? operations.stream().map(byte[]::clone).toList() : null;
   }
 
-  /** True if the replica has asked for a decision. */
+  /** True if the replica has had this write's conditions evaluated. */
   boolean isJudged() {
     return judged;
   }
 
-  /** Returns the values of the keys when the write was judged. Absent keys are left out. */
+  /**
+   * Returns the values of the keys when the conditions were evaluated. Absent keys are left out.
+   */
   Map<String, Versioned> found() {
     return found;
   }
 
   /**
-   * Returns, for each key, the offset of the put or delete on which the write was judged; -1 if
-   * there was none. Pending operations are newer than everything in the store.
+   * Returns, for each key, the offset of the put or delete that the conditions were checked
+   * against; -1 if there was none. Pending operations are newer than everything in the store.
    */
   Map<String, Long> foundOffsets(WriteResult.NotMet notMet) {
     Map<String, Long> offsets = new TreeMap<>();

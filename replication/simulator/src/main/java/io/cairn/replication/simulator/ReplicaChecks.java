@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Checks one replica from its start to its end, against what is really on the disks. */
+/** Checks one replica throughout its lifetime, against what is really on the disks. */
 final class ReplicaChecks {
   private final ClusterTruth cluster;
   private final NodeDisk disk;
@@ -32,7 +32,7 @@ final class ReplicaChecks {
 
   private final Answers answers;
 
-  /** An offer that this replica has received. */
+  /** Truncated writes that another replica has offered to this one, to be written again. */
   private record Heard(ProcessId from, PeerMessage.Offer offer) {}
 
   private final List<Heard> offers = new ArrayList<>();
@@ -84,7 +84,7 @@ final class ReplicaChecks {
 
   /**
    * Returns false if a leader was forced and the replica does not know it yet, or still holds
-   * records that were given up.
+   * committed records that the forced leader change discarded.
    */
   boolean isOfTheCluster() {
     return machine.status().epoch() >= cluster.forcedEpoch() && !truth.isGivenUp();
@@ -246,7 +246,8 @@ final class ReplicaChecks {
       boolean decides = leads() && machine.status().epoch() >= cluster.forcedEpoch();
       truth.onAgrees(decides || cluster.agrees(truth, lastHighWatermark));
     }
-    // A forced leader may have raised its watermark further when it led an older epoch.
+    // A forced leader's high watermark, raised while it led an older epoch, may lie past the end of
+    // the committed log.
     boolean knewMore = leads() && cluster.committed().endOffset() < highWatermark;
     if (highWatermark > lastHighWatermark || knewMore) {
       boolean mayCommit = leads() || (wasOnlyReplica && machine.status().role() == Role.RECOVERING);

@@ -48,7 +48,7 @@ record Request(
    * @param expected the value that each of these keys must have; null for absent
    * @param reads further keys whose values the client wants
    * @param unchanged keys that must not have changed since a scan; null for none
-   * @param scannedTo the offset up to which the scan has seen the log
+   * @param scannedTo the offset up to which the scan's result reflects the log
    * @param operations what is written; empty for a transaction that only reads
    */
   record Terms(
@@ -93,13 +93,13 @@ record Request(
    * The node's answer.
    *
    * @param result the result of a write, or why a read failed; null if a read succeeded
-   * @param seenOffset the new seen offset for the client
+   * @param seenOffset the high watermark that the client sends with its later requests
    * @param leader the leader that the node knows
    * @param disk the number of the node's disk
    * @param epoch the epoch of the node's replica
-   * @param values the values that a read found, or those on which a write was judged; null if there
-   *     are none to report
-   * @param scannedTo for a read of all keys, the offset up to which it has seen the log
+   * @param values the values that a read found, or those that a write's conditions were checked
+   *     against; null if there are none to report
+   * @param scannedTo for a read of all keys, the offset up to which the result reflects the log
    */
   record Answer(
       long number,

@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the clients of a process. It gathers writes for the replica. Reads look into the pending
+ * Serves the clients of a process. It batches writes for the replica. Reads look into the pending
  * tail and then into the store, and STRONG ones may have to wait.
  */
 final class RequestHandler {
@@ -35,7 +35,7 @@ final class RequestHandler {
    * @param sawOffsets for each key, the offset of the put or delete that was seen; -1 for none
    * @param endOffset for a read of all keys: the store must have applied everything below this
    *     offset
-   * @param sights what was committed when the read looked, for each key
+   * @param sights each key's committed state at the time of the lookup
    */
   record PendingRead(
       Request request,
@@ -331,7 +331,7 @@ final class RequestHandler {
 
   /**
    * Returns the values to answer with. Null for a write whose outcome an earlier attempt decided,
-   * because this attempt was not judged.
+   * because this attempt's conditions were not evaluated.
    */
   private static @Nullable Map<String, Versioned> known(PendingRead read) {
     return read.verdict != null && read.sights.isEmpty() ? null : read.saw;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class SeveralShards {
 
   /**
-   * The numbers of a run.
+   * The transaction counts of a run.
    *
    * @param done transactions that were confirmed
    * @param overSeveral confirmed transactions that spanned more than one shard

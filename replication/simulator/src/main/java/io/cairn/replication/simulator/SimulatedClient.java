@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client that does one operation after the other. It sends them to the node that it believes to
- * be the leader, and EVENTUAL reads to any node. It repeats a write with an id until the answer is
- * certain, with the same id and the same seen offset.
+ * be the leader, and EVENTUAL reads to any node. If a write has an id, the client retries it until
+ * the outcome is known, with the same id and the same {@code seenOffset}.
  */
 final class SimulatedClient {
   static final String[] KEYS = {"a", "b", "c", "d", "e", "f"};
@@ -212,8 +212,8 @@ final class SimulatedClient {
   }
 
   /**
-   * Limits an open-ended range in runs with divisions, so that it does not reach into the next
-   * shard.
+   * Limits an open-ended range in runs that split the shard, so that it does not reach into the
+   * next shard.
    */
   private String bounded(String end) {
     return end.isEmpty() && simulation.world.divisions() > 0 ? END : end;

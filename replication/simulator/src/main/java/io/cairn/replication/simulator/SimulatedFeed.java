@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscriber that keeps a copy of its keys by a change feed. It switches to another node after a
- * silence, and saves its position now and then. Sometimes it crashes and resumes from the saved
- * position.
+ * A subscriber that uses a change feed to keep a copy of its keys. It switches to another node if
+ * no message arrives for a while, and saves its position now and then. Sometimes it crashes and
+ * resumes from the saved position.
  *
  * <p>After each message its copy must be the committed state at its position, and no change may
  * come twice.
@@ -40,8 +40,8 @@ final class SimulatedFeed {
   private FeedPosition place = NOWHERE;
 
   /**
-   * The metadata version that belongs to the position. A node needs at least this version to know
-   * which keys the position covers.
+   * The metadata version that came with the feed's position. A node needs at least this version to
+   * know which keys the position covers.
    */
   private long version;
 
@@ -209,7 +209,7 @@ final class SimulatedFeed {
     boolean agrees =
         known && (place.offset() == 0 || committed.at(place.offset() - 1).epoch() == place.epoch());
     if (!agrees) {
-      // The changes that the subscriber has received were given up when a leader was forced.
+      // The changes that the subscriber has received were discarded by a forced leader change.
       Failure.require(
           simulation.counts.forced > 0,
           "a feed has what is not committed",

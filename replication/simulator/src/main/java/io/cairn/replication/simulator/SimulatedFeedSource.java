@@ -29,12 +29,12 @@ public class SimulatedFeedSource implements FeedSource {
     this.store = store;
   }
 
-  /** Makes the same source, for a subclass with a bug. */
+  /** Copy constructor, for a subclass that plants a bug. */
   SimulatedFeedSource(SimulatedFeedSource real) {
     this(real.machine, real.log, real.store);
   }
 
-  /** Returns the end of what is on this replica's disk. */
+  /** Returns the durable end offset of this replica's log. */
   long logEndOffset() {
     return log.durableEndOffset();
   }

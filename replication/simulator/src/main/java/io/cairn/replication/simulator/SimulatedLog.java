@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A log on a {@link SimulatedDisk}. A trim deletes each record that is below the offset. */
 public class SimulatedLog implements ReplicaLog {
-  /** In {@link #cuts}: stands for a reset, which counts as a cut below every reader's offset. */
+  /** The entry in {@link #cuts} for a reset of the log. It is below every reader's offset. */
   private static final long RESET = -1;
 
   private final SimulatedDisk disk;
   private final List<LogRecord> records;
 
-  /** The offsets of all cuts, in their order. */
+  /** The offset of each truncation or reset, oldest first. */
   private final List<Long> cuts = new ArrayList<>();
 
   /** Opens the log as a crash or a close has left it. */

@@ -27,7 +27,7 @@ final class SimulatedNode {
 
   private @Nullable SimulatedProcess process;
 
-  /** The length of its ticks, in thousandths of the nominal length. */
+  /** The length of this node's clock ticks, in thousandths of the nominal length. */
   private int clockRate;
 
   private long pausedUntilMicros;
@@ -72,7 +72,10 @@ final class SimulatedNode {
     return id;
   }
 
-  /** Returns the place in the network. Two machines with the same id have different places. */
+  /**
+   * Returns this machine's number in the {@link Network}. Two machines with the same node id have
+   * different numbers.
+   */
   int place() {
     return place;
   }
@@ -185,7 +188,8 @@ final class SimulatedNode {
   }
 
   /**
-   * The process has found that its disk is an old copy. The operator replaces it by an empty one.
+   * The process has found that its disk is an old copy. The operator replaces the disk with an
+   * empty one.
    */
   void onOutdated(SimulatedProcess outdated, Registration.Standing standing) {
     if (simulation.node(id) != this) {
@@ -265,12 +269,12 @@ final class SimulatedNode {
     return unmounted != null;
   }
 
-  /** The node runs elsewhere now, and nobody mounts its old data directory again. */
+  /** Discards the unmounted disk, because the node now runs on another machine. */
   void forgetUnmounted() {
     unmounted = null;
   }
 
-  /** Mounts the data directory again. What was written in its place is lost. */
+  /** Mounts the data directory again. Whatever was written while it was unmounted is lost. */
   void remount() {
     crash();
     simulation.log(() -> name() + " mounted again");

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process of a node. It registers, opens or rebuilds its replica, and ends. It does everything in
- * events, and may crash before any of them.
+ * A process of a node. It registers, opens or rebuilds its replica, and ends. All its work runs as
+ * scheduled events, and it may crash before any of them.
  */
 final class SimulatedProcess {
   private static final int TICK_MICROS = 50_000;
@@ -253,8 +253,8 @@ final class SimulatedProcess {
   }
 
   /**
-   * Creates the new shard of a division. Returns false if the replica or the store has not reached
-   * the offset of the division yet.
+   * Creates the new shard after a split. Returns false if the replica or the store has not yet
+   * reached the offset of the split.
    */
   private boolean maybeMake(ShardMetadata part) {
     ShardKeys.Origin origin = part.keys().originOrThrow();
@@ -337,7 +337,7 @@ final class SimulatedProcess {
         });
   }
 
-  /** Returns a snapshot for another replica, or null if this one has none. */
+  /** Returns a snapshot for another replica, or null if this replica has not recovered yet. */
   @Nullable Snapshot makeSnapshot() {
     return isRecovered() ? parts.snapshot(disk.store, log) : null;
   }

@@ -134,7 +134,10 @@ public class SimulatedStore {
     return entries.headMap(SYSTEM, false);
   }
 
-  /** Fails if the store forgets the deadline of a key that has not expired. */
+  /**
+   * Fails if a key still exists whose expiry time is at or before {@code forgotten}. The store
+   * forgets those deadlines, so the key would never expire.
+   */
   private static void checkDeadlines(NavigableMap<String, Versioned> entries, long forgotten) {
     entries.forEach(
         (key, entry) -> {

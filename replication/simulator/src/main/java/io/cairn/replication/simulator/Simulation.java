@@ -31,7 +31,7 @@ public final class Simulation {
   final World world;
   final History history = new History();
 
-  /** The operations of each transaction in the history. */
+  /** For each transaction, the ids of its operations in the history. */
   final List<List<Integer>> transactions = new ArrayList<>();
 
   final ExpiryTruth expiries = new ExpiryTruth(this);
@@ -184,7 +184,7 @@ public final class Simulation {
     return nodes.get(id - 1);
   }
 
-  /** Makes this machine the node with its id, and returns the machine that it replaces. */
+  /** Replaces the machine that has the same node id with the given one. Returns the old machine. */
   SimulatedNode replace(SimulatedNode machine) {
     return nodes.set(machine.id() - 1, machine);
   }

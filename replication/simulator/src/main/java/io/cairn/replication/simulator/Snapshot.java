@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * A copy of a store, and the place where the log continues.
  *
- * @param clock the last mark of the shard's clock that the store has applied
+ * @param clock the last {@link ShardClock} time that the store has applied from the log
  * @param offset the applied offset of the store
  * @param previousCrc the CRC of the record before the offset
  * @param previousEpoch the epoch of the record before the offset
@@ -23,7 +23,7 @@ public record Snapshot(
   /** The snapshot of a shard without any write. */
   public static final Snapshot EMPTY = new Snapshot(Map.of(), ShardClock.Mark.NONE, 0, 0, 0);
 
-  /** Copies a store, and finds its place in the log. */
+  /** Copies a store, with the CRC and epoch of the last record that it has applied. */
   public static Snapshot of(SimulatedStore store, SimulatedLog log) {
     long offset = store.appliedOffset();
     if (offset == log.startOffset()) {

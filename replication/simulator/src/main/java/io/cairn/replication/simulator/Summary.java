@@ -1,7 +1,7 @@
 package io.cairn.replication.simulator;
 
 /**
- * The numbers of a run.
+ * The statistics of a run.
  *
  * @param micros the simulated time
  * @param operations the operations of all clients

@@ -4,11 +4,11 @@ import java.util.PriorityQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The simulated time, and what will happen when. */
+/** The simulated clock and the queue of scheduled events. */
 public final class Timeline {
   private static final int MAX_EVENTS = 3_000_000;
 
-  /** Everything must be done within this time after the faults. */
+  /** A run must finish within this time after the faults have ended. */
   private static final long LIVENESS_MICROS = 60_000_000;
 
   /**
@@ -17,7 +17,7 @@ public final class Timeline {
    */
   private static final long REST_MICROS = 1_000_000;
 
-  /** An action at some time. Events of the same time are in the order of their numbers. */
+  /** An action at some time. Events with the same time run in the order of their numbers. */
   private record Event(long micros, long number, Runnable action) implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {

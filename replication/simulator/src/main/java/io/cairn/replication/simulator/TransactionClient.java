@@ -150,7 +150,8 @@ final class TransactionClient {
   }
 
   /**
-   * Records the part in the history of its shard, because the shard's other clients see its writes.
+   * Records the transaction's reads and writes on one shard in that shard's history, because the
+   * shard's other clients see the writes.
    */
   private void begin(int shard, Request.Terms part) {
     part.keys().forEach(key -> begin(shard, key, Action.read()));

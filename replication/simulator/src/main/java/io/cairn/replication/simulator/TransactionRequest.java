@@ -41,7 +41,7 @@ record TransactionRequest(
    * @param refusal why it was refused; null if it was not, or if another shard has refused
    * @param found the values of its keys, by {@link SeveralShards#place}; null if an earlier attempt
    *     ran the transaction
-   * @param seenOffset the new seen offset for the client
+   * @param seenOffset the offset that the client sends as {@code seenOffset} with later requests
    */
   record Answer(
       long number,

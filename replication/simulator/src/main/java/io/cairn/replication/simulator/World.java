@@ -5,8 +5,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * The settings of one run, drawn from its seed. Settings marked "not drawn" are derived from other
- * settings and use no random number, so that older seeds still give the same runs.
+ * The settings of one run, drawn from its seed. Some settings use no random number and are derived
+ * from others, so that older seeds still give the same runs.
  *
  * @param replicas the number of initial replicas; they are on the nodes with the lowest ids
  * @param spares further nodes, which may become replicas
@@ -39,7 +39,7 @@ record World(
     Faults faults,
     ReplicaOptions options) {
 
-  /** The ratio of the largest limits of a run to the smallest. */
+  /** A process's limits on record size and unapplied bytes are multiplied by up to this factor. */
   private static final int MOST_TIMES_LARGER = 3;
 
   static World draw(Chance chance) {
@@ -83,8 +83,8 @@ record World(
   }
 
   /**
-   * Returns the read lease; 0 in two thirds of the runs. In half of the others it is so long that
-   * several leaders come and go meanwhile. Not drawn.
+   * Returns the read lease's duration; 0 in two thirds of the runs. In half of the others it is so
+   * long that several leaders come and go meanwhile. Uses no random number.
    */
   int readLeaseMillis() {
     return switch (operations % 6) {
@@ -94,12 +94,12 @@ record World(
     };
   }
 
-  /** Returns the share of writes with a condition; 0 in most runs. Not drawn. */
+  /** Returns the share of writes with a condition; 0 in most runs. Uses no random number. */
   int conditionsPerMille() {
     return operations % 11 > 7 ? 500 : 0;
   }
 
-  /** Returns the share of writes that are transactions; 0 in most runs. Not drawn. */
+  /** Returns the share of writes that are transactions; 0 in most runs. Uses no random number. */
   int transactionsPerMille() {
     return operations % 13 > 9 ? 400 : 0;
   }
@@ -114,22 +114,24 @@ record World(
     return operations % 2 == 0 ? 0 : 100_000 + operations % 5 * 200_000;
   }
 
-  /** Returns the share of puts that expire; 0 in most runs. Not drawn. */
+  /** Returns the share of puts that expire; 0 in most runs. Uses no random number. */
   int expiringPerMille() {
     return operations % 7 == 4 ? 500 : 0;
   }
 
-  /** Returns how often the shard is divided; 0 in most runs. Not drawn. */
+  /** Returns how often the shard is divided; 0 in most runs. Uses no random number. */
   int divisions() {
     return operations % 9 == 5 && !givesUp ? 1 + operations % 3 : 0;
   }
 
-  /** True in a fifth of the runs. Not drawn. */
+  /** True if the run has {@link OldCopies}, as a fifth of the runs do. Uses no random number. */
   boolean restoresOldCopies() {
     return replicas > 1 && !givesUp && operations % 5 == 1;
   }
 
-  /** True in a fifth of the runs. Not drawn. */
+  /**
+   * True if the run has {@link OperatorFaults}, as a fifth of the runs do. Uses no random number.
+   */
   boolean hasOperatorFaults() {
     return !givesUp && operations % 5 == 2;
   }
@@ -161,7 +163,7 @@ record World(
     return (hasOperatorFaults() ? MOST_TIMES_LARGER : 1) * options.maxUnappliedBytes();
   }
 
-  /** Draws narrow limits, so that the run reaches them. */
+  /** Picks small random limits for the replicas, so that the run hits them. */
   private static ReplicaOptions options(Chance chance) {
     int maxRecordBytes = chance.between(130, 600);
     return new ReplicaOptions(
@@ -180,7 +182,8 @@ record World(
             chance.between(2, 20),
             chance.between(100, 5_000),
             chance.between(1, 3_000),
-            // Not drawn. With 100 ticks, the shard is hardly ever at rest.
+            // restTicks, derived without a random number. With 100, the shard hardly ever counts as
+            // idle.
             maxRecordBytes % 3 == 0 ? 1 + maxRecordBytes % 20 : 100));
   }
 }

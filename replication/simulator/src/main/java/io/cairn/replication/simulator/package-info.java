@@ -3,8 +3,8 @@
  * in virtual time. All faults come from one seed, and the same seed gives the same run, byte for
  * byte. Never shipped.
  *
- * <p>{@code Simulation} runs the events. A {@code SimulatedNode} has a {@code NodeDisk} and one
- * {@code SimulatedProcess} after the other, which runs the product's replica. {@code Nemesis},
+ * <p>{@code Simulation} runs the events. A {@code SimulatedNode} has a {@code NodeDisk} and a new
+ * {@code SimulatedProcess} for each start, which runs the production replica code. {@code Nemesis},
  * {@code OldCopies} and {@code OperatorFaults} inject faults. {@code ReplicaChecks}, {@code
  * DiskTruth} and {@code ClusterTruth} check the results.
  */

@@ -44,7 +44,7 @@ enum AnswerBug implements PlantedBug {
                   }
                 }
               })),
-  /** A replica that halts forgets to answer the requests that wait. */
+  /** A replica that halts forgets to answer its waiting requests. */
   NOBODY_ANSWERED_ON_HALT(
       50,
       "halted: a write was never answered",
@@ -201,7 +201,7 @@ enum AnswerBug implements PlantedBug {
                   }
                 }
               })),
-  /** I8: the limit for bytes under way is too high. */
+  /** I8: the limit on bytes not yet applied to the store is too high. */
   BYTES_UNDER_WAY_NOT_BOUNDED(
       20,
       "I8: too many bytes wait for the store",
@@ -219,7 +219,7 @@ enum AnswerBug implements PlantedBug {
                       options.retryWindowBytes(),
                       options.replication()),
                   start))),
-  /** I8: the limit for records under way is too high. */
+  /** I8: the limit on records not yet forced to disk is too high. */
   RECORDS_UNDER_WAY_NOT_BOUNDED(
       20,
       "I8: too many records wait for the disk",

@@ -53,7 +53,9 @@ enum ClusterBug implements PlantedBug {
                   }
                 }
               })),
-  /** A leader that has proposed to divide its shard accepts writes before that is settled. */
+  /**
+   * A leader that has proposed to divide its shard accepts writes before the proposal is decided.
+   */
   WRITES_WHILE_DIVIDING(
       300,
       "an in-sync replica cannot make the new shard",
@@ -68,7 +70,7 @@ enum ClusterBug implements PlantedBug {
                   }
                 }
               })),
-  /** Trap 7: a node with a new disk still counts as the in-sync replica that it was. */
+  /** Trap 7: a node with a new disk still counts as an in-sync replica. */
   WIPED_DISK_COUNTS_AS_THE_MEMBER(
       30,
       "I4: node ",
@@ -93,7 +95,7 @@ enum ClusterBug implements PlantedBug {
           return result;
         }
       }),
-  /** If no in-sync replica runs, another one is elected. */
+  /** If no in-sync replica is running, an out-of-sync replica is elected. */
   LEADER_FROM_ANYWHERE(
       50,
       "I4: node ",
@@ -185,7 +187,10 @@ enum ClusterBug implements PlantedBug {
           return metadata.apply(change);
         }
       }),
-  /** A replica with records that were given up waits for ever for a leader that has them. */
+  /**
+   * A replica does not notice that a leader was forced. It waits for ever for a leader that has the
+   * records that were discarded.
+   */
   FORCED_LEADER_NOT_NOTICED(
       200,
       "60 s after the last fault: ",
@@ -203,8 +208,8 @@ enum ClusterBug implements PlantedBug {
                 }
               })),
   /**
-   * Incarnations are counted instead of random, so a process on an old copy gets the incarnation of
-   * another process.
+   * Incarnations are counted instead of random, so a process on an old copy of a disk gets the
+   * incarnation of another process.
    */
   STARTS_COUNTED_ON_THE_DISK(
       2000,

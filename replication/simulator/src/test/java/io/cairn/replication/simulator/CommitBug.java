@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 
 /** Bugs in transactions over several shards. */
 enum CommitBug implements PlantedBug {
-  /** Others may change what a transaction has read before the transaction is decided. */
+  /**
+   * The keys that a transaction has read are not locked, so others may change them before it is
+   * decided.
+   */
   WHAT_IS_READ_IS_NOT_LOCKED(
       "not serializable",
       new Parts() {

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs in the decision on writes that have a condition. */
+/** Bugs in checking the conditions of conditional writes. */
 enum ConditionBug implements PlantedBug {
   /** Neither the key lookup nor the replica consults the pending tail. */
   JUDGED_ON_THE_STORE_ALONE(
@@ -39,7 +39,7 @@ enum ConditionBug implements PlantedBug {
               super.step(judgedOn(input, (look, i) -> look.found(i)), effects);
             }
           }),
-  /** Accepted writes that are not in a record yet do not count. */
+  /** The condition check ignores accepted writes that are not in a record yet. */
   JUDGED_WITHOUT_GATHERED_OPERATIONS(
       500,
       "T1: a write of ",
@@ -126,7 +126,7 @@ enum ConditionBug implements PlantedBug {
                   each.context());
             }
           }),
-  /** A retry is judged again, although the first attempt has changed the key. */
+  /** A retry's condition is checked again, although the first attempt has changed the key. */
   JUDGED_BEFORE_THE_RETRY_WINDOW(
       50,
       "a write was judged again",
@@ -186,7 +186,7 @@ enum ConditionBug implements PlantedBug {
     return parts;
   }
 
-  /** Finds the state of a key on which its write is judged. */
+  /** Finds the key's entry against which a write's condition is checked. */
   private interface State {
     PendingTail.@Nullable Entry find(Look look, int index);
   }
@@ -210,7 +210,7 @@ enum ConditionBug implements PlantedBug {
         : input;
   }
 
-  /** Returns the same writes, but judged on another state. */
+  /** Returns the same writes, but with their conditions checked against {@code state}. */
   private static Input judgedOn(Input input, State state) {
     return changed(input, each -> judgedOn(each, state));
   }
@@ -234,7 +234,7 @@ enum ConditionBug implements PlantedBug {
         proposal.context());
   }
 
-  /** Returns what the replica finds if it forgets the operations that are not in a record yet. */
+  /** Returns the key's newest entry, ignoring the operations that are not in a record yet. */
   private static PendingTail.@Nullable Entry newestInLog(Machine machine, Look look, int index) {
     PendingTail.Entry pending = machine.newestPendingOrNull(look.key(index));
     return existing(pending == null ? look.found(index) : pending);

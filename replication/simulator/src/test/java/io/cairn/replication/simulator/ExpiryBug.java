@@ -33,7 +33,9 @@ enum ExpiryBug implements PlantedBug {
                   each.operation(), each.consistency(), 0, 0, 0, true, each.context());
             }
           }),
-  /** The sweep writes a mark that claims all keys have expired up to a time in the future. */
+  /**
+   * The expiry sweep logs a future time as the time up to which it has deleted all expired keys.
+   */
   MARK_AHEAD_OF_THE_SWEEP(
       100,
       "E2: ",
@@ -108,7 +110,7 @@ enum ExpiryBug implements PlantedBug {
     return parts;
   }
 
-  /** Changes the proposals that the sweep makes. */
+  /** Changes the proposals that the expiry sweep makes. */
   private static Input ofTheSweep(Input input, UnaryOperator<Proposal> change) {
     return input instanceof Input.Propose propose
             && propose.proposals().stream()

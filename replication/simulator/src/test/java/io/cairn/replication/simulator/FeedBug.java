@@ -34,7 +34,7 @@ enum FeedBug implements PlantedBug {
               : saved;
         }
       }),
-  /** A feed sends what is on the disk of its replica, although it may be cut off. */
+  /** A feed sends uncommitted records from its replica's log, which may still be truncated. */
   UNCOMMITTED_CHANGES_SENT(
       20,
       "a feed has what is not committed",

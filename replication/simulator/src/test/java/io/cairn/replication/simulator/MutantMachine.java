@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 class MutantMachine implements Machine {
   final Machine real;
 
-  /** How often it has cut its log. */
+  /** How often the replica has truncated its log. */
   private int cuts;
 
   /** Makes a replica with a bug. */
@@ -31,7 +31,7 @@ class MutantMachine implements Machine {
     Machine make(ProcessId self, ReplicaOptions options, Start start);
   }
 
-  /** Returns the parts of a cluster whose replicas have the bug. */
+  /** Returns {@link Parts} that create each replica with this maker, and so with its bug. */
   static Parts parts(Maker maker) {
     return new Parts() {
       @Override

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs in the protection against mistakes of operators. */
 enum OperatorBug implements PlantedBug {
-  /** The last process that registers gets the node's place, even if another one still runs. */
+  /**
+   * The last process that registers with a node's id replaces that node, even if it is still
+   * running.
+   */
   RUNNING_NODE_REPLACED(
       100,
       "a copy has taken the place of node",

@@ -43,7 +43,7 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** Trap 3: a follower cuts its log at its high watermark and does not compare epochs. */
+  /** Trap 3: a follower truncates its log at its high watermark and does not compare epochs. */
   CUT_TO_THE_WATERMARK(
       20,
       "I5: ",
@@ -64,7 +64,10 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** Trap 4, reversed: a follower cuts nothing, and continues its log. */
+  /**
+   * Trap 4, reversed: a follower never truncates its log, and appends after records that the leader
+   * lacks.
+   */
   CUT_NOTHING(
       60,
       "I6",
@@ -139,7 +142,7 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** A leader sends records that were read from its log before a cut. */
+  /** A leader sends records that were read from its log before it was truncated. */
   READ_FROM_BEFORE_A_CUT_SENT(
       2000,
       "I6",
@@ -176,7 +179,7 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** The retry window still recognises writes that were cut off. */
+  /** The retry window still recognises writes that were truncated from the log. */
   RETRY_WINDOW_NOT_CUT(
       100,
       "a write was confirmed at offset",
@@ -274,7 +277,10 @@ enum PeerBug implements PlantedBug {
               return newer && lost != null ? lost : newest;
             }
           }),
-  /** A leader appends offered writes without checking whether their keys have newer changes. */
+  /**
+   * A leader appends the truncated writes that a follower offers it, without checking whether their
+   * keys have newer changes.
+   */
   OFFER_WINS(
       300,
       "an offer won against something newer",
@@ -294,7 +300,9 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** A leader answers that it has placed an offer, and forgets it. */
+  /**
+   * A follower offers its truncated writes. The leader reports them as committed, but drops them.
+   */
   OFFER_FORGOTTEN(
       300,
       "an offered write was reported as placed, but is not committed",
@@ -315,7 +323,10 @@ enum PeerBug implements PlantedBug {
               }
             }
           }),
-  /** A log is deleted with records that may have been confirmed, and nobody keeps them. */
+  /**
+   * A replica truncates or deletes its log without saving the writes in it that may have been
+   * confirmed.
+   */
   LOST_WITHOUT_A_TRACE(
       2000,
       "a confirmed EVENTUAL write is lost without a trace",

@@ -4,12 +4,12 @@ package io.cairn.replication.simulator;
 public interface PlantedBug {
   String name();
 
-  /** Returns the beginning of the check's message. */
+  /** Returns the beginning of the failure message with which the check must report the bug. */
   String expected();
 
   /**
-   * Returns the number of seeds within which the check must find the bug, counted from the recorded
-   * seed.
+   * Returns the number of seeds within which the check must find the bug, counted from the seed
+   * that found it last.
    */
   int seeds();
 

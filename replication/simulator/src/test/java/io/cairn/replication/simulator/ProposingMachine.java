@@ -17,7 +17,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that can show its replica metadata that differs from the agreed version. */
+/**
+ * A {@link MutantMachine} that can pass made-up metadata to the real replica, as if it were agreed.
+ */
 class ProposingMachine extends MutantMachine {
   private final ProcessId self;
   @Nullable ClusterMetadata metadata;

@@ -202,8 +202,8 @@ enum ReadBug implements PlantedBug {
             }
           }),
   /**
-   * A replica judges the age of its data by the last message of its leader, although the leader may
-   * be deposed.
+   * A replica considers its data up to date as of its leader's last message, although the leader
+   * may be deposed.
    */
   FRESH_WITHOUT_A_ROUND(
       500,

@@ -36,7 +36,7 @@ enum ReplicaBug implements PlantedBug {
                       effects);
                 }
               })),
-  /** A leader reads by its lease for longer than its followers have promised. */
+  /** A leader relies on its read lease for longer than its followers have granted it. */
   LEASE_LASTS_TOO_LONG(
       1000,
       "a read missed what was committed",
@@ -84,7 +84,7 @@ enum ReplicaBug implements PlantedBug {
                   }
                 }
               })),
-  /** A retry of a write that is under way is answered at once. */
+  /** A retry is answered at once, although the original write is not yet forced to disk. */
   RETRY_ANSWERED_BEFORE_THE_FORCE(
       50,
       "I1: a write was confirmed",
@@ -242,7 +242,10 @@ enum ReplicaBug implements PlantedBug {
                   real.step(withSeenOffset(input, seen -> status().logEndOffset()), effects);
                 }
               })),
-  /** Trap 13: the seen offset is not checked, so writes before the retry window count as new. */
+  /**
+   * Trap 13: {@code WriteId.seen_offset} is not checked, so the retry of a write that has left the
+   * retry window counts as a new write.
+   */
   SEEN_OFFSET_IGNORED(
       20,
       "a write is in the log twice",
@@ -257,9 +260,9 @@ enum ReplicaBug implements PlantedBug {
                 }
               })),
   /**
-   * Clients get a log end as their seen offset. After a crash the log ends earlier, and a write is
-   * accepted below that offset. When the retry window has moved past the write, it still covers the
-   * seen offset, so a retry counts as new.
+   * Clients get the log end offset, not the high watermark, for their {@code WriteId.seen_offset}.
+   * After a crash the log ends earlier, and a write is accepted below that offset. When the retry
+   * window has moved past the write, it still covers the seen offset, so a retry counts as new.
    */
   SEEN_OFFSET_IS_THE_LOG_END(
       2000,
@@ -358,7 +361,7 @@ enum ReplicaBug implements PlantedBug {
     return parts;
   }
 
-  /** Returns the proposals with another seen offset. */
+  /** Returns the input with the {@code seenOffset} of each proposal changed by {@code other}. */
   private static Input withSeenOffset(Input input, LongUnaryOperator other) {
     if (!(input instanceof Input.Propose propose)) {
       return input;

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToLongFunction;
 
-/** Adds up the summaries of many runs, and checks that enough has happened in them. */
+/**
+ * Adds up the summaries of many runs, and checks that they contained enough writes, reads and
+ * faults.
+ */
 final class Totals {
   private static final double MICROS_PER_HOUR = 3.6e9;
 

@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs in the decision on transactions, and in the way in which they are written. */
+/** Bugs in checking the conditions of transactions, and in writing them to the log. */
 enum TransactionBug implements PlantedBug {
   /** The operations are accepted one by one, so that a record may end between them. */
   HALF_A_TRANSACTION_IN_A_RECORD(
       1_000,
       "T3: the record has only a part",
       guard -> newest -> parted(guard.judge().operationsOrNull(newest))),
-  /** Only the first key is compared with what has changed since the lookup. */
+  /** Only the first key is checked for changes made since the keys were looked up. */
   ONLY_ONE_KEY_IS_BROUGHT_UP_TO_DATE(
       500,
       "T1: a write of ",
@@ -79,7 +79,8 @@ enum TransactionBug implements PlantedBug {
   }
 
   /**
-   * Returns a view that hands out copies of the operations, so that their joined flags are lost.
+   * Returns a view that hands out copies of the operations, so that they lose the flags that join
+   * them into one transaction.
    */
   private static @Nullable List<byte[]> parted(@Nullable List<byte[]> operations) {
     if (operations == null) {

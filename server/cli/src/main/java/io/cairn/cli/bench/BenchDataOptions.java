@@ -84,7 +84,10 @@ final class BenchDataOptions {
       description = "The same seed draws the same operations. Default: 1.")
   long seed;
 
-  /** Refuses options that no node accepts. {@link #checkLimits} checks the limits of one node. */
+  /**
+   * Refuses options that no node accepts. {@link #checkLimits} checks them against the limits that
+   * a node reports.
+   */
   void check(ConsistencyLevel level) {
     OptionRange.check("--scan-length", scanLength, 1, MAX_SCAN_LENGTH);
     OptionRange.check("--key-count", keyCount, 1, MAX_KEYS);

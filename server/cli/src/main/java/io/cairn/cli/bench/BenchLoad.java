@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Puts every key of a benchmark once. Stops at the first failure. */
+/** Loads a benchmark's data by putting each of its keys once. Stops at the first failure. */
 final class BenchLoad {
 
   private static final int MAX_PUTS_UNDER_WAY = 512;

@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * The result of a run.
  *
- * @param windowNanos the measured time. Shorter than planned after an interruption; 0 if that was
- *     during the warm-up.
- * @param tallies one for each share of the mix, in its order
+ * @param windowNanos the measured time. Shorter than planned after an interruption; 0 if the
+ *     interruption came during the warm-up.
+ * @param tallies one for each {@link Mix.Share}, in the order of the mix
  * @param sendDelays the times from when an operation was due until it was sent; empty in a closed
  *     loop
  * @param unsent operations that were due before the end, but not sent because too many were in
@@ -28,7 +28,7 @@ record BenchResult(
     return all;
   }
 
-  /** Returns the number of answers, without those that came after the end of the window. */
+  /** Returns the number of answers, without those that came after the measured time. */
   long answersInWindow() {
     return tallies.stream().mapToLong(Tally::answersInWindow).sum();
   }
@@ -38,7 +38,7 @@ record BenchResult(
     return (int) TimeUnit.NANOSECONDS.toSeconds(windowNanos);
   }
 
-  /** Answers of all operations in each whole second. */
+  /** Returns the number of answers in each whole second, for all kinds of operation together. */
   List<Long> answersBySecond() {
     List<Long> all = new ArrayList<>();
     for (int second = 0; second < seconds(); second++) {

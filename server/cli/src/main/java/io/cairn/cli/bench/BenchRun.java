@@ -29,7 +29,7 @@ final class BenchRun {
   private final AtomicInteger underWay = new AtomicInteger();
   private final AtomicInteger scansUnderWay = new AtomicInteger();
 
-  /** True while the sender waits for an answer. Otherwise answers need not wake it. */
+  /** True while the sending thread waits for an answer. Otherwise answers need not wake it. */
   private final AtomicBoolean waiting = new AtomicBoolean();
 
   private volatile boolean stopped;

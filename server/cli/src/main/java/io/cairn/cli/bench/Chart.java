@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.DoubleFunction;
 
 /**
- * Axes with labels, and lines between them.
+ * A line chart with two labelled axes.
  *
  * @param bottomLabels returns the label for a number on the bottom axis
  */

@@ -13,8 +13,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends operations to nodes through clients that take turns. Each running scan uses one thread,
- * because the client offers scans only as blocking iterators.
+ * Sends operations to nodes through several clients, round-robin. Each running scan uses one
+ * thread, because the client offers scans only as blocking iterators.
  */
 final class ClientTarget implements Target, AutoCloseable {
 

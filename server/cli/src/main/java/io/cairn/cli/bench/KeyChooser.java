@@ -54,8 +54,8 @@ interface KeyChooser {
   }
 
   /**
-   * Prefers the keys that were put last. Before the first put, the last key is the newest, as after
-   * a load.
+   * Prefers the keys that were put last. Before the first put, the highest key counts as the
+   * newest, as it is after {@link BenchLoad}.
    */
   final class Latest implements KeyChooser {
     private final long count;

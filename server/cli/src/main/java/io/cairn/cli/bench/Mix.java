@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shares of the operations by kind and consistency level.
+ * The percentage of a benchmark's operations for each kind and consistency level.
  *
  * @param shares at least one; their percents add up to 100
  */
@@ -20,7 +20,7 @@ record Mix(List<Share> shares) {
       Pattern.compile("([a-z]+)(?:@([a-z]+))?=(\\d{1,3})", Pattern.CASE_INSENSITIVE);
 
   /**
-   * Operations that are counted together.
+   * One kind of operation at one consistency level, with its percentage of all operations.
    *
    * @param percent from 1 to 100
    */
@@ -107,7 +107,9 @@ record Mix(List<Share> shares) {
     return shares.stream().anyMatch(share -> share.kind() == kind);
   }
 
-  /** Draws the next operation's share and returns its index. */
+  /**
+   * Picks the next operation's {@link Share} at random, weighted by percent, and returns its index.
+   */
   int next(SplittableRandom random) {
     int draw = random.nextInt(100);
     int index = 0;

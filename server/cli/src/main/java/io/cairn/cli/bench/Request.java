@@ -1,9 +1,9 @@
 package io.cairn.cli.bench;
 
 /**
- * One operation.
+ * One operation of a benchmark.
  *
- * @param shareIndex the index of its share in the mix
+ * @param shareIndex the index of {@code share} in {@link Mix#shares}
  * @param value the value of a put; empty for others
  */
 record Request(int shareIndex, Mix.Share share, byte[] key, byte[] value) {}

@@ -27,7 +27,7 @@ record Scale(boolean logarithmic, double min, double max, double start, double e
     return new Scale(true, from, to > from ? to : 10 * from, start, end);
   }
 
-  /** Returns the coordinate of a number. Numbers beyond an end lie at that end. */
+  /** Returns the coordinate of a number. A number outside the axis is clamped to it. */
   double at(double number) {
     double inside = Math.max(min, Math.min(max, number));
     double fraction =

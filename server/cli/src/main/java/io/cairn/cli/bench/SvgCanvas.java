@@ -9,7 +9,7 @@ final class SvgCanvas {
   /** A position on the canvas. */
   record Point(double x, double y) {}
 
-  /** The part of a text that lies at its point. */
+  /** The part of a text that is placed at the given position. */
   enum Anchor {
     START,
     MIDDLE,

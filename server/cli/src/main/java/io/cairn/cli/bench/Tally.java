@@ -3,7 +3,7 @@ package io.cairn.cli.bench;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The results of one share of the mix. Not thread-safe. */
+/** The results of the operations of one {@link Mix.Share}. Not thread-safe. */
 final class Tally {
 
   private final Mix.Share share;
@@ -15,7 +15,7 @@ final class Tally {
   private long missing;
 
   /**
-   * @param seconds the length of the window, rounded up
+   * @param seconds the length of the measured time window, rounded up
    */
   Tally(Mix.Share share, int seconds) {
     this.share = share;
@@ -23,8 +23,8 @@ final class Tally {
   }
 
   /**
-   * @param second the second of the window in which the answer came; beyond the last second if it
-   *     came after the window
+   * @param second the second of the measured window in which the answer came; beyond the last
+   *     second if it came after the window
    */
   void onAnswer(long latencyNanos, long second, boolean found) {
     latencies.record(latencyNanos);
@@ -50,12 +50,12 @@ final class Tally {
     return latencies;
   }
 
-  /** Returns the number of answers in one second of the window. */
+  /** Returns the number of answers in one second of the measured window. */
   long answersInSecond(int second) {
     return answersBySecond[second];
   }
 
-  /** Returns the number of answers, without those that came after the end of the window. */
+  /** Returns the number of answers, without those that came after the measured window. */
   long answersInWindow() {
     return answersInWindow;
   }

@@ -17,7 +17,10 @@ abstract class ClusterChangeCommand extends ClientCommand {
 
   private static final long POLL_MILLIS = 100;
 
-  /** Requests a change and prints its effect, even if it was refused halfway. */
+  /**
+   * Requests a change and prints what changed, even if the cluster made only part of the change and
+   * refused the rest.
+   */
   final DescribeResponse change(
       CairnClient client, DescribeResponse before, ChangeRequest.Builder request)
       throws InterruptedException {

@@ -62,7 +62,8 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
   }
 
   /**
-   * Waits until the metadata changes. Fails if an obstacle keeps the node's replicas from moving.
+   * Waits until the metadata changes. Fails if the controller reports that it cannot move the
+   * node's replicas.
    */
   private DescribeResponse awaitNews(CairnClient client, DescribeResponse before)
       throws InterruptedException {

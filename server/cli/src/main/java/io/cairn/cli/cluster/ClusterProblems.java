@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The problems of a cluster, one sentence each. They depend only on the nodes' answers. If there
- * are none, all nodes serve, every shard has a leader, and all replicas are in sync.
+ * The problems of a cluster, one sentence each. They are derived only from what the nodes report.
+ * If there are none, all nodes serve, every shard has a leader, and all replicas are in sync.
  */
 final class ClusterProblems {
 

@@ -60,7 +60,8 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
             .of(before)
             .filter(shard -> shard.getLeader() != to)
             .filter(shard -> from == 0 || shard.getLeader() == from)
-            // Shards given by --shards are always requested, because the answer explains a refusal.
+            // Keeps shards named by --shards even if the target is out of sync, so that the
+            // cluster's refusal explains the problem.
             .filter(
                 shard -> !shards.isEmpty() || to == 0 || shard.getInSyncReplicasList().contains(to))
             .map(ShardDescription::getShard)

@@ -143,7 +143,7 @@ public record ClusterView(
     return leader != null && !leader.getRole().isEmpty() && !leader.getRole().equals("LEADER");
   }
 
-  /** True if a node reports that it must copy the whole shard. */
+  /** True if a node reports that it must rebuild its replica by copying the whole shard. */
   boolean isRebuilding(int shard, int nodeId) {
     ShardStatus replica = shardOnNodeOrNull(shard, nodeId);
     return replica != null && replica.getRole().equals("REBUILDING");

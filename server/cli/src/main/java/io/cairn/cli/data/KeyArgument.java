@@ -14,7 +14,7 @@ final class KeyArgument {
 
   @Mixin BytesOption notation;
 
-  /** Refuses a key that cannot be read, before any node is asked. */
+  /** Refuses a key that cannot be parsed, before any node is asked. */
   void check() {
     notation.check();
     notation.parse("KEY", text);

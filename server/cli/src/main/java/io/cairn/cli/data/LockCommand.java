@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
       "  cairn lock db -- sh -c 'migrate --token $CAIRN_LOCK_TOKEN'"
     })
 public final class LockCommand extends ClientCommand {
-  /** How long the command has to end, before it is killed. */
+  /** How long the child process gets to exit after SIGTERM, before it is killed. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   @Parameters(index = "0", paramLabel = "NAME", description = "A key that has no other use.")
@@ -85,7 +85,10 @@ public final class LockCommand extends ClientCommand {
     }
   }
 
-  /** Waits until the command has ended. Ends it after a signal, or when the lock is lost. */
+  /**
+   * Waits until the child process exits. Terminates it if this process gets a signal or loses the
+   * lock.
+   */
   private int await(Process process, Lock lock, CompletableFuture<Void> signalled)
       throws InterruptedException {
     try {
@@ -103,7 +106,7 @@ public final class LockCommand extends ClientCommand {
     return ExitCode.FAILED;
   }
 
-  /** Ends the command and the processes that it has started, which work under the lock too. */
+  /** Terminates the child process and its descendants, which work under the lock too. */
   private static void end(Process process) throws InterruptedException {
     List<ProcessHandle> all =
         Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();

@@ -8,9 +8,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Repeats the put of a row that was applied on fewer replicas than its level asks for. That happens
- * when a busy replica is out of sync for a moment. Like any row of an import, it overwrites what
- * other clients wrote.
+ * Repeats the put of a row that was applied on fewer replicas than its consistency level requires.
+ * That happens when a busy replica is out of sync for a moment. Like any put of an import, the
+ * repeated put overwrites what other clients wrote.
  */
 final class PutAgain {
   private static final long PAUSE_MILLIS = 500;

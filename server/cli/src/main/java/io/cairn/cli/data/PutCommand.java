@@ -32,7 +32,9 @@ import picocli.CommandLine.Parameters;
     })
 public final class PutCommand extends ClientCommand {
 
-  /** Far above any value limit that makes sense, and well within the heap. */
+  /**
+   * The most bytes read as a value: far above any sensible value limit, and well within the heap.
+   */
   private static final int MAX_INPUT_BYTES = 64 << 20;
 
   @Mixin KeyArgument key;

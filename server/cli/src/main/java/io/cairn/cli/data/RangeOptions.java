@@ -35,8 +35,8 @@ final class RangeOptions {
   }
 
   /**
-   * Refuses empty options, for commands that cannot be undone. An empty variable in a script would
-   * otherwise select every key.
+   * Refuses options whose value is an empty string, for commands that cannot be undone. An empty
+   * variable in a script would otherwise select every key.
    */
   void refuseEmpty() {
     refuseEmpty("--prefix", prefix);
@@ -50,7 +50,9 @@ final class RangeOptions {
     }
   }
 
-  /** Refuses keys that were copied from the output, as {@link BytesOption#refusePrinted} does. */
+  /**
+   * Refuses keys that were copied from escaped output, as {@link BytesOption#refusePrinted} does.
+   */
   void refusePrinted(CairnClient client, BytesOption bytes, ConsistencyLevel level) {
     refusePrinted("--prefix", prefix, client, bytes, level);
     refusePrinted("--from", from, client, bytes, level);

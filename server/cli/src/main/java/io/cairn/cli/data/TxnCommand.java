@@ -53,7 +53,7 @@ public final class TxnCommand extends ClientCommand {
   private final Txn txn = new Txn();
   private final List<byte[]> gets = new ArrayList<>();
 
-  /** The line of each condition, for the message about one that does not hold. */
+  /** The input line of each condition, to quote when that condition does not hold. */
   private final List<String> conditions = new ArrayList<>();
 
   @Override

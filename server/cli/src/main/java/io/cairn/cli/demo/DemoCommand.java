@@ -124,7 +124,8 @@ public final class DemoCommand extends BaseCommand {
     cluster.start();
     try (CairnClient client =
             CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
-        // A separate client, so that the load's client learns nothing from the observer's requests.
+        // A separate client watches the cluster, so that the writing client does not learn of new
+        // leaders from those requests.
         CairnClient observer =
             CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build()) {
       if (grow) {

@@ -31,8 +31,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The story of a cluster that grows under write load: shards are divided, two nodes join and get
- * their share, and one node is lost for good and replaced.
+ * The demo scenario in which a cluster grows under write load: shards are divided, two nodes join
+ * and get their share of the replicas, and one node is lost for good and replaced.
  */
 final class DemoGrowth {
 
@@ -61,7 +61,7 @@ final class DemoGrowth {
     this.patience = patience;
   }
 
-  /** Runs for about this time, and longer if the cluster is not done. */
+  /** Runs the scenario for about this duration, or longer if replicas are still moving. */
   void playFor(Duration duration) throws IOException, InterruptedException {
     await("three nodes in sync", now -> now.getShardsCount() > 0 && isWhole(now));
     story.tell("Three nodes hold one shard. Writes begin: STRONG, 1 KiB each.");

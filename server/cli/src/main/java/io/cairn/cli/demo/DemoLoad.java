@@ -147,7 +147,7 @@ final class DemoLoad {
     return (BitSet) confirmed.clone();
   }
 
-  /** Restarts the search for the longest time without a confirmation. */
+  /** Resets the longest measured time without a confirmed put to 0. */
   synchronized void forgetGaps() {
     longestGapNanos = 0;
   }

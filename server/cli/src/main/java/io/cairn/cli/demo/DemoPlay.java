@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The story of the demo while the load runs: the leader is killed, another node takes over, and the
- * killed one returns.
+ * The demo's failover scenario, under write load: the leader is killed, another node takes over,
+ * and the killed one returns.
  */
 final class DemoPlay {
 

@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The options that select the logs of a stopped node. Ensures that the node is stopped. */
+/**
+ * The options that select the logs of a stopped node. Refuses to read them if the node is running.
+ */
 final class StoppedLogs {
 
   @Option(

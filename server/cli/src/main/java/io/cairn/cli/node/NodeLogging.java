@@ -12,7 +12,7 @@ import java.util.Locale;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Configures the log. A node logs to stderr; other commands log nothing and report failures as
+ * Configures logging. A node logs to stderr; other commands log nothing and report failures as
  * sentences. CAIRN_LOG sets the level, info by default. Logback finds this class as a service,
  * which is faster than reading an XML file at each start.
  */
@@ -23,14 +23,14 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
   private static final String PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}  %msg%n";
 
-  /** Turns the log off. Must be called before the first logger is created. */
+  /** Turns logging off. Must be called before the first logger is created. */
   public static void off() {
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     java.util.logging.LogManager.getLogManager().reset();
   }
 
-  /** Routes java.util.logging to the log. Must be called before the first logger is created. */
+  /** Routes java.util.logging to Logback. Must be called before the first logger is created. */
   public static void on() {
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();

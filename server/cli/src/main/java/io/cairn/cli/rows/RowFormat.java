@@ -12,13 +12,13 @@ public enum RowFormat {
   /** Each line is a key, and its number is the value; see {@link LinesCodec}. Only for import. */
   LINES;
 
-  /** Returns the codec with the usual notation of keys and values. */
+  /** Returns the codec with this format's default {@link Notation} for keys and values. */
   public RowCodec newCodec() {
     return newCodec(Notation.PLAIN);
   }
 
   /**
-   * Returns the codec with another notation of keys and values.
+   * Returns the codec with the given notation for keys and values.
    *
    * @param notation ignored for JSON, which has its own
    */

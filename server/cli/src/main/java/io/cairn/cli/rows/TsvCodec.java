@@ -5,8 +5,8 @@ import java.io.OutputStream;
 import java.util.Arrays;
 
 /**
- * Key, tab and value, written without tabs and line feeds. A carriage return before the line feed
- * is ignored, for files made on Windows.
+ * One row per line: key, tab, value. Key and value are encoded so that they contain no tab or line
+ * feed. A carriage return before the line feed is ignored, for files made on Windows.
  */
 public final class TsvCodec implements RowCodec {
 

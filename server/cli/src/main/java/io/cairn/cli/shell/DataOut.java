@@ -5,13 +5,13 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The output stream for a command's data. When the reader has gone, writing throws {@link Closed},
- * which ends the command without a message, as {@code | head} expects. A PrintStream would ignore
- * the error.
+ * The output stream for a command's data. When the reading process has closed the pipe, writing
+ * throws {@link Closed}, which ends the command without a message, as {@code | head} expects. A
+ * PrintStream would ignore the error.
  */
 public final class DataOut extends OutputStream {
 
-  /** Thrown when the reader has gone or the disk behind the stream is full. */
+  /** Thrown when the reading process has closed the pipe, or the disk behind the stream is full. */
   public static final class Closed extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -23,7 +23,7 @@ public final class DataOut extends OutputStream {
       return String.valueOf(getMessage());
     }
 
-    /** True if the reader has gone, which needs no message. */
+    /** True if the reading process has closed the pipe, which needs no error message. */
     public boolean readerIsGone() {
       return reason().contains("Broken pipe");
     }

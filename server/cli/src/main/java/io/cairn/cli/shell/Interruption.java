@@ -5,7 +5,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a command finish in order after Ctrl-C or SIGTERM. The signal stops the command's work, and
+ * Lets a command finish cleanly after Ctrl-C or SIGTERM. The signal stops the command's work, and
  * the process exits after {@link #end}.
  */
 public final class Interruption {
@@ -37,7 +37,7 @@ public final class Interruption {
     }
   }
 
-  /** Reports that the command has finished. Call it also if no signal came. */
+  /** Reports that the command has finished. Call it even if no signal came. */
   public void end() {
     ended.countDown();
     try {

@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 
 /**
  * A line on the terminal with the progress of a long command, its rate and the time left. Prints
- * nothing if stderr is not a terminal. For one thread.
+ * nothing if stderr is not a terminal. Not thread-safe.
  */
 public final class Progress implements AutoCloseable {
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The consistency level of a read, or how old its data may be. */
+/** The options that set the consistency level of a read, or the maximum age of its data. */
 public final class ReadLevelOption {
 
   @Option(

@@ -76,7 +76,7 @@ class BenchPictureTest {
     }
   }
 
-  /** The latency rises with the percentile, so y falls: it is counted from the top. */
+  /** The latency rises with the percentile, so y falls: SVG's y axis points down. */
   @Test
   void latencyNeverFallsWithThePercentile() throws Exception {
     Document document = parse(BenchPicture.of(TestResults.ofTwoShares(), List.of("x")));

@@ -38,7 +38,8 @@ class BenchRunTest {
   }
 
   /**
-   * Nearly all operations that are due while the node stalls must wait for a part of that second.
+   * Nearly all operations that are due during the node's one-second stall wait to be sent. That
+   * wait counts as latency.
    */
   @Test
   void inTheOpenLoopTheWaitForRoomCounts() {
@@ -96,8 +97,8 @@ class BenchRunTest {
   }
 
   /**
-   * Everything sent in the window was due long before the window began. If such operations were not
-   * counted, the result would be empty.
+   * Every operation sent during the measured period was due long before that period began. If such
+   * operations were not counted, the result would be empty.
    */
   @Test
   void whatTheWarmUpCouldNotSendIsMeasuredWhenItIsSent() {

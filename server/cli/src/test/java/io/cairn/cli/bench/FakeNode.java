@@ -21,7 +21,7 @@ final class FakeNode implements Target, BenchClock {
   int mostUnderWay;
 
   /**
-   * @param answerNanos returns the time of the answer for the time of a request
+   * @param answerNanos maps the time at which a request is sent to the time at which it is answered
    */
   FakeNode(LongUnaryOperator answerNanos) {
     this.answerNanos = answerNanos;

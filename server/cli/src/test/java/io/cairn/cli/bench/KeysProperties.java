@@ -77,7 +77,9 @@ class KeysProperties {
         .allSatisfy(n -> assertThat(n).isBetween(9_000, 11_000));
   }
 
-  /** The share of the most frequent key is 1 / zeta(n). The next key has about half of it. */
+  /**
+   * The most frequent key is drawn with probability 1 / zeta(n), the second about half as often.
+   */
   @Example
   void zipfianUsesFewKeysOftenAndThemFarApart() {
     Integer[] counts = counts(KeyOrder.ZIPFIAN, 1_000);

@@ -11,8 +11,8 @@ final class TestResults {
   private TestResults() {}
 
   /**
-   * Returns a result with a get and a put share: thousands of answers, failures, unknown outcomes
-   * and missing keys.
+   * Returns the result of a run of 90% gets and 10% puts: thousands of answers, failures, unknown
+   * outcomes and missing keys.
    */
   static BenchResult ofTwoShares() {
     Mix mix = Mix.parse("get=90,put@eventual=10", ConsistencyLevel.STRONG);
@@ -34,7 +34,7 @@ final class TestResults {
         TimeUnit.MILLISECONDS.toNanos(3_500), List.of(gets, puts), delays, 17, false);
   }
 
-  /** Returns a result of one second without answers. */
+  /** Returns the result of a one-second run that got no answers. */
   static BenchResult ofNothing() {
     Mix mix = Mix.parse("get=100", ConsistencyLevel.STRONG);
     return new BenchResult(
@@ -45,7 +45,9 @@ final class TestResults {
         false);
   }
 
-  /** Returns a result of one day, with a share for each kind and level. */
+  /**
+   * Returns the result of a one-day run that mixes all kinds of operation and consistency levels.
+   */
   static BenchResult ofADay() {
     int seconds = (int) TimeUnit.DAYS.toSeconds(1);
     List<Tally> tallies = new ArrayList<>();

@@ -30,7 +30,7 @@ class ClusterCommandsTest {
   @BeforeAll
   static void startNodes() throws IOException {
     members = new TestMembers(directory);
-    // First, because a new node gets replicas at once.
+    // Set before node 4 starts, which would otherwise be given replicas at once.
     assertThat(ok("set", "placement-hold", "on")).contains("move only by command");
     members.start(4);
     await().atMost(Duration.ofSeconds(30)).until(() -> run("status").out().contains("\n  4 "));

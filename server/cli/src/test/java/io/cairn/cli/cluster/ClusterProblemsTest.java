@@ -212,8 +212,8 @@ class ClusterProblemsTest {
   }
 
   /**
-   * If an outdated file were a problem, an operator could not wait for "no problems" between the
-   * restarts that correct it.
+   * If an outdated configuration file counted as a problem, an operator could not wait for "no
+   * problems" between the restarts that correct it.
    */
   @Test
   void aFileThatIsOutOfDateIsNoProblem() {

@@ -58,7 +58,10 @@ class LeaderBalanceProperties {
     return cluster.build();
   }
 
-  /** Each shard moves at most once, to a live in-sync replica. Afterwards no single move helps. */
+  /**
+   * Each shard's leadership moves at most once, to a live in-sync replica. Afterwards no single
+   * move spreads the leaders more evenly.
+   */
   @Property(tries = 500)
   void afterTheMovesNoneIsLeft(@ForAll long seed) {
     DescribeResponse before = random(seed);

@@ -30,8 +30,9 @@ final class TestMembers implements AutoCloseable {
   private final String members;
 
   /**
-   * First two ports for each member, then a client port for each node, then a peer port for each
-   * other node. All are reserved together, so that the system does not choose one twice.
+   * In this order: two ports for each quorum member, then a client port for each node, then a peer
+   * port for each other node. All are reserved together, so that the system does not choose one
+   * twice.
    */
   private final List<Integer> ports;
 
@@ -80,7 +81,7 @@ final class TestMembers implements AutoCloseable {
     return Objects.requireNonNull(nodes.get(nodeId));
   }
 
-  /** Returns a shell whose commands ask the first node. */
+  /** Returns a shell whose commands connect to the first node. */
   TestShell shell() {
     return TestNode.shell(node(1));
   }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code cairn export} to a name that already exists. */
+/** Tests {@code cairn export} to a path that already exists. */
 class ExportTargetTest {
 
   private static final String ROWS = "a\t1\nb\t2\n";

@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ImportLimitTest {
 
   /**
-   * Tests control characters, which are text but escaped one by one, and bytes that are not text.
+   * Fills the row with control characters, which are each escaped, or with bytes that are invalid
+   * UTF-8.
    */
   @ParameterizedTest
   @CsvSource({"TSV, 1", "TSV, -1", "JSONL, 1", "JSONL, -1"})

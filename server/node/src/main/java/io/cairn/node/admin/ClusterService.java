@@ -150,8 +150,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static ShardStatus shardStatus(Shard shard, Usage usage) {
     ReplicaStatus status = shard.status();
     StoreStatistics store = shard.store().statistics();
-    // The offsets keep growing. Reading them from the smallest to the largest keeps them in order
-    // in the answer.
+    // The offsets grow while they are read. Reading the smallest first ensures that the reported
+    // offsets are still in ascending order.
     return ShardStatus.newBuilder()
         .setShard(shard.number())
         .setRole(status.role().name())

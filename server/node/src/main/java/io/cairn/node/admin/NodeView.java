@@ -22,7 +22,7 @@ public interface NodeView {
 
   long uptimeMillis();
 
-  /** The time until the feature level rises by itself, or -1 if it does not. */
+  /** The time until the feature level is raised automatically, or -1 if no raise is due. */
   long millisUntilLevelRises();
 
   /**

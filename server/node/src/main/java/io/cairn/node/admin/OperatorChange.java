@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * An operator's request, as changes of the metadata, often one for each shard. They are proposed
+ * Turns an operator's request into metadata changes, often one for each shard. They are proposed
  * one after the other. The first refusal ends the request, and the changes before it stay.
  */
 final class OperatorChange {
@@ -122,7 +122,7 @@ final class OperatorChange {
     }
   }
 
-  /** The named shards, or all that qualify if none is named. */
+  /** Returns the shards in {@code named}. If it is empty, returns all that match the predicate. */
   private Stream<ShardMetadata> shards(
       Collection<Integer> named, Predicate<ShardMetadata> qualifies) {
     return metadata.shards().values().stream()

@@ -4,7 +4,9 @@ import io.cairn.node.config.Setting.Kind;
 import io.cairn.node.config.Values;
 import io.cairn.replication.core.metadata.ClusterSetting;
 
-/** Reads and writes the values of the cluster's settings as operators do: 2, 300ms, on. */
+/**
+ * Parses and formats the values of cluster settings in the form that operators type: 2, 300ms, on.
+ */
 final class SettingText {
   private static final String ON = "on";
   private static final String OFF = "off";

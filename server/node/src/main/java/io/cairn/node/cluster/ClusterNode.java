@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This node's part in its cluster: owns the metadata and the connections to the other nodes. Opens
- * the parts involved, starts them in order, and closes them. A standalone node is a cluster of one,
- * whose metadata is a file.
+ * the components for these, starts them in order, and closes them. A standalone node is a cluster
+ * of one, whose metadata is a file.
  */
 public final class ClusterNode implements AutoCloseable {
   private final NodeConfig config;
@@ -111,7 +111,10 @@ public final class ClusterNode implements AutoCloseable {
     return new ClusterNode(config, directory, failStop);
   }
 
-  /** Connects this node's replicas with the cluster. They may use it before {@link #start}. */
+  /**
+   * Returns the links from this node's replicas to the cluster. They may be used before {@link
+   * #start}.
+   */
   public ReplicaLinks replicaLinks() {
     return router;
   }
@@ -240,7 +243,7 @@ public final class ClusterNode implements AutoCloseable {
     return quorum;
   }
 
-  /** Returns the time until the feature level rises by itself, or -1 if it does not. */
+  /** Returns the time until the feature level is raised automatically, or -1 if no raise is due. */
   public long millisUntilLevelRises() {
     Membership started = membership;
     return started == null ? -1 : started.millisUntilLevelRises();

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This node in the role of the controller, which decides which nodes have failed, creates the first
- * shards, and raises the feature level after an upgrade. Every node listens to the others, so that
- * it can take over, but decides only while it is the controller.
+ * shards, and raises the feature level after an upgrade. Every node tracks the heartbeats that it
+ * receives, so that it can take over, but decides only while it is the controller.
  *
  * <p>Used only by the cluster's thread.
  */
@@ -147,7 +147,7 @@ final class ControllerRole {
     detector.onLeaving(process.nodeId(), process.storeId(), process.incarnation());
   }
 
-  /** A node suspects that a process has failed. */
+  /** Handles a node's report that another process may have failed. */
   void onHint(int from, ProcessId suspect) {
     detector.onHint(from, suspect.nodeId(), suspect.storeId(), suspect.incarnation());
   }
@@ -162,8 +162,8 @@ final class ControllerRole {
   }
 
   /**
-   * Takes over from a silent controller if it is this node's turn. The quorum itself would wait
-   * longer.
+   * Starts an election if the controller is silent and this node is the candidate to replace it.
+   * The metadata quorum's own election timeout is longer.
    */
   void maybeCampaign() {
     int controller = quorum.controllerOrNone();

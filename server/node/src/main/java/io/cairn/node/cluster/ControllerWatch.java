@@ -35,8 +35,8 @@ final class ControllerWatch {
   }
 
   /**
-   * Advances the time. Many ticks at once mean that this process did not run, so it cannot know who
-   * was silent.
+   * Advances the time. Many ticks at once mean that this process was paused, so that time does not
+   * count as the controller's silence.
    *
    * @param newest the controller that the quorum names now, or {@link NodeMetadata#NONE}
    * @return true once, when the controller has been silent for too long

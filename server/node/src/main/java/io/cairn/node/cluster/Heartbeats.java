@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class Heartbeats {
   private static final int TICKS_PER_HEARTBEAT = 2;
 
-  /** The controller needs each heartbeat. The others need them only to take its place. */
+  /**
+   * The controller gets every heartbeat. The other quorum members normally get one only this often,
+   * because they need it only to replace the controller.
+   */
   private static final int TICKS_PER_HEARTBEAT_TO_ALL = 10;
 
   private final ProcessId self;

@@ -206,7 +206,10 @@ final class Membership {
     return controllerRole.placementObstacles();
   }
 
-  /** Returns the time until the feature level rises by itself, or -1. Any thread. */
+  /**
+   * Returns the time until the feature level is raised automatically, or -1 if no raise is due. Any
+   * thread.
+   */
   long millisUntilLevelRises() {
     long ticksLeft = controllerRole.ticksUntilLevelRises();
     return ticksLeft == LevelRise.NEVER ? -1 : ticksLeft * TICK_MILLIS;
@@ -319,8 +322,8 @@ final class Membership {
   }
 
   /**
-   * Notes the cluster's feature level in the data directory before anything of that level is
-   * written there. So an older program recognises that it cannot read the directory.
+   * Records the cluster's feature level in the data directory before any file format of that level
+   * is written there. An older Cairn version then recognises that it cannot read the directory.
    *
    * @return false if it failed, for example because the disk is full; it is tried again
    */
@@ -371,7 +374,7 @@ final class Membership {
         });
   }
 
-  /** Reports the other nodes that have come or gone. */
+  /** Logs which other nodes have come up or gone down. */
   private void logChanges(ClusterMetadata before, ClusterMetadata after) {
     after
         .nodes()
@@ -468,9 +471,9 @@ final class Membership {
   // Stopping
 
   /**
-   * Announces that this process stops, and waits until the others need it no longer or the timeout
-   * ends. New writes must be refused already. Earlier writes are committed first, because their
-   * clients would otherwise get an unknown outcome.
+   * Announces that this process is stopping, and waits until the other nodes no longer need it or
+   * the timeout ends. The node must already be refusing new writes. Earlier writes are committed
+   * first, because their clients would otherwise get an unknown outcome.
    */
   void leave(long timeoutMillis) throws InterruptedException {
     if (network == null) {

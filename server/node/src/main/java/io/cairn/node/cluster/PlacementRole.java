@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The controller's part in {@link Placement}: collects what the nodes report, tracks how long nodes
- * have been down, and asks once a second what to do. Used only by the cluster's thread.
+ * have been down, and asks it for a plan once a second. Used only by the cluster's thread.
  */
 final class PlacementRole {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementRole.class);
@@ -32,10 +32,13 @@ final class PlacementRole {
 
   private static final long MERGE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-  /** No leader moves for this time after the last election of its shard. */
+  /** After a shard's election, its leadership is not moved for this many ticks. */
   private static final long REST_TICKS = 10_000 / Shards.TICK_MILLIS;
 
-  /** A leader that has moved for balance stays for this time: replicas may still be moving. */
+  /**
+   * After leadership was moved to balance the nodes, it stays for this many ticks, because replicas
+   * may still be moving.
+   */
   private static final long BALANCED_TICKS = 120_000 / Shards.TICK_MILLIS;
 
   private record Led(long epoch, long sinceTick) {}
@@ -176,7 +179,8 @@ final class PlacementRole {
   }
 
   /**
-   * Returns the nodes or shards whose tick in {@code since} is at least the setting's time ago.
+   * Returns the nodes or shards whose tick in {@code since} is at least as old as the duration in
+   * {@code setting}.
    *
    * @param defaultMillis used if the setting is 0
    */

@@ -60,8 +60,8 @@ final class Readiness {
   }
 
   /**
-   * True if the node got in sync after its last start. A node that stops stays in the ISR for a
-   * while.
+   * True if the node has been in sync since it last started. Being in the ISR does not prove that,
+   * because a stopped node stays in it for a while.
    */
   private static boolean isInSync(NodeMetadata own, ShardMetadata shard) {
     return shard.leader() == own.nodeId()

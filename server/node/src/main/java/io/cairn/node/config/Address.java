@@ -50,7 +50,7 @@ public record Address(String host, int port) {
   /**
    * Looks up the host's IP address.
    *
-   * @throws UnknownHostException whose message is part of a sentence
+   * @throws UnknownHostException with a message that can be embedded in an error sentence
    */
   public InetSocketAddress resolve() throws UnknownHostException {
     InetSocketAddress resolved = new InetSocketAddress(host, port);

@@ -145,7 +145,7 @@ final class ConfigReader {
     return text.isEmpty() ? null : Path.of(text);
   }
 
-  /** YAML reads a bare {@code off} as false. */
+  /** True for "off", and also for "false", because YAML reads a bare {@code off} as false. */
   private boolean isOff(Setting setting) {
     String text = text(setting);
     return text.equals("off") || text.equals("false");

@@ -30,7 +30,7 @@ public record NodeConfig(
 
   public static final int DEFAULT_NODE_ID = 1;
 
-  /** The most bytes that a message adds to its keys and values. */
+  /** The largest overhead of a request in bytes, beyond its keys and values. */
   private static final int REQUEST_OVERHEAD_BYTES = 256;
 
   /**
@@ -144,7 +144,7 @@ public record NodeConfig(
         Settings.MAX_IN_FLIGHT,
         limits.maxInFlightBytes(),
         2 * requestBytes(limits));
-    // A scan holds two of its messages and a little more.
+    // A scan keeps slightly more than two of its chunks in memory.
     atLeastTimes(
         problems,
         3,
@@ -166,8 +166,8 @@ public record NodeConfig(
         log.segmentBytes(),
         Settings.MAX_RECORD,
         log.maxRecordBytes());
-    // The segment prepared ahead must hold the writes that are already accepted when space runs
-    // out.
+    // The log's preallocated next segment must hold the writes that are already accepted when space
+    // runs out.
     atLeastTimes(
         problems,
         1,
@@ -175,7 +175,8 @@ public record NodeConfig(
         log.segmentBytes(),
         Settings.MAX_UNAPPLIED,
         limits.maxUnappliedBytes());
-    // A quarter of the reserve must hold the writes that are already accepted when space runs out.
+    // A quarter of the reserved disk space must hold the writes that are already accepted when
+    // space runs out.
     atLeastTimes(
         problems,
         4,

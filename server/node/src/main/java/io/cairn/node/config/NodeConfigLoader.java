@@ -25,7 +25,9 @@ public final class NodeConfigLoader {
   private static final String ENVIRONMENT = "environment";
   private static final String DEFAULT = "default";
 
-  /** Variables for the command line and its launcher. The node ignores them. */
+  /**
+   * Environment variables meant for the command-line tool and its launcher. The node ignores them.
+   */
   private static final Set<String> FOREIGN_VARIABLES =
       Set.of(
           "CAIRN_ENDPOINTS",
@@ -96,7 +98,7 @@ public final class NodeConfigLoader {
   private static Map<String, String> readYaml(Path yaml, List<String> problems) {
     try {
       String text = Files.readString(yaml);
-      // The library refuses an empty document, such as a file with nothing but comments.
+      // The YAML library refuses an empty document, such as a file with nothing but comments.
       boolean empty =
           text.lines().allMatch(line -> line.isBlank() || line.stripLeading().startsWith("#"));
       return empty
@@ -121,7 +123,7 @@ public final class NodeConfigLoader {
     return new MapBackedConfigSource(name, values, ordinal) {};
   }
 
-  /** Removes the quotes that the library puts around a key with dots. */
+  /** Removes the quotes that the YAML library puts around a key with dots. */
   private static Map<String, String> unquoted(Map<String, String> values) {
     Map<String, String> result = new HashMap<>();
     values.forEach((key, value) -> result.put(key.replace("\"", ""), value));

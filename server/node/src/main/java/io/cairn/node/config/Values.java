@@ -54,7 +54,7 @@ public final class Values {
     }
   }
 
-  /** Writes a value in the largest unit that keeps it whole. */
+  /** Formats a value in the largest unit in which it is a whole number. */
   public static String format(Kind kind, long value) {
     Map<String, Long> units =
         switch (kind) {

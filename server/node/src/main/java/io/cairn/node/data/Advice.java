@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** Advice for a user whose node cannot use its data. Following it never loses the only copy. */
 public final class Advice {
 
-  /** For data that is damaged or incomplete. */
+  /** The advice for data that is damaged or incomplete. */
   public static final String KEEP =
       "Keep this data directory, it may be the only copy. Start the node on another one: on an"
           + " empty one if other nodes have the data, else on a restored backup.";
@@ -34,7 +34,10 @@ public final class Advice {
     return false;
   }
 
-  /** Recognises the operating system's messages, which Java and RocksDB pass on. */
+  /**
+   * Returns the advice for an operating system error, or null. The error is recognised by its
+   * message, which Java and RocksDB pass on.
+   */
   private static @Nullable String ofSystem(Throwable cause) {
     String words = String.valueOf(cause.getMessage());
     if (cause instanceof AccessDeniedException || words.contains("Permission denied")) {

@@ -18,9 +18,9 @@ import java.util.List;
 
 /**
  * A file that keeps operations after they were cut off from a shard's log. They were never
- * committed, and another node now leads without them. Some may have been confirmed as EVENTUAL.
- * When one was offered to the leader, a later line reports the outcome. The node appends one JSON
- * object a line, syncs the file, and never reads it:
+ * committed, and another node now leads without them. Some may have been confirmed as EVENTUAL. If
+ * an operation was offered to the new leader to be written again, a later line reports the outcome.
+ * The node appends one JSON object a line, syncs the file, and never reads it:
  *
  * <pre>
  *   {"offset":17,"epoch":3,"timestamp":1700000000000,"operation":"PUT","key_base64":"…","value_base64":"…"}
@@ -55,8 +55,8 @@ public final class CutOffFile {
   }
 
   /**
-   * Adds the outcomes of offered operations. An operation gets no line if the leader cannot tell
-   * whether its key has a newer value.
+   * Appends the outcomes of cut-off operations that were offered to the new leader. An operation
+   * gets no line if the leader cannot tell whether its key has a newer value.
    */
   public void settle(Effect.OfferSettled settled) throws IOException {
     StringBuilder lines = new StringBuilder();

@@ -206,8 +206,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the identity in the configured cluster. A standalone node may become the first node of
-   * a cluster, but a node cannot leave or change its cluster.
+   * Returns this directory's identity as a part of the configured cluster. A standalone node may
+   * become the first node of a cluster, but a node cannot leave or change its cluster.
    */
   private static NodeIdentity joined(Path file, NodeConfig config, NodeIdentity identity)
       throws IOException {
@@ -263,7 +263,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** The numbers of the shards here. A new directory has those that its cluster may begin with. */
+  /**
+   * The numbers of the shards in this directory. For a new directory, the numbers of the shards
+   * with which a new cluster may start.
+   */
   public List<Integer> shardNumbers() {
     return shards.isNew() && shards.numbers().isEmpty()
         ? IntStream.range(0, firstShards).boxed().toList()

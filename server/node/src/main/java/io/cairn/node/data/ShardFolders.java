@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A note of how much each shard's folder held. It reveals a folder that is missing, was emptied,
- * was restored from an older copy, or belongs to another node, before the node serves less than it
- * has confirmed.
+ * Notes each shard's committed end offset outside the shard's folder. The note reveals a folder
+ * that is missing, was emptied, was restored from an older copy, or belongs to another node, before
+ * the node serves less than it has confirmed.
  *
  * <pre>
  *   shards.properties     for each shard, the end offset of the committed operations
@@ -144,7 +144,8 @@ public final class ShardFolders {
   }
 
   /**
-   * @throws NodeStartException when the log in the folder is older than the note
+   * @throws NodeStartException when the log in the folder ends before the offset recorded by {@link
+   *     #note}
    */
   public synchronized void checkLog(int shard, long logEndOffset) {
     long committedEnd = committedEnds.getOrDefault(shard, 0L);

@@ -13,8 +13,8 @@ import java.util.HexFormat;
 import java.util.Set;
 
 /**
- * The starts on a data directory, each with a random number. They distinguish the directory from an
- * older copy of itself, which lacks the later starts.
+ * The process starts on a data directory, each with a random number (its incarnation). They
+ * distinguish the directory from an older copy of itself, which lacks the later starts.
  *
  * @param current number of this process's start, which no other start has
  * @param earlier numbers of all starts before it
@@ -27,7 +27,7 @@ record Starts(long current, Set<Long> earlier) {
     earlier = Set.copyOf(earlier);
   }
 
-  /** Adds a start. Its number is on disk before anybody else learns of it. */
+  /** Records this process's start. Its number is on disk before any other node learns of it. */
   static Starts next(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
     boolean isNew = !Files.exists(file);
@@ -60,7 +60,7 @@ record Starts(long current, Set<Long> earlier) {
     return starts;
   }
 
-  /** Reads the file of an older version, which counted the starts. */
+  /** Reads the file in which an older Cairn version counted the starts. */
   private static Set<Long> ofOlderVersion(Path directory) throws IOException {
     Path file = directory.resolve("incarnation");
     return Files.exists(file) ? Set.of(Long.valueOf(Files.readString(file).trim())) : Set.of();

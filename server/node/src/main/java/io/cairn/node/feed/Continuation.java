@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A merge changes no key. If the feed has read the whole log of a merged shard, it only needs
  * the position at which the neighbour took over the keys. Until the feed reaches that position in
- * the neighbour's log, the cursor keeps its place in the merged shard.
+ * the neighbour's log, the cursor keeps its position in the merged shard.
  */
 final class Continuation {
 
@@ -75,7 +75,7 @@ final class Continuation {
     return places;
   }
 
-  /** The places in merged shards that must stay in the cursor unchanged. */
+  /** Returns the feed's positions in merged shards, which must stay in the cursor unchanged. */
   List<FeedPlace> waiting() {
     return waiting;
   }
@@ -178,7 +178,7 @@ final class Continuation {
         .orElse(null);
   }
 
-  /** Returns the place after the first record of an epoch. That record changes no key. */
+  /** Returns the position after the first record of an epoch. That record changes no key. */
   private static @Nullable FeedPosition behindOrNull(
       FeedSource source, EpochStart begin, @Nullable Key copyFrom) {
     try (ReplicaLog.Reader reader = source.read(begin.startOffset())) {

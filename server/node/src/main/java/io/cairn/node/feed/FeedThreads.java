@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads on which change feeds take their turns. The queue needs no limit of its own: each
- * subscription and each shard has one turn in it at most. A violated invariant stops the node.
+ * The threads that run change feeds, in short tasks called turns. The queue needs no limit, because
+ * each subscription and each shard has at most one turn in it. A violated invariant stops the node.
  */
 final class FeedThreads implements Executor, AutoCloseable {
   private final ThreadPoolExecutor threads;
@@ -34,7 +34,7 @@ final class FeedThreads implements Executor, AutoCloseable {
     threads.allowCoreThreadTimeOut(true); // most nodes have no feeds
   }
 
-  /** Drops the turn if the node is stopping. */
+  /** Queues the task, or drops it if the node is stopping. */
   @Override
   public void execute(Runnable turn) {
     try {
@@ -52,7 +52,7 @@ final class FeedThreads implements Executor, AutoCloseable {
     }
   }
 
-  /** Waits until all turns have ended. Afterwards, none uses a log or a store. */
+  /** Waits until all tasks have ended. Afterwards, none uses a log or a store. */
   @Override
   public void close() {
     threads.shutdown();

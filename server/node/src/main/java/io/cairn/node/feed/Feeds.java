@@ -36,12 +36,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** All change feeds of the node: opens them, bounds what they need, and ends them. Any thread. */
+/**
+ * All change feeds of the node: opens them, limits their memory and open files, and ends them. Any
+ * thread.
+ */
 final class Feeds implements AutoCloseable {
   private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
 
   /**
-   * The most feeds that may keep a log file open between two turns. Each has a buffer of 256 KiB.
+   * The most feeds that may keep a log file open while they are not running on a feed thread. Each
+   * has a buffer of 256 KiB.
    */
   private static final int OPEN_FILES = 64;
 
@@ -135,7 +139,7 @@ final class Feeds implements AutoCloseable {
   }
 
   /**
-   * @param waiting places in shards that are gone, see {@link Continuation}
+   * @param waiting the cursor's positions in shards that were merged away, see {@link Continuation}
    */
   private record Beginning(List<Subscription.Part> parts, List<FeedPlace> waiting) {}
 
@@ -158,7 +162,7 @@ final class Feeds implements AutoCloseable {
     return refused;
   }
 
-  /** True if the client names this shard, or none. */
+  /** True if the request lists this shard, or lists no shards at all. */
   private static boolean isWanted(WatchRequest request, Shard shard) {
     return request.getShardsCount() == 0 || request.getShardsList().contains(shard.number());
   }
@@ -277,8 +281,8 @@ final class Feeds implements AutoCloseable {
   }
 
   /**
-   * Returns where a feed continues if its shard was divided at the feed's position. There is a
-   * place for each resulting shard, old or new, that has keys of the feed.
+   * Returns where a feed continues if its shard was divided at the feed's position. There is one
+   * entry for each resulting shard, old or new, that has keys of the feed.
    */
   List<FeedPlace> behindDivision(int shard, KeySelection keys, FeedPosition position) {
     ClusterMetadata metadata = around.shards().table().metadata();

@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change feeds of one shard. Feeds that have caught up are parked. When the high watermark
- * rises, the feeds that the new changes affect are woken. Any thread.
+ * The change feeds of one shard. Feeds that have caught up are parked: they use no thread until
+ * they are woken. When the high watermark rises, the feeds that the new changes affect are woken.
+ * Any thread.
  */
 final class ShardFeeds {
   private final Shard shard;
@@ -54,7 +55,7 @@ final class ShardFeeds {
    * Parks a feed that has caught up. From then on nobody may use it until its wake-up runs, which
    * may be before this returns.
    *
-   * @return false if there is more for the feed already
+   * @return false if there are already more changes for the feed
    */
   boolean park(ShardFeed feed) {
     long offset = feed.position().offset();

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open change feed of one client. It uses a thread only while the client takes messages and
- * there is something to send. So a client that is slow or has caught up costs no thread, and the
- * memory of at most one message. Turns never overlap.
+ * there is something to send. So a client that is slow or has caught up needs no thread, and memory
+ * for at most one message. The work runs on {@link FeedThreads} in short tasks, called turns, which
+ * never overlap.
  */
 final class Subscription {
 
@@ -29,7 +30,10 @@ final class Subscription {
     private final ShardFeeds feeds;
     private final ShardFeed feed;
 
-    /** True while the feed is parked. Set just before it is parked. */
+    /**
+     * True while the feed has caught up and waits in {@link ShardFeeds#park}. Set just before that
+     * call.
+     */
     private volatile boolean parked;
 
     /** True if the replica cannot continue this feed yet. The next tick tries again. */
@@ -44,7 +48,10 @@ final class Subscription {
       sentEndOffset = feed.position().offset();
     }
 
-    /** The places at which the feed continues. */
+    /**
+     * The positions at which the feed continues: one in its shard or, if the shard was divided, one
+     * in each resulting shard with keys of the feed.
+     */
     private List<FeedPlace> places(Feeds all) {
       FeedPosition position = feeds.position(feed);
       return feed.obstacleOrNull() == FeedPosition.Obstacle.DIVIDED
@@ -52,7 +59,7 @@ final class Subscription {
           : List.of(Cursors.place(shard.number(), position));
     }
 
-    /** Operations that it has yet to read. Any thread. */
+    /** The number of operations that the feed has yet to read in this shard. Any thread. */
     private long lag() {
       return parked ? 0 : Math.max(0, shard.status().highWatermark() - sentEndOffset);
     }
@@ -75,10 +82,12 @@ final class Subscription {
   private final Answers answers;
   private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
 
-  /** Counts the requests for a turn since the last one began; see {@link #askForTurn}. */
+  /**
+   * Counts the requests to run this subscription since its last run began; see {@link #askForTurn}.
+   */
   private final AtomicInteger asked = new AtomicInteger();
 
-  /** True if the next tick must run a turn, because no other event will. */
+  /** True if the next tick must run this subscription, because no other event will. */
   private volatile boolean wantsTick;
 
   private volatile boolean stalled;
@@ -95,7 +104,8 @@ final class Subscription {
   private boolean ended;
 
   /**
-   * @param waiting places in merged shards that are added to every cursor, see {@link Continuation}
+   * @param waiting positions in merged shards, which are added to every cursor, see {@link
+   *     Continuation}
    */
   Subscription(
       List<Part> parts,
@@ -147,12 +157,12 @@ final class Subscription {
     refuse(status);
   }
 
-  /** How long the client has taken nothing; 0 if it takes messages. Any thread. */
+  /** How long the client has not read any message; 0 if it is reading. Any thread. */
   long stalledNanos(long nowNanos) {
     return stalled && !evicted ? nowNanos - stalledSinceNanos : 0;
   }
 
-  /** Operations that it has yet to read. Any thread. */
+  /** The most operations that this subscription has yet to read in any one shard. Any thread. */
   long lag() {
     return parts.stream().mapToLong(Part::lag).max().orElse(0);
   }
@@ -168,7 +178,10 @@ final class Subscription {
 
   // Turns
 
-  /** Requests a turn. The thread that raises {@link #asked} from 0 schedules it. */
+  /**
+   * Requests a run of this subscription on a feed thread. The caller that raises {@link #asked}
+   * from 0 schedules the run.
+   */
   private void askForTurn() {
     if (asked.getAndIncrement() == 0) {
       schedule();
@@ -457,8 +470,8 @@ final class Subscription {
   }
 
   /**
-   * Between two turns only a few feeds keep the log's files open: those that clients read fast.
-   * Reopening the files costs a search.
+   * Closes the log's files until this subscription runs again. Only a few feeds whose clients read
+   * fast may keep them open, which saves searching the log for the position.
    */
   private void maybeCloseFiles() {
     boolean reads = parts.stream().anyMatch(part -> !part.parked && part.feed.isReading());

@@ -32,8 +32,8 @@ import io.cairn.v1.TxnResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of all calls to the data. Each is declared once, for single calls and for pipelined
- * streams.
+ * The table of all calls that read or write data. Each is declared once, for single calls and for
+ * pipelined streams.
  */
 final class Calls {
   /**
@@ -78,7 +78,7 @@ final class Calls {
                 metrics.call(NodeMetrics.Call.MULTI_GET),
                 Access.READ,
                 checks::multiGet,
-                // Without the values, which are charged when they are read.
+                // This memory estimate excludes the values, which are counted when they are read.
                 request ->
                     Admission.CALL_BYTES
                         + (long) request.getSerializedSize()

@@ -24,9 +24,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range delete on each shard that has keys of the range. All of them answer on one lane, one
- * after the other. If the request is partial, the call ends before the first shard that another
- * node leads.
+ * Runs a range delete on each shard that has keys of the range. All shards deliver their results on
+ * the same thread, one after the other. If the request allows a partial result, the call ends
+ * before the first shard that another node leads.
  */
 final class ClearCall {
   private final Surroundings around;

@@ -18,10 +18,12 @@ import java.util.function.Predicate;
  * thread is busy they accumulate, and each node then gets them in one message.
  */
 final class CommitCalls {
-  /** The timeout of a request. It is longer than a coordinator waits. */
+  /**
+   * The timeout of a request. It is longer than a transaction's coordinator waits for the answer.
+   */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** A larger message would hold up the records behind it. */
+  /** The size limit of a batch. A larger message would delay the log records queued behind it. */
   private static final int LARGE_BYTES = 1 << 20;
 
   /** A request without an answer. */

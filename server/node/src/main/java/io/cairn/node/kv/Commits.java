@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The thread that commits transactions over several shards. It coordinates the transactions whose
- * deciding shard this node leads, and takes part in those that other nodes coordinate. It also
- * finishes transactions that a failover left open. Transactions within a shard, and all other
- * requests, never come here.
+ * deciding shard (the shard of the first key) this node leads, and takes part in those that other
+ * nodes coordinate. It also finishes transactions that a failover left open. Transactions within a
+ * shard, and all other requests, never come here.
  */
 public final class Commits implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
@@ -298,8 +298,8 @@ public final class Commits implements AutoCloseable {
   }
 
   /**
-   * Handles a request to commit or abort a prepared part. Answers once the operation that ends the
-   * part is committed. Sends no answer if the part cannot be ended now.
+   * Handles a request to commit or abort one shard's prepared part of a transaction. Answers once
+   * the operation that ends the part is committed. Sends no answer if the part cannot be ended now.
    */
   private void end(int from, CommitRequest request) {
     Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;
@@ -349,7 +349,7 @@ public final class Commits implements AutoCloseable {
         stage);
   }
 
-  /** Waits until the stores are no longer read. */
+  /** Stops the commit thread, and waits until it no longer reads any store. */
   @Override
   public void close() {
     thread.shutdownNow();

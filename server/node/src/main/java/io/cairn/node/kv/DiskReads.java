@@ -26,7 +26,7 @@ final class DiskReads {
   /** The most answers that leave together. */
   private static final int GROUP = 32;
 
-  /** Answers leave after this time at the latest, even if the disk is slow. */
+  /** A group of answers is sent once its reads have taken this long, even if it is not full. */
   private static final long GROUP_NANOS = 200_000;
 
   private final Executor readers;
@@ -66,7 +66,10 @@ final class DiskReads {
     }
   }
 
-  /** Adds one to the count of readers if there is work for another. Returns true if it did. */
+  /**
+   * Increments the count of reader threads if there is work for another thread. Returns true if it
+   * did.
+   */
   private boolean mayBegin() {
     int now = atWork.get();
     while (now < Math.min(maxReaders, reads.get())) {
@@ -93,7 +96,8 @@ final class DiskReads {
       }
       flush(done);
       atWork.decrementAndGet();
-      // A read that was added before the count went down may have started no other reader.
+      // Check the queue again: a read added just before the decrement may not have started a reader
+      // thread.
     } while (!waiting.isEmpty() && mayBegin());
   }
 

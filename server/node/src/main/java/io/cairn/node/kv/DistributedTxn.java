@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction over several shards, on the node that leads the deciding shard, which is the shard
- * of the first key. Splits the request, and puts the answers together. Only on the thread of {@link
- * Commits}.
+ * of the first key. Splits the request, and puts the answers together. Used only on the thread of
+ * {@link Commits}.
  */
 final class DistributedTxn implements Coordinator.Transaction {
 

@@ -18,8 +18,9 @@ public final class Expiry implements AutoCloseable {
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * After a batch, the sweep of a shard rests for this many times as long as the batch took. So
-   * even a million keys that expire in the same second do not hold up requests.
+   * After deleting a batch of a shard's expired keys, the shard's sweep pauses for this many times
+   * as long as the batch took. So even a million keys that expire in the same second do not hold up
+   * requests.
    */
   private static final int REST = 3;
 
@@ -60,12 +61,13 @@ public final class Expiry implements AutoCloseable {
   }
 
   private void schedule(long nanos) {
-    // Its result is not needed, because a turn throws nothing.
+    // The future is not needed, because the task throws nothing.
     var unused = thread.schedule(this::turn, nanos, TimeUnit.NANOSECONDS);
   }
 
   /**
-   * Sweeps all shards that are due. They share one turn because most of them have nothing to do.
+   * Deletes expired keys in all shards whose sweep is due. One task handles them all, because most
+   * of them have nothing to do.
    */
   private void turn() {
     sweeps.values().removeIf(sweep -> !sweep.shard().isHeld());
@@ -89,12 +91,12 @@ public final class Expiry implements AutoCloseable {
     } catch (IllegalStateException closed) {
       LOG.debug("Shard {} is being closed or replaced", shard);
     } catch (RuntimeException failed) {
-      // If the same error matters for the data, it stops the node elsewhere.
+      // Only logged: if this error endangers the data, other code meets it too and stops the node.
       LOG.warn("Shard {}: expired keys cannot be deleted now: {}", shard, failed.getMessage());
     }
   }
 
-  /** Waits until the stores are no longer read. */
+  /** Stops the expiry thread, and waits until it no longer reads any store. */
   @Override
   public void close() {
     thread.shutdownNow();

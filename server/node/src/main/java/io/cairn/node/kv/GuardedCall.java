@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A write that depends on the current state of some keys. It first looks up their newest values,
- * like a read (a {@link Look}), and then proposes the write. The replica updates the look with any
- * later changes and calls {@link #decide}.
+ * like a read (a {@link Look}), and then proposes the write. The replica updates the looked-up
+ * values with any later changes and calls {@link #decide}.
  *
  * <p>If nothing is written, the answer waits like that of a STRONG read. The values behind the
  * decision must be committed, and it must be certain that no other node led meanwhile.
  */
 abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead {
   /**
-   * The most looks for one write, after which the node counts as overloaded. Even a second look is
-   * rare.
+   * The most times that one write looks up its keys before it fails as overloaded. Even a second
+   * lookup is rare.
    */
   private static final int MAX_LOOKS = 10;
 
@@ -98,7 +98,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
    * Returns what to write, or null for nothing. Runs on the thread that steps the replica.
    *
    * @param newest has null for a key that does not exist
-   * @param largest those of {@link #largestOperations}
+   * @param largest the result of {@link #largestOperations}
    */
   abstract @Nullable List<byte[]> decide(Look newest, List<byte[]> largest);
 
@@ -122,7 +122,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     return false;
   }
 
-  /** Returns false if the write must not be proposed with this look, because it is too late. */
+  /** Returns false if the write must no longer be proposed. It is then refused as NOT_LEADER. */
   boolean mayPropose(Look complete) {
     return true;
   }
@@ -148,7 +148,10 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
   /** Checks in the log whether the ranges that the write depends on have changed, if it has any. */
   void compareRanges(Look complete) {}
 
-  /** Called before each look. Returns true if the look is slow and must run on a reader thread. */
+  /**
+   * Called before each lookup of the keys. Returns true if the lookup is slow and must run on a
+   * reader thread.
+   */
   boolean onLook() {
     return false;
   }
@@ -189,7 +192,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     return decided;
   }
 
-  /** Returns what a key had when the replica decided; null if it did not exist. */
+  /** Returns a key's value at the time when the replica decided; null if it did not exist. */
   final @Nullable Value foundOrNull(int index) {
     Look newest = look;
     PendingTail.Entry had = decided && newest != null ? newest.found(index) : null;
@@ -319,7 +322,7 @@ abstract class GuardedCall<R> extends PendingWrite implements DiskReads.DiskRead
     }
   }
 
-  /** Waits until a negative answer may be given. */
+  /** Waits until the client may be told that the write's condition was not met. */
   private final class Verdict extends PendingRead {
     Verdict(ReplyLane lane) {
       super(lane, caller.arrivedNanos());

@@ -49,7 +49,7 @@ final class Lookup {
         .build();
   }
 
-  /** Returns what the store has, in the form of the pending tail; null if it has nothing. */
+  /** Converts a record of the store to an entry of the pending tail; null if the record is null. */
   static PendingTail.@Nullable Entry entryOrNull(@Nullable StoredRecord record) {
     return record == null
         ? null

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read of several keys, on all the shards that they belong to. It reads each key as a {@link
- * ReadCall} does. Its share of the budget grows with each value that it finds.
+ * ReadCall} does. Its share of the node's memory budget grows with each value that it finds.
  */
 final class MultiGetCall {
 
@@ -52,7 +52,8 @@ final class MultiGetCall {
     /** The newest offset that the call saw in the pending tail. */
     long newestSeen = ReadBarrier.NOTHING_PENDING;
 
-    // Noted before the keys are read, for the ReadRule
+    // Captured before the keys are read. ReadRule uses them to decide whether the read may answer
+    // at once.
     long epoch;
     boolean ledAlone;
 
@@ -248,8 +249,8 @@ final class MultiGetCall {
   }
 
   /**
-   * Keeps a value for the answer. If the values exceed the answer's size limit or the budget,
-   * refuses the call and returns false. The remaining keys then need not be read.
+   * Keeps a value for the answer. If the values exceed the answer's size limit or the node's memory
+   * budget, refuses the call and returns false. The remaining keys then need not be read.
    */
   private boolean keep(int index, @Nullable Value value) {
     if (value != null) {

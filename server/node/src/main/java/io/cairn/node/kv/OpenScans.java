@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the number of open scans: each needs one of a few places. If all are taken, a new scan
- * takes over the place of a scan whose client has not read for a second. Otherwise, scans that a
- * program forgot to close would block all others. Any thread.
+ * Limits the number of open scans: each needs one of a few slots ({@link Place}). If all are taken,
+ * a new scan takes over the slot of a scan whose client has not read for a second. Otherwise, scans
+ * that a program forgot to close would block all others. Any thread.
  */
 final class OpenScans {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -32,7 +32,7 @@ final class OpenScans {
     return limit - free.availablePermits();
   }
 
-  /** Takes a place. Returns null if all are taken by scans that are being read. */
+  /** Takes a slot for a new scan. Returns null if all are taken by scans that are being read. */
   @Nullable Place takeOrNull() {
     while (!free.tryAcquire()) {
       Place idle = longestIdleOrNull();
@@ -65,7 +65,7 @@ final class OpenScans {
     private volatile long idleSinceNanos;
 
     /**
-     * Sets the action to run if another scan takes over this place. It runs once, on that scan's
+     * Sets the action to run if another scan takes over this slot. It runs once, on that scan's
      * thread.
      */
     void onLost(Runnable action) {
@@ -76,7 +76,7 @@ final class OpenScans {
       return !held.get();
     }
 
-    /** The client has stopped reading for now. */
+    /** Called when the scan's client has stopped reading for now. */
     void onIdle() {
       if (!idle) {
         idleSinceNanos = nanoTime.getAsLong();
@@ -92,7 +92,7 @@ final class OpenScans {
       return idle ? nowNanos - idleSinceNanos : 0;
     }
 
-    /** Gives up the place. Returns false if it was already given up. */
+    /** Releases this scan's slot. Returns false if it was already released. */
     private boolean leave() {
       return held.compareAndSet(true, false) && taken.remove(this);
     }

@@ -9,7 +9,10 @@ import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.function.Consumer;
 
-/** A write that the node makes itself. Its result, whatever it is, comes on the lane. */
+/**
+ * A write that the node makes itself. Every result, including a refusal, is delivered on its {@link
+ * ReplyLane}.
+ */
 final class OwnWrite extends PendingWrite {
   private final Consumer<WriteResult> answer;
 

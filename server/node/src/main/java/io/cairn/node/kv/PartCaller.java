@@ -4,7 +4,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Caller;
 import java.util.function.Consumer;
 
-/** Takes the answer to a request that this node has made itself. */
+/** Receives the answer to a request that this node has made itself. */
 final class PartCaller<R> implements Caller<R> {
   private final Consumer<R> answer;
   private final Consumer<FailureStatus> failure;

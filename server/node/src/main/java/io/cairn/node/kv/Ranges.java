@@ -9,7 +9,7 @@ import io.cairn.v1.KeyRange;
 import java.util.Arrays;
 import java.util.List;
 
-/** Converts the ranges of requests, which have been checked, to ranges of the store. */
+/** Converts the key ranges of validated requests to ranges of the store. */
 final class Ranges {
 
   private Ranges() {}

@@ -51,7 +51,8 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   private final Share share;
   private final Caller<R> caller;
 
-  // Noted before the key is read, for the ReadRule
+  // Captured before the key is read. ReadRule uses them to decide whether the read may answer at
+  // once.
   private long epoch;
   private boolean ledAlone;
 

@@ -27,8 +27,8 @@ public final class ReadPool implements AutoCloseable {
     readers = pool("cairn-read-", threads, threads);
     diskReads = new DiskReads(readers, threads, waitingReads);
     multiReaders = pool("cairn-multi-read-", threads, waitingReads);
-    // At most two turns are queued per place in OpenScans: one of the scan that holds the place,
-    // one of the scan that lost it.
+    // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
+    // one for the scan that lost it.
     scanners = pool("cairn-scan-", threads, 2 * config.limits().maxScans() + 1);
   }
 

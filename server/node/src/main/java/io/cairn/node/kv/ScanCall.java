@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open scan. It reads one shard after the other, in key order. It uses a scan thread only while
- * the client takes messages. So a slow client costs a place in {@link OpenScans} and a snapshot,
- * but no thread and no memory. If another scan needs the place, the slow one loses it. Turns never
- * overlap.
+ * the client takes messages. So a slow client costs a slot in {@link OpenScans} and a snapshot, but
+ * no thread and no memory. If another scan needs the slot, the slow scan loses it. The scan runs in
+ * short tasks, called turns, which never overlap.
  */
 final class ScanCall {
 
@@ -63,8 +63,8 @@ final class ScanCall {
   private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
 
   /**
-   * Counts the requests for a turn since the last one began. The thread that raises it from 0
-   * schedules the next turn.
+   * Counts the requests to run this scan since its last run began. The thread that raises the count
+   * from 0 schedules the next run.
    */
   private final AtomicInteger asked = new AtomicInteger();
 
@@ -124,7 +124,7 @@ final class ScanCall {
     askForTurn();
   }
 
-  /** Returns why this node cannot read all of the range. */
+  /** Returns why this node cannot read the whole range, or null if it can. */
   private @Nullable FailureStatus problemOrNull() {
     for (ShardTable.Part each : table.get().parts(selection.range())) {
       FailureStatus problem = problemOrNull(each.shard(), selection.view().apply(each.shard()));
@@ -189,8 +189,8 @@ final class ScanCall {
   }
 
   /**
-   * Schedules a turn. If the node is stopping and the scan threads are gone, a last turn on the
-   * calling thread ends the scan.
+   * Schedules the scan's next run on a scan thread. If the node is stopping and those threads are
+   * gone, a last run on the calling thread ends the scan.
    */
   private void schedule() {
     try {
@@ -212,11 +212,11 @@ final class ScanCall {
       answers.refuseRead(sink, Answers.of(failed));
     }
     if (ended) {
-      // Its place may belong to another scan by now, so it must not ask for a turn again. It
-      // cannot, because the count of requests stays above 0.
+      // The scan's slot in OpenScans may belong to another scan by now, so it must never be
+      // scheduled again. Leaving the counter "asked" above 0 ensures that.
       return;
     }
-    // If work remains or a turn was requested meanwhile, queue another behind the other scans.
+    // If work remains or another run was requested meanwhile, queue this scan behind the others.
     if (more || asked.addAndGet(-seen) != 0) {
       schedule();
     }
@@ -285,7 +285,7 @@ final class ScanCall {
 
   /**
    * Opens the current shard. Returns false if the scan has ended, or if the shard was divided and
-   * the scan must try again in another turn.
+   * the scan must try again in its next run.
    */
   private boolean open() {
     ShardTable.Part next = part;

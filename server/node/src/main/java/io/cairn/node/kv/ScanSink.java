@@ -69,7 +69,9 @@ abstract class ScanSink<R> implements Refusable {
     observer.onNext(headerMessage(header, readOffset));
   }
 
-  /** Ends a scan whose client asks another node for the rest. */
+  /**
+   * Ends the scan early, and sends the remaining range, which the client reads from another node.
+   */
   final void complete(KeyRange rest) {
     observer.onNext(lastMessage(rest));
     complete();

@@ -14,7 +14,7 @@ import io.cairn.v1.Seen;
 import java.util.concurrent.Executor;
 
 /**
- * Opens scans, if one of the few places in {@link OpenScans} is free. Each {@link ScanCall} then
+ * Opens scans, if one of the few slots in {@link OpenScans} is free. Each {@link ScanCall} then
  * runs on the scan threads.
  */
 final class Scans {
@@ -60,8 +60,8 @@ final class Scans {
   }
 
   /**
-   * @param bytes the part of the budget for two messages. The copies that a scan makes when it
-   *     opens are charged in addition.
+   * @param bytes the memory reserved for two of the scan's messages in the node's budget. The
+   *     copies that a scan makes when it opens are charged in addition.
    */
   void begin(ScanQuery query, long bytes, ScanSink<?> sink) {
     Share share = new Share(around.admission(), bytes);

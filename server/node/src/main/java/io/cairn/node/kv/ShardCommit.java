@@ -14,8 +14,8 @@ import io.cairn.replication.core.transaction.TransactionId;
 import java.util.function.Consumer;
 
 /**
- * One shard's coordinator and participant for transactions over several shards. Only on the thread
- * of {@link Commits}.
+ * One shard's coordinator and participant for transactions over several shards. Used only on the
+ * thread of {@link Commits}.
  */
 final class ShardCommit implements CommitNode {
   final Coordinator coordinator;

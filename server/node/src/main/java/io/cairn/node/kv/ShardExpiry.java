@@ -69,7 +69,7 @@ final class ShardExpiry implements ExpirySweep.Node {
     return batchNanos;
   }
 
-  /** True if more keys are due than fit the last batch. */
+  /** True if more keys had expired than the last batch could delete. */
   boolean isLate() {
     return late;
   }

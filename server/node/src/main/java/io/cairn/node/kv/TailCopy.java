@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The operations that were pending on one shard when a scan began, in the scan's range and order.
  * They are copied, because a scan may stay open for long, and a slice of a record would keep the
- * whole record in memory. The copied bytes are charged to the scan's share of the budget.
+ * whole record in memory. The copied bytes are charged to the scan's share of the node's memory
+ * budget.
  */
 final class TailCopy {
   /** Approximate bytes that an operation needs besides its key and value. */
@@ -39,7 +40,7 @@ final class TailCopy {
     this.share = share;
   }
 
-  /** Copies the pending operations. Returns null if the budget is used up. */
+  /** Copies the pending operations. Returns null if the node's memory budget is used up. */
   static @Nullable TailCopy takeOrNull(Shard shard, ScanRange range, Share share) {
     TailCopy copy = new TailCopy(share);
     return copy.takeEntries(shard, range) && copy.takeRanges(shard) ? copy : null;

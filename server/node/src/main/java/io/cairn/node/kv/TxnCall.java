@@ -336,7 +336,9 @@ final class TxnCall extends GuardedCall<TxnResponse> {
     return staged(operations(sums));
   }
 
-  /** True if the transaction deletes the key in a range before it adds to it. */
+  /**
+   * True if one of the transaction's range deletes covers the key, before the key is incremented.
+   */
   private boolean isCleared(Key key) {
     for (TxnWrite write : request.getWritesList()) {
       if (write.hasClear() && selection(List.of(write.getClear())).contains(key)) {

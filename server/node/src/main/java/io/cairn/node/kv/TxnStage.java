@@ -32,7 +32,10 @@ sealed interface TxnStage {
   /** False if a check in another shard has failed, so that this shard must write nothing. */
   boolean isMet();
 
-  /** Locks the keys, and keeps the writes until the deciding shard has decided. */
+  /**
+   * Locks the keys, and keeps the writes until the deciding shard (that of the first key) commits
+   * or aborts the transaction.
+   */
   record Prepare(TransactionId id) implements TxnStage {
     @Override
     public Consumer<WriteResult> result() {

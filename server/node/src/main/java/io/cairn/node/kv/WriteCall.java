@@ -21,7 +21,7 @@ import io.cairn.v1.WriteId;
 
 /**
  * A put or delete of one key. The thread that read the request from the network also encodes it and
- * sends the answer. The call holds its share of the budget until it is answered.
+ * sends the answer. The call holds its share of the node's memory budget until it is answered.
  */
 abstract class WriteCall<R> extends PendingWrite {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();

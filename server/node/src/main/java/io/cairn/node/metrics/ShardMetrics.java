@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The metrics of one shard. Stages are measured once for a group of operations, so the cost does
- * not grow with their number.
+ * The metrics of one shard. Each stage of a write (queue, append, sync, apply, reply) is timed once
+ * per group of operations, so the cost does not grow with their number.
  */
 public final class ShardMetrics {
   private static final Duration[] LATENCIES = {
@@ -133,7 +133,7 @@ public final class ShardMetrics {
         .register(registry);
   }
 
-  /** Records the time that the first proposal of a turn waited for the replica thread. */
+  /** Records how long the first proposal of a batch waited for the replica thread. */
   public void queued(long nanos) {
     queue.record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -150,7 +150,10 @@ public final class ShardMetrics {
     apply.record(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Records the time from the replica's decision until the network has the turn's last answer. */
+  /**
+   * Records the time from the replica's decision until the last answer of the batch is handed to
+   * the network.
+   */
   public void replied(long nanos) {
     reply.record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -159,7 +162,10 @@ public final class ShardMetrics {
     cutOff.increment(operations);
   }
 
-  /** Counts the outcomes of cut-off operations that were offered to the leader. */
+  /**
+   * Counts the outcomes of operations that were truncated from this replica's log and then offered
+   * to the new leader.
+   */
   public void offered(Effect.OfferSettled settled) {
     offersPlaced.increment(settled.placed().size());
     offersSuperseded.increment(settled.superseded().size());
@@ -190,7 +196,7 @@ public final class ShardMetrics {
     expiryLagMillis.set(lateMillis);
   }
 
-  /** Records the group that one sync made durable. */
+  /** Records the size of the group of records that one sync made durable. */
   public void group(int records, int operations, long bytes) {
     groupRecords.record(records);
     groupOperations.record(operations);

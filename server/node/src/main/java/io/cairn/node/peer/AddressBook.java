@@ -35,7 +35,7 @@ public final class AddressBook {
 
   /**
    * The addresses of all other nodes, the likeliest first. Includes the nodes in the metadata and
-   * the configured ones that are not forgotten.
+   * the configured nodes, except those that an operator has removed ("forgotten").
    */
   public Map<Integer, List<String>> addresses(ClusterMetadata metadata) {
     Map<Integer, List<String>> addresses = new TreeMap<>();

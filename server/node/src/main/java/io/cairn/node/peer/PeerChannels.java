@@ -24,7 +24,8 @@ public final class PeerChannels {
   private static final Logger LOG = LoggerFactory.getLogger(PeerChannels.class);
 
   /**
-   * The connect timeout. If no machine has the address, connecting hangs instead of being refused.
+   * The connect timeout. It is needed because, if no machine has the address, connecting hangs
+   * instead of being refused.
    */
   private static final int CONNECT_MILLIS = 2_000;
 

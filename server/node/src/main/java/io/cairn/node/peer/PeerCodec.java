@@ -41,7 +41,7 @@ public final class PeerCodec {
     return message.accept(ENCODER).setShard(shard).setEpoch(message.epoch()).build();
   }
 
-  /** Makes the part of a wire message that differs from kind to kind. */
+  /** Encodes the fields of a wire message that depend on the message's type. */
   private static final class Encoder
       implements PeerMessage.Visitor<io.cairn.peer.v1.PeerMessage.Builder> {
     private static io.cairn.peer.v1.PeerMessage.Builder wire() {
@@ -247,7 +247,7 @@ public final class PeerCodec {
     return records;
   }
 
-  /** Introduces this process, with the release that it runs. */
+  /** Builds the Hello message that identifies this process and its Cairn release. */
   public static Hello.Builder hello(String clusterId, ProcessId process) {
     Release release = CairnVersion.release();
     return Hello.newBuilder()

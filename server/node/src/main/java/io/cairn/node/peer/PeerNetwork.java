@@ -44,7 +44,7 @@ public final class PeerNetwork implements AutoCloseable {
 
     void onDisconnected(ProcessId peer);
 
-    /** The node answers at none of its addresses. */
+    /** Called when the node answers at none of its addresses. */
     void onUnreachable(int nodeId);
   }
 
@@ -65,7 +65,10 @@ public final class PeerNetwork implements AutoCloseable {
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
 
-  /** Introduces this process to other nodes, with the address at which they can call it. */
+  /**
+   * The greeting sent to other nodes: this process's identity, and the address at which they can
+   * call it.
+   */
   private volatile Hello hello;
 
   private @Nullable Server server;

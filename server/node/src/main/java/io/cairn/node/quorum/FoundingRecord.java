@@ -12,7 +12,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of how this disk became part of the metadata quorum, written before it takes part.
+ * A record of how this disk became part of the metadata quorum, written before the node takes part
+ * in the quorum.
  *
  * @param joined true if it was added to an existing quorum, false if it is one of the founders
  * @param stores for a founder, the disks of the other founders by node id. Only the same disks may

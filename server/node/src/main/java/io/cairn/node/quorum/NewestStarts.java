@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The newest known process of each node, kept on disk. Before a member of the metadata quorum
- * votes, it asks the others for its newest start, to find out whether its data directory is an old
- * copy. Such a copy must not vote, because it has forgotten earlier votes.
+ * votes, it asks the others which of its incarnations they saw last, to find out whether its data
+ * directory is an old copy. Such a copy must not vote, because it has forgotten earlier votes.
  */
 final class NewestStarts {
   private static final Logger LOG = LoggerFactory.getLogger(NewestStarts.class);

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Answers the calls of other nodes to the metadata quorum, for a member of it. Runs on the threads
- * of the network and never waits. The callers have been checked.
+ * On a member of the metadata quorum, answers the calls that other nodes make to the quorum. Runs
+ * on the threads of the network and never waits. The callers have been checked.
  */
 public final class QuorumAnswers {
   private final MetadataQuorum metadata;

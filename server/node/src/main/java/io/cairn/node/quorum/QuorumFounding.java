@@ -76,12 +76,12 @@ final class QuorumFounding {
   /** The record on disk. */
   private volatile @Nullable FoundingRecord record;
 
-  /** The record to be written next; the disk may be full. */
+  /** The founding record that still has to be written. A full disk can delay that. */
   private @Nullable FoundingRecord decided;
 
   private int rounds;
 
-  /** Members that know of no newer start of this node. */
+  /** The members whose answers confirm that this data directory is not an old copy. */
   private final Set<Integer> checkedBy = new HashSet<>();
 
   /** True once this member runs and may vote. */
@@ -194,7 +194,7 @@ final class QuorumFounding {
     }
   }
 
-  /** Starts the member in the way that its disk records. */
+  /** Starts the member as a founder or as a joining member, as its {@link FoundingRecord} says. */
   private void beginAgain() {
     FoundingRecord known = Objects.requireNonNull(record);
     try {
@@ -216,9 +216,9 @@ final class QuorumFounding {
   }
 
   /**
-   * Asks the others whether this node is still a member, while there is no controller. Nobody calls
-   * a member that was forgotten while it was down or out of reach, so it would wait for a
-   * controller forever.
+   * While this node knows no controller, asks the others whether it is still a member. No node
+   * calls a member that an operator removed while it was down or out of reach, so it would wait for
+   * a controller forever.
    */
   private void askWhileAlone() {
     if (roundsRemoved > 0 && roundsRemoved++ > ROUNDS_AFTER_REMOVAL) {
@@ -255,7 +255,7 @@ final class QuorumFounding {
     return record != null;
   }
 
-  /** Answers another member that asks. Any thread. */
+  /** Answers another member's question of how the quorum was founded. Any thread. */
   FoundingAnswer answer(int nodeId, UUID storeId) {
     FoundingRecord known = record;
     Founding founding =
@@ -357,8 +357,8 @@ final class QuorumFounding {
   }
 
   /**
-   * Joins the quorum as a new member. Waits until this node's old seat is removed, because its
-   * earlier votes must no longer count.
+   * Joins the quorum as a new member. Waits until this node's old membership is removed, because
+   * its earlier votes must no longer count.
    */
   private void beginAnew() {
     beginsAnew = true;

@@ -30,7 +30,7 @@ public final class QuorumMember {
   private final QuorumSeats seats;
   private final QuorumAnswers answers;
 
-  /** The process of each node that answered last. */
+  /** For each node, the process to which this node last connected. */
   private final Map<Integer, ProcessId> answered = new ConcurrentHashMap<>();
 
   private QuorumMember(
@@ -99,7 +99,8 @@ public final class QuorumMember {
   }
 
   /**
-   * Stops the node if the Ratis member fails, because it then no longer learns of metadata changes.
+   * Stops the node if its Raft server (Apache Ratis) fails, because it then no longer learns of
+   * metadata changes.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles the failure
   private static void stopWith(RatisMetadata metadata, FailStop failStop) {
@@ -135,9 +136,9 @@ public final class QuorumMember {
   }
 
   /**
-   * Tells the quorum where another node was found.
+   * Passes the address at which another node answered to the metadata quorum.
    *
-   * @param hello its answer
+   * @param hello that node's answer
    */
   public void onConnected(ProcessId peer, String address, Hello hello) {
     ProcessId before = answered.put(peer.nodeId(), peer);

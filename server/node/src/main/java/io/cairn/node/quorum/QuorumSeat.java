@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the seat of a member whose disk has lost its Raft state, such as its votes. The
- * controller, which is one of the other members, removes this member from the metadata quorum and
- * adds it again.
+ * Renews this node's membership (its "seat") in the metadata quorum after its disk has lost its
+ * Raft state, such as its votes. The controller, which is one of the other members, removes this
+ * member from the metadata quorum and adds it again.
  *
  * <p>Everything runs on the cluster's timer.
  */
@@ -19,15 +19,18 @@ final class QuorumSeat {
   private static final long AGAIN_MILLIS = 900;
 
   /**
-   * The timeout of a seat request. It is long, because adding a member waits until that member has
-   * caught up.
+   * The timeout of a request to remove or add this member. It is long, because adding a member
+   * waits until that member has caught up.
    */
   private static final long ANSWER_SECONDS = 20;
 
   private final QuorumPeers peers;
   private final RatisMetadata metadata;
 
-  /** Unanswered requests to vacate the seat. Only one round of them runs at a time. */
+  /**
+   * The number of unanswered requests to remove this node from the quorum. Only one round of them
+   * runs at a time.
+   */
   private int vacating;
 
   QuorumSeat(QuorumPeers peers, RatisMetadata metadata) {
@@ -36,8 +39,8 @@ final class QuorumSeat {
   }
 
   /**
-   * Asks all others once to vacate the seat, unless a round is still running. Only the controller
-   * agrees.
+   * Asks each other member once to remove this node from the quorum, unless earlier requests are
+   * still unanswered. Only the controller agrees.
    */
   void maybeVacate(Runnable whenVacated) {
     if (vacating > 0) {

@@ -56,8 +56,8 @@ final class QuorumSeats {
   }
 
   /**
-   * Removes one member that an operator has forgotten. The controller calls this regularly, because
-   * nothing reports when the change is possible or whether it succeeded.
+   * Removes one member that an operator has told the cluster to forget. The controller calls this
+   * regularly, because nothing reports when the change is possible or whether it succeeded.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles the failure
   synchronized void maybeForget() {
@@ -81,7 +81,7 @@ final class QuorumSeats {
     }
   }
 
-  /** Adds a member that has started as a joining one. */
+  /** Adds a node to the quorum. The node has started as a joining member, not as a founder. */
   synchronized CompletableFuture<Void> take(SeatRequest request) {
     CompletableFuture<Void> refusal = refusalOrNull();
     if (refusal != null) {

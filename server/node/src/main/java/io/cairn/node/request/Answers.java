@@ -75,7 +75,10 @@ public final class Answers {
     return header;
   }
 
-  /** Returns the header of an answer from these shards. Only a single shard has an offset. */
+  /**
+   * Returns the header of an answer from these shards. It contains an offset only if there is
+   * exactly one shard.
+   */
   public ResponseHeader header(List<Shard> shards) {
     return shards.size() == 1 ? header(shards.get(0)) : ofSeveral;
   }
@@ -100,7 +103,10 @@ public final class Answers {
     caller.fail(status);
   }
 
-  /** Refuses a write, and adds its outcome from the table of failures. */
+  /**
+   * Refuses a write, and tells the client whether it may have been applied, as {@link
+   * Failure#writeOutcome} defines.
+   */
   public void refuseWrite(Refusable caller, FailureStatus status) {
     refuseRead(caller, status.withWriteOutcome(status.failure().writeOutcome()));
   }
@@ -168,7 +174,9 @@ public final class Answers {
         : FailureStatus.ofRead(Failure.DISK_FULL, why + ": free space there, or delete keys.");
   }
 
-  /** Names the leader, if this node knows it. */
+  /**
+   * Returns the failure for a shard that this node does not lead. It names the leader, if known.
+   */
   private FailureStatus notLeader(Shard shard) {
     int leader = shard.status().leader();
     String address = leader == NodeMetadata.NONE ? null : clientAddresses.apply(leader);

@@ -6,12 +6,13 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A kind of call, as the table of calls declares it.
+ * A kind of call, as declared in the table in {@code Calls}.
  *
  * @param timer counts the calls that succeed, and their time
  * @param access what the call may do with the data
  * @param check finds the first problem of a request
- * @param bytes the part of the node's budget that a request takes when it arrives
+ * @param bytes the part of the node's memory budget ({@link Admission}) that a request takes when
+ *     it arrives
  * @param action carries out a request that the {@link Gate} has let in
  * @param <Q> the request
  * @param <C> the receiver of the answer
@@ -25,7 +26,7 @@ public record Call<Q, C extends Refusable>(
     WRITE
   }
 
-  /** Compares a request with the rules and limits of this node. */
+  /** Checks a request against the rules and limits of this node. */
   public interface Check<Q> {
 
     /** Returns null if the request is good. */
@@ -38,7 +39,8 @@ public record Call<Q, C extends Refusable>(
     /**
      * Starts the request. Runs on the thread that received it, before the service's method returns.
      *
-     * @param bytes the share of the budget that the request holds, to be given back when it ends
+     * @param bytes the share of the memory budget that the request holds, to be given back when it
+     *     ends
      */
     void begin(Q request, long bytes, C caller);
   }

@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares requests with the rules and limits of this node. Each method returns the first problem,
+ * Checks requests against the rules and limits of this node. Each method returns the first problem,
  * or null. The problem is always built as a read failure; for a write, {@link Answers} adds the
  * outcome.
  */

@@ -4,8 +4,9 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 
 /**
- * The only way in for requests to the data, whether they come as single calls or on a pipelined
- * stream. It checks a request, takes its share of the budget, and starts it. Any thread.
+ * The only entry point for requests that read or write data, whether they come as single calls or
+ * on a pipelined stream. It checks a request, takes its share of the node's memory budget ({@link
+ * Admission}), and starts it. Any thread.
  */
 public final class Gate {
   private final Admission admission;

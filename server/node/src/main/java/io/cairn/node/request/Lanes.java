@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds the lane of the calling thread. Each event loop has a lane, and calls from this process
- * share another. The thread of that shared lane starts when the first delayed answer needs it.
+ * Finds the calling thread's {@link ReplyLane}, which delivers its answers. Each event loop has a
+ * lane, and calls from this process share another. The thread of that shared lane starts when the
+ * first delayed answer needs it.
  */
 public final class Lanes implements AutoCloseable {
   private final List<EventExecutor> loops = new ArrayList<>();
@@ -39,12 +40,14 @@ public final class Lanes implements AutoCloseable {
     return new Lanes(group);
   }
 
-  /** Returns the lanes of a node that is called only from this process. */
+  /**
+   * Returns the {@linkplain ReplyLane reply lanes} of a node that is called only from this process.
+   */
   public static Lanes ofThisProcess() {
     return new Lanes(List.of());
   }
 
-  /** Adds a lane for a single thread of this node that makes requests of its own. */
+  /** Adds a {@link ReplyLane} for a single thread of this node that makes requests of its own. */
   public ReplyLane addThread(Executor thread, BooleanSupplier isCurrent) {
     ReplyLane lane = new ReplyLane(lanes.size(), thread, isCurrent);
     lanes.add(lane);

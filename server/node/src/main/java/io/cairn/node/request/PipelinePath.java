@@ -93,7 +93,7 @@ public final class PipelinePath {
     answers.refuse(access, stream.refused(operation), status);
   }
 
-  /** Answers operations whose time is up. Called regularly. */
+  /** Answers operations that have timed out. Called regularly. */
   public void tick() {
     long nowNanos = System.nanoTime();
     open.forEach(stream -> stream.tick(nowNanos));

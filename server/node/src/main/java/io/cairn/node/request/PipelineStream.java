@@ -315,7 +315,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
     left.forEach(PipelinedCaller::end);
   }
 
-  /** Answers operations whose time is up. Any thread. */
+  /** Answers operations that have timed out. Any thread. */
   void tick(long nowNanos) {
     List<PipelinedCaller<?>> late = new ArrayList<>();
     synchronized (lock) {

@@ -118,7 +118,7 @@ final class PipelinedCaller<R> implements Caller<R> {
     }
   }
 
-  /** Called when the answer has left, or the stream is gone. */
+  /** Called when the answer has been sent, or the stream is gone. */
   void end() {
     answered.set(true);
     Runnable task;

@@ -1,8 +1,9 @@
 package io.cairn.node.request;
 
 /**
- * The part of the budget that one call holds. Ending a share releases all its bytes, and it cannot
- * grow afterwards. Any thread may end it, also more than once.
+ * The part of the node's memory budget ({@link Admission}) that one call holds. Ending a share
+ * releases all its bytes, and it cannot grow afterwards. Any thread may end it, also more than
+ * once.
  */
 public final class Share {
   private final Admission admission;

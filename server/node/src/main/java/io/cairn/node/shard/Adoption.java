@@ -15,8 +15,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 
 /**
- * Opens the replicas that this node gets with new metadata, and deletes those that other nodes hold
- * now. Runs on one thread, while no store is flushed or closed.
+ * Opens the replicas that new metadata assigns to this node, and deletes those that other nodes
+ * hold now. Runs on one thread, while no store is flushed or closed.
  */
 final class Adoption {
   private final Shards shards;
@@ -51,7 +51,7 @@ final class Adoption {
     deleteLeft(metadata);
   }
 
-  /** True if this node is to hold the shard, and does not. */
+  /** True if the metadata assigns the shard to this node, but the node does not hold it yet. */
   private boolean isMissing(ShardMetadata agreed) {
     return agreed.involves(self.nodeId()) && !shards.isHeld(agreed.shard());
   }

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes committed records to the store, all that have gathered in one batch.
+ * Writes committed records to the store. All queued records are written as one batch.
  *
  * <p>While the store is full or busy, it tries again, because the log has the data. Any other error
  * stops the node. The queue is bounded, because the replica refuses writes when {@code

@@ -27,7 +27,7 @@ final class Division {
 
   /**
    * @param divided the old shard, which does not know of the division yet
-   * @param place where it was divided
+   * @param place the point in the old shard's log at which it was divided
    */
   Division(Shard divided, ShardKeys.Origin place, Engines engines, BooleanSupplier stopping) {
     this.divided = divided;

@@ -65,13 +65,16 @@ public interface Engines extends AutoCloseable {
    * Keeps records that are about to be cut off from a shard's log. Some of them may have been
    * confirmed.
    *
-   * @return the place where an operator finds them
+   * @return the location at which an operator finds them
    */
   default String keepCutOff(int shard, List<LogRecord> records) throws IOException {
     return "nowhere";
   }
 
-  /** Records the outcome of offering the operations from {@link #keepCutOff} to the leader. */
+  /**
+   * Records which of the operations saved by {@link #keepCutOff} the new leader wrote again, and
+   * which were superseded.
+   */
   default void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException {}
 
   /** Returns the size and the free space of the disk that has the logs and the stores. */

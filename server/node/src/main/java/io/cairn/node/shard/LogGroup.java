@@ -26,7 +26,10 @@ final class LogGroup extends Worker<LogThread> {
   private final int leastLogs;
   private final Engines engines;
 
-  /** Reports a written group to its replicas while the next group is being written. */
+  /**
+   * The thread that tells the replicas that their logs were written, while the next group of logs
+   * is being written.
+   */
   private final Worker<LogThread> reports;
 
   /**

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends all records that have gathered and forces them to disk together. Records that come
+ * Appends all queued records to a shard's log and forces them to disk together. Records that come
  * meanwhile form the next group.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
@@ -28,10 +28,13 @@ import org.slf4j.LoggerFactory;
 final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler {
   private static final Logger LOG = LoggerFactory.getLogger(LogThread.class);
 
-  /** A log rests after this time without a record. */
+  /** After this time without a record, a log releases its reserved space. */
   private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** A larger group is left to this log's own thread, because other logs would wait for it. */
+  /**
+   * The most bytes that {@link LogGroup} writes for this log at once. A larger batch is left to
+   * this log's own thread, because other logs would have to wait.
+   */
   private static final int MOST_TOGETHER_BYTES = 64 << 10;
 
   private static final long SPACE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -55,10 +58,13 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /** This replica no longer needs the records below this offset. */
   private long neededOffset;
 
-  /** True if the first effect that waits has been tried before, and found the disk full. */
+  /** True if the first pending log operation is being retried after it found the disk full. */
   private boolean isRetry;
 
-  /** True if effects were dropped at a stop on a full disk. No later effect may be carried out. */
+  /**
+   * True if pending log operations were dropped because the shard closed while the disk was full.
+   * No later ones may be carried out.
+   */
   private boolean hasGivenUp;
 
   // The group that is being appended
@@ -71,7 +77,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   private volatile long appendedAtNanos = System.nanoTime();
   private volatile boolean resting;
 
-  /** True while this log waits for its turn in the group. */
+  /** True while this log is queued in the {@link LogGroup}. */
   private final AtomicBoolean isInGroup = new AtomicBoolean();
 
   /**
@@ -149,13 +155,14 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   // Together with other logs
 
-  /** Marks this log as waiting for its turn in the group. Returns false if it already was. */
+  /** Marks this log as queued in the {@link LogGroup}. Returns false if it already was. */
   boolean enterGroup() {
     return isInGroup.compareAndSet(false, true);
   }
 
   /**
-   * Appends what has gathered. Then {@link #endInGroup} must be called.
+   * Appends the queued records on the {@link LogGroup}'s thread. Then {@link #endInGroup} must be
+   * called.
    *
    * @return false if there is nothing to force, or if the work is left to this log's own thread
    */
@@ -183,7 +190,10 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     }
   }
 
-  /** Forces what the group has not made durable, and reports that. */
+  /**
+   * Forces any records that the {@link LogGroup}'s shared force did not cover, and reports them all
+   * to the replica as durable.
+   */
   void endInGroup() {
     Throwable failed = null;
     try {
@@ -312,7 +322,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     }
   }
 
-  /** Forces what was appended, and reports it. */
+  /** Forces the appended records to disk, and reports them to the replica as durable. */
   private void force() {
     if (groupRecords > 0) {
       log.force();

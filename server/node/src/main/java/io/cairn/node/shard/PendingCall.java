@@ -2,7 +2,7 @@ package io.cairn.node.shard;
 
 /**
  * A call that waits for the replica: the context of a proposal or of a read barrier. It is answered
- * once, on its lane.
+ * once, on its {@link ReplyLane}.
  */
 public abstract sealed class PendingCall permits PendingWrite, PendingRead {
   private final ReplyLane lane;
@@ -17,15 +17,15 @@ public abstract sealed class PendingCall permits PendingWrite, PendingRead {
   }
 
   /**
-   * Gives the answer. Runs on the lane, once the call is settled.
+   * Gives the answer. Runs on the call's {@link ReplyLane}, once its result is known.
    *
    * @param failed true if the node has failed since, so that nothing may be confirmed
    */
   abstract void answer(boolean failed);
 
   /**
-   * Sends the answer. Runs on the lane, when all calls that were settled together have been
-   * answered. Must not throw.
+   * Sends the answer. Runs on the call's {@link ReplyLane}, after {@link #answer} has run for all
+   * calls of the same batch. Must not throw.
    */
   protected void flush() {}
 

@@ -3,7 +3,10 @@ package io.cairn.node.shard;
 import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
-/** A read that waits for its barrier. Its methods are called on the lane; none may throw. */
+/**
+ * A read that waits until the replica allows it (a read barrier). Its methods are called on its
+ * {@link ReplyLane}; none may throw.
+ */
 public abstract non-sealed class PendingRead extends PendingCall {
   private WriteResult.@Nullable Refusal refusal;
 
@@ -17,8 +20,8 @@ public abstract non-sealed class PendingRead extends PendingCall {
   protected abstract void onRefused(WriteResult.Refusal reason);
 
   /**
-   * Called by the thread that steps the replica. The hand-over of this call to its lane makes the
-   * reason visible to the lane's thread.
+   * Stores why the read is refused. Called by the thread that steps the replica. Handing this call
+   * to its {@link ReplyLane} makes the reason visible to that lane's thread.
    */
   final void refuse(WriteResult.Refusal reason) {
     refusal = reason;

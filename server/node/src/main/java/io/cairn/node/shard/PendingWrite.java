@@ -5,7 +5,8 @@ import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that waits for its result. Its handler methods are called on the lane; none may throw.
+ * A write that waits for its result. Its handler methods are called on its {@link ReplyLane}; none
+ * may throw.
  */
 public abstract non-sealed class PendingWrite extends PendingCall implements WriteResult.Handler {
   private static final WriteResult.Unknown FAILED =
@@ -18,8 +19,8 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
   }
 
   /**
-   * Called by the thread that steps the replica. The hand-over of this call to its lane makes the
-   * result visible to the lane's thread.
+   * Stores the write's result. Called by the thread that steps the replica. Handing this call to
+   * its {@link ReplyLane} makes the result visible to that lane's thread.
    */
   final void settle(WriteResult settled) {
     result = settled;

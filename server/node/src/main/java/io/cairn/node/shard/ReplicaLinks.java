@@ -19,7 +19,7 @@ public interface ReplicaLinks {
   /** Proposes the in-sync replicas to the metadata quorum. Does not wait. */
   void propose(IsrChange.AlterIsr change);
 
-  /** Proposes to the metadata quorum that another replica leads. Does not wait. */
+  /** Asks the metadata quorum to make another replica the leader. Does not wait. */
   void resign(IsrChange.Resign change);
 
   /** Proposes to the metadata quorum that the shard is divided or merged. Does not wait. */

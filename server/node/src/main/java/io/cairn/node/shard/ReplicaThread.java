@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Steps a shard's replica and carries out its effects. A turn takes everything that has gathered,
- * steps the replica, wakes the log, sends to the other nodes, answers, and wakes the store.
+ * Steps a shard's replica and carries out its effects. One pass, called a turn, takes all queued
+ * inputs, steps the replica, wakes the log, sends to the other nodes, answers, and wakes the store.
  *
  * <p>Only one thread at a time has the turn, but any thread may take it while it is free: an event
  * loop, the ticker, the threads of log and store, or the replica's own. This saves most of the
@@ -32,9 +32,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private static final Object TICK = new Object();
 
   /**
-   * Committed records gather up to this size, or until the next tick, while nobody waits for the
-   * store. Readers find them in the pending tail. Waking the applier for each group would take
-   * processor time from the threads that a write waits for.
+   * Unless a call waits for the store, committed records are applied only when they reach this
+   * size, or at the next tick. Readers find them in the pending tail. Waking the applier for each
+   * group would take processor time from the threads that a write waits for.
    */
   private static final int APPLY_BYTES = 64 << 10;
 
@@ -60,10 +60,10 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   /** Bytes of records queued for the applier since it was last woken. */
   private long unappliedBytes;
 
-  /** True if the high watermark has risen in this turn. */
+  /** True if the high watermark has risen while the current batch of inputs was processed. */
   private boolean hasCommitted;
 
-  /** How long all turns have taken. Written by the thread that has the turn. */
+  /** The total time spent running this replica. Written by the thread that currently runs it. */
   private volatile long workedNanos;
 
   /**
@@ -131,7 +131,10 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     workedNanos = worked;
   }
 
-  /** Returns how long all turns have taken. A replica that works all the time is at its limit. */
+  /**
+   * Returns the total time spent running this replica. A replica that works all the time is at its
+   * limit.
+   */
   long workedNanos() {
     return workedNanos;
   }
@@ -159,8 +162,8 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   /**
    * Queues a tick, unless one is already queued: a replica that could not run does not make up for
-   * lost ticks. The ticker takes the turn itself, so that the heartbeats of all shards reach the
-   * event loops together.
+   * lost ticks. The ticker thread runs the replica itself, so that the heartbeats of all shards
+   * reach the event loops together.
    */
   void tick() {
     if (tickIsDue.compareAndSet(false, true)) {
@@ -308,7 +311,10 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     }
   }
 
-  /** Runs on the lane. After a failure nothing is confirmed, but every call is answered. */
+  /**
+   * Answers the calls, on their {@link ReplyLane}. After a failure nothing is confirmed, but every
+   * call is answered.
+   */
   private void answer(List<PendingCall> calls, long sinceNanos) {
     for (PendingCall call : calls) {
       call.answer(failStop.hasFailed());

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Finds the key that divides the requests for a busy shard in two halves. Samples the requests at
  * random, and only between {@link #look} and {@link #stop}. Any thread may add a key.
  *
- * <p>It compares two periods. The first shows where the middle was, the second whether it is still
- * there. If keys are written in ascending order, no key divides the future requests.
+ * <p>It compares two periods. The first gives the middle key; the second shows whether that key
+ * still halves the requests. If keys are written in ascending order, no key divides the future
+ * requests.
  */
 final class RequestedKeys {
   private static final int ONE_IN = 32;
@@ -28,7 +29,7 @@ final class RequestedKeys {
   /** How many calls of {@link #look} make a period. */
   private static final int PERIOD = 10;
 
-  /** Each half must have this share of the requests. */
+  /** Each side of the middle key must get at least this share of the requests. */
   private static final double LEAST_SHARE = 0.25;
 
   private volatile boolean looking;
@@ -61,7 +62,7 @@ final class RequestedKeys {
     }
   }
 
-  /** Keeps each key of the period with the same probability. */
+  /** Offers the key to the period's sample, where every offered key has the same chance. */
   synchronized void keep(Key key) {
     count++;
     int place = count <= MOST ? current.size() : ThreadLocalRandom.current().nextInt(count);

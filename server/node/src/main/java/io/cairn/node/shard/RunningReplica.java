@@ -33,13 +33,13 @@ import org.slf4j.LoggerFactory;
 final class RunningReplica {
 
   /**
-   * The surroundings of a replica in its node.
+   * The settings and services that a replica gets from its node.
    *
    * @param shards number of shards that share the node's memory
    * @param reopened number of times that this process has opened the shard before
    * @param logs writes the logs of many busy shards together
    * @param catchUp reads the log for followers that are behind
-   * @param commits told when the high watermark has risen
+   * @param commits notified when the high watermark has risen
    * @param onServing called when the replica leads and serves
    */
   record Surroundings(
@@ -307,12 +307,12 @@ final class RunningReplica {
   }
 
   /**
-   * Flushes the store when the log has grown enough since the last flush, or is at rest. Then the
-   * log may delete the flushed records. Also notes the committed offset once a minute. Called by
-   * one thread at a time; may take long.
+   * Flushes the store when the log has grown enough since the last flush, or is {@linkplain
+   * LogThread#isAtRest at rest}. Then the log may delete the flushed records. Also saves the
+   * committed offset once a minute. Called by one thread at a time; may take long.
    *
    * @param soonDivided true if the shard is about to be divided. During the division, calls wait
-   *     for a final flush, so little may be left unflushed.
+   *     for a final flush, so the store is flushed more often beforehand.
    */
   void maybeFlush(boolean soonDivided) {
     if (closed) {
@@ -371,7 +371,7 @@ final class RunningReplica {
     try {
       around.engines().noteCommitted(around.shard(), replica.status().appliedOffset());
     } catch (IOException failed) {
-      // The offset that was noted earlier stays. It is lower, but still committed.
+      // The offset that was saved earlier stays. It is lower, but still committed.
       LOG.warn(
           "Shard {}: its committed offset cannot be noted: {}", around.shard(), failed.toString());
     }

@@ -97,7 +97,7 @@ public final class Shard {
     replica = opened.replica;
   }
 
-  /** Sets the shard's keys before requests for them arrive; see {@link ReplicaStatus#onKeys}. */
+  /** Sets the shard's key range before requests for it arrive; see {@link ReplicaStatus#onKeys}. */
   synchronized void onKeys(ShardKeys newer) {
     keys = newer;
     replica.status().onKeys(newer);
@@ -180,7 +180,7 @@ public final class Shard {
     return own == null ? null : own.feedSource;
   }
 
-  /** Reports each rise of the high watermark. The same object for as long as the node runs. */
+  /** Returns the signal for each rise of the high watermark. It outlives the replica. */
   public CommitSignal commits() {
     return commits;
   }
@@ -207,7 +207,7 @@ public final class Shard {
     }
   }
 
-  /** Runs the task after the replica has processed all earlier reports. The task must not block. */
+  /** Runs the task after the replica has processed all earlier inputs. The task must not block. */
   void whenTaken(Runnable task) {
     held().whenTaken(task);
   }
@@ -224,8 +224,8 @@ public final class Shard {
   }
 
   /**
-   * Copies this shard's retry window to a shard divided from it, so that the new shard also
-   * recognises retries of earlier writes.
+   * Copies this shard's memory of recent writes (its retry window) to a shard divided from it, so
+   * that the new shard also recognises retries of earlier writes.
    */
   void tellEarlierWrites(Shard divided) {
     RunningReplica own = held();
@@ -314,7 +314,9 @@ public final class Shard {
     requestedKeys.add(key);
   }
 
-  /** Shows where this shard is best divided, if it keeps its leader busy. */
+  /**
+   * Returns the sampler of requested keys, which finds where to divide this shard if it is busy.
+   */
   RequestedKeys requestedKeys() {
     return requestedKeys;
   }
@@ -330,7 +332,7 @@ public final class Shard {
     return own == null ? 0 : own.replicaThread.workedNanos();
   }
 
-  /** Proposes a write. The proposal's context is a {@link PendingWrite} of the lane. */
+  /** Proposes a write. Its context is a {@link PendingWrite} answered on this {@link ReplyLane}. */
   public void propose(Proposal proposal, ReplyLane lane) {
     requestedKeys.add(proposal);
     lane.submit(this, proposal);

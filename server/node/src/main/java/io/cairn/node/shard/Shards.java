@@ -272,7 +272,7 @@ public final class Shards {
     return false;
   }
 
-  /** Requests reach the cluster's shards from now on. */
+  /** Rebuilds the {@link ShardTable} from this metadata, so that requests are routed by it. */
   void adopt(ClusterMetadata metadata) {
     metadata.shards().forEach((number, agreed) -> shard(number).onKeys(agreed.keys()));
     table = ShardTable.of(metadata, open.values());
@@ -332,7 +332,7 @@ public final class Shards {
     return catchUp;
   }
 
-  /** Waits until this node leads all shards and serves. */
+  /** Waits until this node leads all shards and accepts requests for them. */
   public void awaitServing() {
     held().forEach(this::awaitServing);
   }
@@ -403,7 +403,7 @@ public final class Shards {
     }
   }
 
-  /** The cluster's shards as they are now. While a request is served, look at one table only. */
+  /** The cluster's shards as they are now. Use the same table for the whole of a request. */
   public ShardTable table() {
     return Invariant.checkPresent(table, "the shards are open");
   }

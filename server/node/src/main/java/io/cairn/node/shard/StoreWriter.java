@@ -101,7 +101,7 @@ final class StoreWriter implements AutoCloseable {
         cursor.expiryMillis());
   }
 
-  /** Deletes what lies before and after the range. */
+  /** Deletes all keys outside the range that the current operation names. */
   private void keepRange(byte[] array) {
     if (cursor.keyLength() > 0) {
       batch.deleteRange(array, 0, 0, cursor.keyPosition(), cursor.keyLength());

@@ -42,7 +42,7 @@ final class UsageMeter {
   private Map<Integer, Load> loads = Map.of();
   private Map<Integer, Look> looks = Map.of();
 
-  /** Nanoseconds of this process on any processor. */
+  /** The CPU time of this process in nanoseconds, summed over all processors. */
   private Rate processors = Rate.NONE;
 
   /**
@@ -130,8 +130,8 @@ final class UsageMeter {
   }
 
   /**
-   * Checks whether the store of an idle shard that this node leads is empty, once after each
-   * change.
+   * Checks whether the shard's store is empty, if this node leads the shard and it is idle. Reuses
+   * the last result until the store changes.
    */
   private Look look(Shard shard, Load load) {
     ReplicaStatus status = shard.status();

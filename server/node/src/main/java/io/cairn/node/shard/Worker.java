@@ -26,7 +26,7 @@ abstract class Worker<T> {
   private static final long TURN_NANOS = 100_000L;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The most turns in a row that a thread takes in {@link #workOrWake}. */
+  /** The most times that one call of {@link #workOrWake} processes the queue. */
   private static final int TURNS = 3;
 
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
@@ -157,20 +157,20 @@ abstract class Worker<T> {
   // For a thread that does a part of the work of several workers together
 
   /**
-   * Takes the turn, unless another thread has it or there is nothing to do. The caller must then
-   * call {@link #endTurn} or {@link #handBack}.
+   * Takes the turn (the sole right to work), unless another thread has it or there is nothing to
+   * do. The caller must then call {@link #endTurn} or {@link #handBack}.
    */
   final boolean beginTurn() {
     return takesTurn();
   }
 
-  /** Returns the items that have gathered. Only in a turn. */
+  /** Removes and returns the queued items. Call it only after {@link #beginTurn} succeeded. */
   final List<T> take() {
     drainTo(items);
     return items;
   }
 
-  /** Leaves what was taken to this worker's own thread. */
+  /** Ends the turn, and leaves the items from {@link #take} to this worker's own thread. */
   final void handBack() {
     handedBack = true;
     turn.set(false);
@@ -290,7 +290,7 @@ abstract class Worker<T> {
   }
 
   private boolean isNeeded() {
-    // The thread that has the turn wakes this one afterwards.
+    // The thread that is doing the work wakes this one afterwards.
     boolean isDue = (!queue.isEmpty() || idleIsDue || handedBack) && !turn.get();
     return isDue || stopping || failStop.hasFailed();
   }

@@ -86,7 +86,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     return open == null ? null : openName;
   }
 
-  /** The number of bytes received of that file. */
+  /** The number of bytes of {@link #fileOrNull} that have been received. */
   public long fileOffset() throws IOException {
     FileChannel channel = open;
     return channel == null ? 0 : channel.size();
@@ -188,7 +188,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
           log.startOffset() == position.appliedOffset()
               && log.endOffset() == position.appliedOffset();
       if (!isReset) {
-        // The noted committed offset may decrease here, if an operator has forced another leader.
+        // The saved committed offset may decrease here, if an operator has forced another leader.
         directory.shards().note(shard, position.appliedOffset());
         log.reset(position.appliedOffset(), position.previousCrc(), position.previousEpoch());
       }

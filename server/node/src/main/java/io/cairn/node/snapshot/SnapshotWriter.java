@@ -55,7 +55,7 @@ final class SnapshotWriter {
     }
   }
 
-  /** True if a part of the files has arrived, so that the source is worth another try. */
+  /** True if any file data has arrived, so that the source is worth another try. */
   boolean hasWrittenAny() {
     return writtenAny;
   }

@@ -42,7 +42,7 @@ class AddressesTest {
     }
   }
 
-  /** The others keep running, and their files name the old address. */
+  /** The other nodes keep running, configured with the moved node's old address. */
   @Test
   void aNodeMovesWhileTheOthersRun() {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
@@ -104,7 +104,7 @@ class AddressesTest {
 
       cluster.awaitInSync(4);
       assertThat(cluster.node(7).cluster().problems()).isEmpty();
-      // It still learns of new metadata, and the others still hear it.
+      // Node 7 still learns of new metadata, and the others still hear from it.
       cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
       await()
           .atMost(PATIENCE)

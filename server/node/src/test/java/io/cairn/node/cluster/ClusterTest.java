@@ -166,7 +166,7 @@ class ClusterTest {
 
   /**
    * Writes that a failover cut off the log are applied again, unless a newer write has replaced
-   * them. All of them are kept in a file.
+   * them. Every write that was cut off is also saved in a file.
    */
   @Test
   void whatAFailoverHasCutOffIsOfferedToTheNewLeader() throws Exception {
@@ -347,7 +347,7 @@ class ClusterTest {
     }
   }
 
-  /** The controller is running, so the quorum would not replace it without these reports. */
+  /** The controller is running, so it is replaced only because the others report it as lost. */
   @Test
   void aControllerThatAllOthersSayIsLostIsReplaced() {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
@@ -384,8 +384,8 @@ class ClusterTest {
   }
 
   /**
-   * The leader's disk has half of its reserve free, so it refuses all puts. The client tries again
-   * until another node leads.
+   * The leader's disk has less free space than {@code log.disk-reserve} (half), so it refuses all
+   * puts. The client tries again until another node leads.
    */
   @Test
   void aLeaderWhoseDiskIsFullHandsOver() throws Exception {

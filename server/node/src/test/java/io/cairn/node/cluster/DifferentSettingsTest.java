@@ -96,8 +96,8 @@ class DifferentSettingsTest {
   }
 
   /**
-   * Puts while this node leads, so that its limits apply. On a busy machine another one may take
-   * over meanwhile, because no heartbeat arrives while a large record is on its way.
+   * Puts the key while this node leads, so that its limits apply. On a busy machine another node
+   * may take over meanwhile, because no heartbeat arrives while a large record is on its way.
    */
   private static void putOn(TestCluster cluster, int nodeId, String key, String value) {
     await()

@@ -145,7 +145,7 @@ class MergeTest {
     }
   }
 
-  /** The copy takes several slices, and goes to another node. */
+  /** The merged shard's keys are copied in several slices, and go to another node. */
   @Test
   void keysKeepTheirVersionsAndTimes() {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
@@ -174,14 +174,14 @@ class MergeTest {
     return text.getBytes(UTF_8);
   }
 
-  /** A shard is merged only into a longer log. */
+  /** Writes to the first shard, because a shard is merged only into one with a longer log. */
   private static void lengthenFirstLog(CairnClient client) {
     for (int i = 0; i < 20; i++) {
       client.put(bytes("a"), bytes(Integer.toString(i)));
     }
   }
 
-  /** When the transaction commits, the merged shard's log with the conflicting put is gone. */
+  /** The conflicting put was in the merged shard's log, which is gone by the time of the commit. */
   @Test
   void aTransactionNoticesAChangeInAShardThatWasMergedSinceItsScan() {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
@@ -355,7 +355,7 @@ class MergeTest {
     }
   }
 
-  /** The request to prepare may come so late that the deciding shard is gone. */
+  /** A transaction may be prepared after the shard that decides its outcome was merged away. */
   @Test
   void theLastShardEndsWhatAMergedOneHasLeftPrepared() {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {

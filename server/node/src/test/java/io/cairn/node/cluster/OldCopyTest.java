@@ -79,7 +79,7 @@ class OldCopyTest {
     }
   }
 
-  /** The copy is older than the running process, and starts beside it. */
+  /** A second process starts on a copy that was taken before the running process started. */
   @Test
   void aCopyThatIsStartedBesideTheOriginalEnds() throws IOException {
     Map<String, String> impatient = Map.of("cluster.failure-timeout", "500ms");

@@ -70,7 +70,7 @@ class QuorumMembershipTest {
     }
   }
 
-  /** Members that are configured later find a quorum that is older than their disks. */
+  /** Members that are added later start with empty disks, and join a quorum that already exists. */
   @Test
   void theQuorumGrowsFromOneMemberToThree() {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
@@ -127,7 +127,10 @@ class QuorumMembershipTest {
     }
   }
 
-  /** Otherwise a cluster would lose its quorum when its machines are replaced one by one. */
+  /**
+   * If forgotten members stayed in the quorum, replacing machines one by one would lose its
+   * majority.
+   */
   @Test
   void aMemberThatIsForgottenLeavesTheQuorumAndAnotherNodeTakesItsSeat() throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 4, Map.of())) {

@@ -75,7 +75,7 @@ class ReadinessTest {
         .containsExactly(NOT_IN_SYNC);
   }
 
-  /** The metadata on its disk is older than this start. */
+  /** The metadata on the node's disk dates from before the node's latest start. */
   @Test
   void whatWasAgreedOfAnEarlierStartDoesNotCount() {
     assertThat(problems(3, true, metadata(true, shard(2, 1, 2, 3)))).containsExactly(NOT_TAKEN_IN);
@@ -88,7 +88,7 @@ class ReadinessTest {
     assertThat(problems(2, true, metadata(true, shard(1, 1, 2)), 3)).isEmpty();
   }
 
-  /** Otherwise, a script that starts each node once the previous one is ready would hang. */
+  /** A script that starts each node once the previous one is ready must not hang. */
   @Test
   void aNodeIsReadyWhenOthersHaveToStartFirst() {
     // A new cluster begins when all members run.

@@ -27,7 +27,7 @@ class ShardCountTest {
 
   @TempDir Path directory;
 
-  /** Follows the operations page: the other two nodes start on empty directories. */
+  /** Follows docs/operations.md: the other two nodes start on empty directories. */
   @Test
   void aNodeWithSeveralShardsBecomesAClusterOfThree() {
     putAllOnANodeByItself();

@@ -24,7 +24,7 @@ final class TestCalls {
 
   private TestCalls() {}
 
-  /** Puts. Tries again while the node does not serve yet. */
+  /** Puts a key. Tries again while the node does not serve yet. */
   static void put(CairnNode node, String key, String value) {
     await()
         .pollDelay(Duration.ZERO)
@@ -33,7 +33,7 @@ final class TestCalls {
         .until(() -> putOnce(node, key, value) != null);
   }
 
-  /** Puts. Each attempt goes to the present leader. */
+  /** Puts a key. Each attempt goes to the present leader. */
   static void put(TestCluster cluster, String key, String value) {
     await()
         .pollDelay(Duration.ZERO)

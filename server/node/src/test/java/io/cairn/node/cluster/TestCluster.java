@@ -49,8 +49,8 @@ public final class TestCluster implements AutoCloseable {
   private final String members;
 
   /**
-   * Two ports for each member, then one for the clients of each node, then those of a node outside
-   * the quorum.
+   * Two ports for each quorum member, then one client port for each node, then the ports of a node
+   * outside the quorum.
    */
   private final List<Integer> ports;
 
@@ -190,7 +190,7 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  /** The operations that a stopped node has cut off. */
+  /** The lines of the file in which a node saves the writes that it cut off the log of shard 0. */
   List<String> cutOff(int nodeId) throws IOException {
     Path file = directory.resolve("node-" + nodeId + "/cut-off/shard-0.jsonl");
     return Files.exists(file) ? Files.readAllLines(file) : List.of();
@@ -241,7 +241,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Replaces a member by another node, as the operations page says, and forgets the old one.
+   * Replaces a member by another node, as docs/operations.md says, and forgets the old one.
    *
    * @param members value of cluster.members so far
    * @param newMembers value from now on, which only the new node gets

@@ -211,7 +211,7 @@ class NodeConfigLoaderTest {
     // For example, a forwarded port.
     assertThat(clientAddress(ofCluster("advertise", "localhost:17400")))
         .isEqualTo("localhost:17400");
-    // A standalone node: the client keeps the address that it has.
+    // A standalone node announces no address, so a client keeps the one that it connected to.
     assertThat(clientAddress(Map.of("listen", "0.0.0.0:7400", "insecure", "true")))
         .isEqualTo("null");
   }

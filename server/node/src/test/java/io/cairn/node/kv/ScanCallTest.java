@@ -16,10 +16,13 @@ import java.util.Objects;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a scan takes its turns. Tests on whole nodes check the results of scans. */
+/**
+ * Tests when a scan queues a task (a turn) for the scan threads. Tests on whole nodes check the
+ * results of scans.
+ */
 class ScanCallTest {
 
-  /** The queue of the scan threads has space for only a few turns of each open scan. */
+  /** The queue of the scan threads has space for only a few tasks of each open scan. */
   @Test
   void aScanThatHasEndedAsksForNoTurn() {
     Admission admission = new Admission(1 << 20);

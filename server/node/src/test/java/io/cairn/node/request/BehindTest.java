@@ -9,7 +9,7 @@ import io.cairn.v1.Seen;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A client may have seen a key in a shard of which this node has not heard yet. */
+/** A client may have read a key from a shard that this node does not know yet. */
 class BehindTest {
   private static final ProcessId SELF = TestMetadata.process(1);
 
@@ -28,7 +28,7 @@ class BehindTest {
     assertThat(Checks.isBehind(KNOWN, List.of(), 0)).isFalse();
   }
 
-  /** For the key's own shard, the replica's log shows whether it has what the client has seen. */
+  /** For the key's own shard, the replica's log decides whether the node is behind the client. */
   @Test
   void theShardOfTheKeyDoesNotCount() {
     assertThat(Checks.isBehind(KNOWN, List.of(seen(0, 6)), 0)).isFalse();

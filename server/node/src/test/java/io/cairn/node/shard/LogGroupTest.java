@@ -101,7 +101,7 @@ class LogGroupTest {
     }
   }
 
-  /** Every log counts as busy, as soon as one was forced. */
+  /** Opens a group in which all logs count as busy as soon as one of them has been synced. */
   @BeforeEach
   void open() throws IOException {
     List<Path> paths = new ArrayList<>();
@@ -149,7 +149,7 @@ class LogGroupTest {
       }
       writeAll(100);
     }
-    // A thread of its own reports groups of four and more.
+    // For groups of four or more logs, a separate thread reports the results.
     assertThat(logs)
         .anyMatch(
             log ->

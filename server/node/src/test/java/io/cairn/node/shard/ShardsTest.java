@@ -102,7 +102,7 @@ class ShardsTest {
     }
     shards.stop(60_000);
     assertThat(shards.all().get(0).status().appliedOffset()).isGreaterThan(writes);
-    // Gathered records go to the store with the next tick, and many writes fit between two ticks.
+    // Queued records go to the store with the next tick, and many writes fit between two ticks.
     assertThat(batches).hasValueLessThan(writes / 2);
   }
 

@@ -18,7 +18,7 @@ class TestEngines implements Engines {
     this.store = store;
   }
 
-  /** Returns the store with an action that runs before each call of this method. */
+  /** Wraps the store, so that {@code comes} runs before each call of the named method. */
   static KeyValueStore before(KeyValueStore store, String method, Runnable comes) {
     return (KeyValueStore)
         Proxy.newProxyInstance(

@@ -58,7 +58,7 @@ class WorkerTest {
     assertThat(worker.done).containsExactly(1);
   }
 
-  /** Replicas come and go for as long as a node runs, and each has megabytes of buffers. */
+  /** An ended worker must not leak: replicas come and go, and each has megabytes of buffers. */
   @Test
   void nobodyHoldsOnToAWorkerThatHasEnded() {
     WeakReference<Recorder> ended = new WeakReference<>(ended());

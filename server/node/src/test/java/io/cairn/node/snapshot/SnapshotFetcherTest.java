@@ -67,7 +67,7 @@ class SnapshotFetcherTest {
     }
   }
 
-  /** Found by the simulator: the only replica in sync would have waited for itself. */
+  /** Found by the simulator: a replica forced to lead would have waited for a copy from itself. */
   @Test
   void whoIsForcedToLeadKeepsWhatItHas() throws IOException {
     try (SoleMetadata quorum = ledByTheOther();

@@ -11,7 +11,7 @@ public interface Answer {
   void failed(Throwable cause);
 
   /**
-   * Ends the operation when the stage ends.
+   * Reports success or failure when the {@code stage} completes.
    *
    * @param asExpected false for a wrong result, such as a missing value; the operation then fails
    */

@@ -35,7 +35,8 @@ public final class Client {
   /**
    * Runs until the input ends, then ends the process.
    *
-   * @param args the variant and the endpoints, separated by commas
+   * @param args the client's variant (see {@link Target.Factory}), then a comma-separated list of
+   *     endpoints
    */
   public static void run(String[] args, Target.Factory factory) throws Exception {
     Client client = new Client(factory, List.of(args[1].split(",", -1)), args[0]);

@@ -9,7 +9,8 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed loop with a fixed number of operations under way. Each lane starts its next operation on
+ * Keeps a fixed number of operations in flight, one in each loop (a lane). A lane starts its next
+ * operation on
  * the thread that answers the previous one, so no other thread adds delay.
  */
 final class Lanes {
@@ -61,7 +62,7 @@ final class Lanes {
 
   private final class Lane implements Answer {
     /**
-     * Number of starts that are due. The thread that raises it from 0 does all of them, so an
+     * The number of operations to start. The thread that raises it from 0 starts them all, so an
      * answer that comes before {@code start} returns does not cause recursion.
      */
     private final AtomicInteger due = new AtomicInteger();

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/** Loads a store: puts all keys once, or repeats one operation for a time. */
+/** Generates load on a store: puts all keys once, or repeats one operation for a given time. */
 final class Load {
   private static final int FILL_LANES = 256;
   private static final long HIGHEST_NANOS = 60_000_000_000L;
@@ -41,7 +41,7 @@ final class Load {
   /**
    * Repeats an operation on random keys.
    *
-   * @param onWindow runs when the warm-up ends and the window begins
+   * @param onWindow runs when the warm-up ends and the measurement begins
    */
   static Measured measure(
       Call call,

@@ -3,7 +3,7 @@ package io.cairn.compare.client;
 import java.util.Locale;
 
 /**
- * The results of a client in the window of one measurement.
+ * A client's results in one measurement window, the time after the warm-up.
  *
  * @param operations number of operations answered in the window
  * @param p50Micros median latency in microseconds
@@ -24,7 +24,7 @@ public record Measured(
   }
 
   /**
-   * Reads the results from a client's line.
+   * Reads the results from a line that the client process printed.
    *
    * @throws IllegalArgumentException if the line has another form
    */

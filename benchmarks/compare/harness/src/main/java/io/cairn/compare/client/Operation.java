@@ -2,7 +2,7 @@ package io.cairn.compare.client;
 
 import java.util.Arrays;
 
-/** The kinds of operations. Each target chooses its store's closest match. */
+/** The kinds of operations. Each {@link Target} maps them to its store's closest equivalents. */
 public enum Operation {
   /**
    * Returns when the value is on the disks of all nodes, or of a majority if the store offers no
@@ -26,7 +26,7 @@ public enum Operation {
    * store has them in different shards.
    */
   TRANSFER,
-  /** Adds 1 to a number, as safe as a STRONG_PUT. */
+  /** Adds 1 to a number, as durably as a STRONG_PUT. */
   INCREMENT,
   /** A STRONG_PUT that ends when a watch of all keys has reported it to the same client. */
   WATCHED_PUT,

@@ -43,7 +43,7 @@ public final class Child {
   }
 
   /**
-   * Makes an exception with the end of the process's log.
+   * Returns an exception whose message includes the last lines of the process's log.
    *
    * @param happened what went wrong
    */

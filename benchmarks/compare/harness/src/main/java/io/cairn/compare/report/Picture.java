@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Draws a section as bar charts: the rates of all contenders for each work, and below them their
- * CPU time. Each group of bars has its own scale, because 1 and 256 operations in flight would not
+ * Draws a {@link Section} as bar charts: each contender's throughput at each load size, and below
+ * that its CPU time. Each group of bars has its own scale, because 1 and 256 operations in flight
+ * would not
  * fit on one scale. Each bar shows its value, and a thin line from the lowest to the highest result
  * of the rounds.
  */
@@ -95,7 +96,7 @@ public final class Picture {
     svg.text(middle, top - 4, "middle", 10, number(value.median()));
   }
 
-  /** The largest value of a group. Always above 0, because the caller divides by it. */
+  /** The largest value in a group of bars. Always above 0, because the caller divides by it. */
   private double largest(Work work, ToDoubleFunction<Sample> figure) {
     return section.contenders().stream()
         .flatMap(one -> samples.statistics(section, one, work, figure).stream())

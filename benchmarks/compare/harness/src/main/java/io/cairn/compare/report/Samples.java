@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
-/** All samples, accessible by section, contender and work. */
+/** All samples, accessible by {@link Section}, {@link Contender} and {@link Work}. */
 public final class Samples {
   private final List<Sample> all;
 
@@ -20,7 +20,7 @@ public final class Samples {
     this.all = List.copyOf(all);
   }
 
-  /** The samples of one contender at one work, by round. */
+  /** Returns the samples of one {@link Contender} at one load size, keyed by round. */
   private Map<Integer, Sample> of(Section section, Contender contender, Work work) {
     Map<Integer, Sample> found = new TreeMap<>();
     for (Sample sample : all) {
@@ -44,7 +44,10 @@ public final class Samples {
     return values.isEmpty() ? Optional.empty() : Optional.of(Statistics.of(values));
   }
 
-  /** The subject's rate divided by the peer's in the same round; empty if no round has both. */
+  /**
+   * Returns statistics of {@code subject}'s throughput divided by {@code peer}'s in the same round;
+   * empty if no round measured both.
+   */
   Optional<Statistics> ratio(Section section, Contender subject, Contender peer, Work work) {
     Map<Integer, Sample> peers = of(section, peer, work);
     List<Double> ratios = new ArrayList<>();

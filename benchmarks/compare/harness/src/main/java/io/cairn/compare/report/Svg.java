@@ -29,7 +29,7 @@ final class Svg {
   }
 
   /**
-   * Writes a text on a line.
+   * Draws one line of text, with its baseline at y.
    *
    * @param anchor start, middle or end: the part of the text at x
    */

@@ -18,7 +18,7 @@ public final class Tables {
   private final Samples samples;
   private final List<Work> works;
 
-  /** Creates tables with a column for each work. */
+  /** Creates tables with a column for each load size ({@link Work}). */
   public Tables(Samples samples, List<Work> works) {
     this.samples = samples;
     this.works = works;

@@ -42,7 +42,8 @@ public record RedisStore(Installation installation) implements Store {
       lines.add("appendonly yes");
       lines.add("appendfsync always");
       lines.add("save \"\"");
-      // The time that the master waits for further replicas before it sends its data. Not measured.
+      // The time that the master waits for further replicas before it sends its data. That wait is
+      // not part of any measurement.
       lines.add("repl-diskless-sync-delay 0");
       if (i > 0) {
         lines.add("replicaof " + Ports.HOST + " " + ports.get(0));

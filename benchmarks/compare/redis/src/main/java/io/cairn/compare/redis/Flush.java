@@ -17,7 +17,7 @@ final class Flush {
     this.send = send;
   }
 
-  /** Sends soon, on the connection's thread. */
+  /** Schedules a flush on the connection's thread, unless one is already scheduled. */
   void soon() {
     if (planned.compareAndSet(false, true)) {
       loop.execute(

@@ -21,8 +21,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redis on one connection to the master. Flushes by hand, as Lettuce advises for many commands: the
- * commands that one batch of answers has started go out in one write. With replicas, a strong put
+ * Redis on one connection to the master. Flushes by hand, as Lettuce advises for many commands: all
+ * commands started while handling one batch of answers go out in one write. With replicas, a strong
+ * put
  * is part of a batch of SETs that ends with WAIT.
  */
 public final class RedisTarget implements Target {

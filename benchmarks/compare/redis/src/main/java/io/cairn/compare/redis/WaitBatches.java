@@ -32,7 +32,7 @@ final class WaitBatches<T> implements Call {
   private final Command<T> command;
   private final Predicate<@Nullable T> asExpected;
 
-  /** The puts of the next batch. Guarded by this, as is the next field. */
+  /** The puts of the next batch. This field and {@link #busy} are guarded by {@code this}. */
   private List<Put> gathering = new ArrayList<>();
 
   /** True while a batch is under way or about to be sent. */

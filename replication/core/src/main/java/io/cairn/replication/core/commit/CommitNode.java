@@ -8,8 +8,8 @@ import io.cairn.replication.core.transaction.TransactionId;
 import java.util.function.Consumer;
 
 /**
- * The view that {@link Coordinator} and {@link Participant} have of a node and its replica of one
- * shard. No method blocks. All callbacks run on the thread that calls those two classes.
+ * A node and its replica of one shard, as {@link Coordinator} and {@link Participant} see them. No
+ * method blocks. All callbacks run on the thread that calls those two classes.
  */
 public interface CommitNode {
   ReplicaStatus status();
@@ -26,8 +26,8 @@ public interface CommitNode {
   void end(int shard, TransactionId id, boolean commit, Runnable done);
 
   /**
-   * Asks the leader of the deciding shard for {@link Coordinator#outcome}. The message or its
-   * answer may get lost.
+   * Asks the leader of the shard that coordinates the transaction for its {@link
+   * Coordinator#outcome}. The message or its answer may get lost.
    */
   void ask(TransactionId id, Consumer<Outcome> answer);
 }

@@ -15,7 +15,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Commits transactions over several shards, on the node that leads the deciding shard.
+ * Commits transactions over several shards, with two-phase commit. Runs on the leader of the
+ * deciding shard, which is the shard that logs the commit decision.
  *
  * <ol>
  *   <li>Each other shard prepares its part: it checks the conditions, locks the keys and logs the
@@ -32,13 +33,13 @@ import java.util.TreeSet;
  */
 public final class Coordinator {
 
-  /** The answer of a shard that was asked to prepare its part. */
+  /** The answer of a shard that was asked to prepare its part of a transaction. */
   public enum Vote {
     /** The part is committed in the shard's log, and its keys are locked. */
     PREPARED,
     /** A condition is definitely not met. */
     NOT_MET,
-    /** Somebody else has locked a key, or the shard does not serve. */
+    /** Someone else has locked a key, or the shard is not serving requests. */
     REFUSED
   }
 
@@ -64,7 +65,10 @@ public final class Coordinator {
      */
     void decide(TransactionId id, boolean met);
 
-    /** Nothing was written, because a shard has refused or does not answer. */
+    /**
+     * Called when the transaction is abandoned with nothing written, because a shard refused or did
+     * not answer.
+     */
     void onGivenUp();
   }
 
@@ -89,7 +93,7 @@ public final class Coordinator {
     }
   }
 
-  /** A decision that not all shards have heard. */
+  /** A commit decision that some shards have not acknowledged yet. */
   private static final class Ending {
     final Set<Integer> shards;
     int ticks;
@@ -131,9 +135,9 @@ public final class Coordinator {
   }
 
   /**
-   * Returns the epoch that this node leads. Another thread changes the status: first the epoch,
-   * then the role. So this also checks that the log has a record of that epoch, which a former
-   * leader lacks.
+   * Returns the epoch in which this node leads, or {@link #NONE}. Another thread updates the
+   * status's epoch before its role, so a former leader can briefly seem to lead the new epoch. To
+   * rule that out, the log must also have a record of that epoch.
    */
   private long ledEpochOrNone() {
     ReplicaStatus status = node.status();
@@ -177,7 +181,8 @@ public final class Coordinator {
   }
 
   /**
-   * Aborts the parts that are prepared. Parts that prepare later are aborted when they vote or ask.
+   * Aborts the transaction in the shards that have prepared it. A shard that prepares it later is
+   * told to abort when it votes or asks for the outcome.
    */
   private void abortPrepared(Run run) {
     for (int other : run.transaction.others().keySet()) {

@@ -1,6 +1,6 @@
 package io.cairn.replication.core.commit;
 
-/** The outcome of a transaction over several shards, as the deciding shard knows it. */
+/** The outcome of a transaction over several shards, as its {@link Coordinator} knows it. */
 public enum Outcome {
   COMMITTED,
   ABORTED,

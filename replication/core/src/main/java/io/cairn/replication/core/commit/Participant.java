@@ -20,7 +20,7 @@ import java.util.TreeMap;
 public final class Participant {
   private final CommitNode node;
 
-  /** The number of ticks that each prepared part has waited for its decision. */
+  /** How many ticks each prepared transaction has waited for the decision to commit or abort. */
   private final Map<TransactionId, Integer> waiting = new TreeMap<>();
 
   public Participant(CommitNode node) {
@@ -28,7 +28,8 @@ public final class Participant {
   }
 
   /**
-   * Commits or aborts a part. Does nothing if the part has already ended.
+   * Commits or aborts this shard's part of a transaction. Does nothing if the part has already
+   * ended.
    *
    * @param done runs once the operation that ends the part is committed; never runs if this node
    *     cannot end the part now

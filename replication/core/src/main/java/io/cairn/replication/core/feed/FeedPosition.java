@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a feed in one shard. It means the same on every replica, because all of them have
- * the same committed log.
+ * The position of a change feed in one shard. It means the same on every replica, because all of
+ * them have the same committed log.
  *
  * @param epoch the epoch of the record before the offset; 0 at the start of the log
- * @param offset the feed has every change below it
+ * @param offset the feed has sent every change below this offset
  * @param copyFrom null if the feed has nothing left to copy. Otherwise the feed is still copying
  *     the store, and has copied the keys below this key.
  * @param isBehindDivision true if the shard was divided at the offset, and the feed has a separate
@@ -24,7 +24,7 @@ public record FeedPosition(
     this(epoch, offset, copyFrom, false);
   }
 
-  /** Returns this position, but after the division that happened at its offset. */
+  /** Returns a copy of this position, marked as past the shard division at its offset. */
   public FeedPosition behindDivision() {
     return new FeedPosition(epoch, offset, copyFrom, true);
   }
@@ -40,7 +40,8 @@ public record FeedPosition(
       return Obstacle.TRIMMED;
     }
     if (offset > highWatermark) {
-      // Epochs never fall along the log. If a newer epoch is committed below the offset, the feed's
+      // Epochs never decrease in the log. If a newer epoch is committed below the offset, the
+      // feed's
       // last change was replaced. Uncommitted records prove nothing.
       boolean replaced = EpochHistory.epochBefore(history, highWatermark) > epoch;
       return replaced ? Obstacle.DIVERGED : Obstacle.AHEAD;
@@ -62,8 +63,8 @@ public record FeedPosition(
      */
     DIVIDED,
     /**
-     * A shard with keys of the feed was merged into this one at this position. The feed must first
-     * finish the log of that shard, and then continues here.
+     * Another shard that held some of the feed's keys was merged into this shard at this position.
+     * The feed must first finish the log of that shard, and then continues here.
      */
     MERGED
   }

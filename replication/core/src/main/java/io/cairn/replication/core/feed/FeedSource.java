@@ -6,8 +6,8 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * A replica as its feeds see it. If a snapshot replaces the replica, a new source replaces this
- * object. Any thread.
+ * A replica's log and store, as change feeds read them. If a snapshot replaces the replica, a new
+ * source replaces this object. Thread-safe.
  */
 public interface FeedSource {
 
@@ -23,7 +23,7 @@ public interface FeedSource {
   /** Opens a snapshot of the store, limited to a key range. The range must not be empty. */
   Copy copy(KeySelection.Range range);
 
-  /** Entries of a snapshot of the store, in key order. For one thread. */
+  /** Entries of a snapshot of the store, in key order. Not thread-safe. */
   interface Copy extends AutoCloseable {
 
     /** Returns the end offset of the operations that the snapshot contains. */
@@ -32,7 +32,7 @@ public interface FeedSource {
     /** Steps to the next entry; false at the end. */
     boolean next();
 
-    /** The key of the entry. Nobody changes the array. */
+    /** Returns the current entry's key. The array is never modified. */
     byte[] key();
 
     @Override

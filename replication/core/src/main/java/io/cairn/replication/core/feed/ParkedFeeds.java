@@ -14,9 +14,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The feeds of one shard. Feeds that have caught up are parked. Each new record is then read once
- * for all of them, and wakes only the feeds whose keys it changes. The positions of the other feeds
- * advance past the record. So a thousand unaffected feeds cost only one lookup for each write.
+ * The change feeds of one shard. A feed that has caught up is parked: it stops reading the log
+ * itself. Each new record is then read once for all of them, and wakes only the feeds whose keys it
+ * changes. The positions of the other feeds advance past the record. So a thousand unaffected feeds
+ * cost only one lookup for each write.
  *
  * <p>While a feed is parked, nobody else may use it. The caller's lock protects this object and all
  * parked feeds.
@@ -28,15 +29,15 @@ public final class ParkedFeeds {
   /** The feeds of single keys, by key. */
   private final TreeMap<Key, List<ShardFeed>> byKey = new TreeMap<>();
 
-  /** The feeds of ranges, by the longest prefix that all keys of the range have. */
+  /** The feeds that watch a key range, indexed by the range's longest common prefix. */
   private final TreeMap<Key, List<ShardFeed>> byPrefix = new TreeMap<>();
 
-  /** How many different prefixes there are of each length. */
+  /** The number of prefixes in {@link #byPrefix}, by prefix length. */
   private final TreeMap<Integer, Integer> prefixLengths = new TreeMap<>();
 
   private int parked;
 
-  // The log was compared with the parked feeds up to this epoch and offset
+  // Records up to this epoch and offset have been matched against the parked feeds' keys
   private long epoch;
   private long offset;
 
@@ -80,7 +81,7 @@ public final class ParkedFeeds {
     }
   }
 
-  /** Returns true if no feed is left under the key. */
+  /** Removes the feed from the map. Returns true if no feed is left under the key. */
   private static boolean removeFrom(Map<Key, List<ShardFeed>> map, Key key, ShardFeed feed) {
     List<ShardFeed> feeds = Invariant.checkPresent(map.get(key), "a feed is where it was added");
     feeds.remove(feed);
@@ -119,7 +120,7 @@ public final class ParkedFeeds {
    * Parks a feed that has caught up.
    *
    * @param woken receives the feeds that are unparked because their replica was replaced
-   * @return false if there is more for the feed already: it must advance again
+   * @return false if newer records have arrived, so the feed must advance again
    */
   public boolean park(ShardFeed feed, Consumer<ShardFeed> woken) {
     FeedSource its = Invariant.checkPresent(feed.sourceOrNull(), "a feed that is parked has read");
@@ -139,7 +140,7 @@ public final class ParkedFeeds {
     return true;
   }
 
-  /** Returns the position after all changes that the feed has got or skipped. */
+  /** Returns the position after all changes that the feed has sent or skipped. */
   public FeedPosition position(ShardFeed feed) {
     if (feed.parked) {
       feed.skipTo(epoch, offset);

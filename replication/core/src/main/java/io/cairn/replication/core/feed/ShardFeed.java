@@ -12,16 +12,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one subscription the committed changes of its keys in one shard, each once, in the order of
- * the log. It reads them from the log, so a slow subscriber costs nothing.
+ * Sends one shard's committed changes to one subscription. Each change of a subscribed key is sent
+ * once, in log order. The feed reads them from the log, so a slow subscriber costs nothing.
  *
  * <p>A feed can begin with the entries of the store. It copies them in slices, in key order. Each
  * slice comes from a snapshot of its own. Before each slice, the feed sends the changes since the
  * previous slice, for the keys that it has already copied. So one position is enough, and no
  * snapshot stays open.
  *
- * <p>Checks F1: it sends nothing that is not committed. Checks F2: its position covers exactly what
- * it has sent, after each call and also after an exception. One thread at a time.
+ * <p>Checks invariant F1: it sends only committed changes. Checks invariant F2: its position covers
+ * exactly what it has sent, after each call and also after an exception. One thread at a time.
  */
 public final class ShardFeed {
 
@@ -86,7 +86,7 @@ public final class ShardFeed {
 
   /**
    * @param wanted all keys of the subscription
-   * @param keys those of them that the shard has at the position
+   * @param keys the subset of {@code wanted} that the shard owns at {@code position}
    */
   public ShardFeed(KeySelection wanted, KeySelection keys, FeedPosition position) {
     this.wanted = wanted;
@@ -97,7 +97,7 @@ public final class ShardFeed {
     isBehindDivision = position.isBehindDivision();
   }
 
-  /** Returns the position of a feed that gets what is committed from now on. */
+  /** Returns the start position for a feed that sends only changes committed from now on. */
   public static FeedPosition now(FeedSource source) {
     long highWatermark = source.highWatermark();
     return new FeedPosition(
@@ -145,7 +145,7 @@ public final class ShardFeed {
   }
 
   /**
-   * Sends what comes next, until the sink is full or there is no more.
+   * Sends the next changes or store entries, until the sink is full or none are left.
    *
    * @throws RuntimeException if the log or the store throws it. The position covers whatever the
    *     sink received before the exception.
@@ -172,7 +172,7 @@ public final class ShardFeed {
     }
   }
 
-  /** Releases the log's file and record. The next call opens them again. */
+  /** Closes the log reader and drops the current record. The next {@link #advance} reopens it. */
   public void release() {
     record = null;
     isAtOperation = false;
@@ -183,7 +183,7 @@ public final class ShardFeed {
     }
   }
 
-  /** True if it holds a file or a record of the log. */
+  /** True if this feed has a log reader open. */
   public boolean isReading() {
     return reader != null;
   }

@@ -51,7 +51,7 @@ public final class EpochHistory {
     return epochBefore(entries, offset);
   }
 
-  /** A record of this epoch was appended at this offset. */
+  /** Notes that a record of this epoch was appended at this offset. */
   public void append(long epoch, long offset) {
     Invariant.check(
         epoch >= lastEpoch(), "I7: epochs never fall along the log; new, last", epoch, lastEpoch());

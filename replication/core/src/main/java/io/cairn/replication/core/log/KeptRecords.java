@@ -4,8 +4,8 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
 
 /**
- * The records that the log keeps for the retry window, which is rebuilt from them after a restart.
- * Their total size is limited.
+ * Tracks the records that the log must keep, so that the {@link RetryWindow} can be rebuilt after a
+ * restart. Their total size is limited.
  */
 public final class KeptRecords {
   private final long maxBytes;
@@ -21,7 +21,7 @@ public final class KeptRecords {
     startOffset = offset;
   }
 
-  /** Moves the start; only before the first record. */
+  /** Sets {@link #startOffset()}. Allowed only while no record is kept. */
   public void restartAt(long offset) {
     Invariant.check(lengths.size() == 0, "records are kept already; how many", lengths.size());
     startOffset = offset;
@@ -50,7 +50,7 @@ public final class KeptRecords {
     startOffset = Math.min(startOffset, endOffset);
   }
 
-  /** Returns the offset below which the retry window needs nothing of the log. */
+  /** Returns the first log offset that must be kept to rebuild the {@link RetryWindow}. */
   public long startOffset() {
     return startOffset;
   }

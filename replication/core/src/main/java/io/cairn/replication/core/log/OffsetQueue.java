@@ -39,7 +39,7 @@ public final class OffsetQueue<T> {
     size++;
   }
 
-  /** True if the first item exists and its offset is below the end. */
+  /** True if the first item exists and its offset is below {@code end}. */
   public boolean hasBelow(long end) {
     return size > 0 && offsets[head] < end;
   }
@@ -58,7 +58,7 @@ public final class OffsetQueue<T> {
     return item;
   }
 
-  /** Removes and returns the last item if its offset is not below the end, else returns null. */
+  /** Removes and returns the last item if its offset is at least {@code end}, else returns null. */
   @SuppressWarnings("unchecked") // only add() fills the items
   public @Nullable T removeLastFrom(long end) {
     int last = head + size - 1 & offsets.length - 1;

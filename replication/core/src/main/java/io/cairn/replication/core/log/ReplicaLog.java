@@ -25,8 +25,8 @@ public interface ReplicaLog extends AutoCloseable {
   long endOffset();
 
   /**
-   * Returns the offset after the last operation that is on disk. In a log that was just opened, all
-   * is on disk.
+   * Returns the offset after the last operation that is on disk. Right after the log is opened, all
+   * its operations are on disk.
    */
   long durableEndOffset();
 
@@ -97,7 +97,7 @@ public interface ReplicaLog extends AutoCloseable {
    */
   void reset(long startOffset, int previousCrc, long previousEpoch);
 
-  /** Allows the log to delete what is below this offset. It may keep it for longer. */
+  /** Allows the log to delete the records below this offset. The log may keep them longer. */
   void trim(long beforeOffset);
 
   /**

@@ -22,25 +22,31 @@ public final class RetryWindow {
   private static final long FREE = -1;
 
   /**
-   * The number of low bits of a sequence that select a slot within a cache line. Writes that differ
-   * only in these bits share a cache line of the table.
+   * The number of low bits of a write's sequence number that select a slot within a cache line.
+   * Writes that differ only in these bits share a cache line of the table.
    */
   private static final int STRETCH_BITS = 3;
 
-  /** The ring begins with this size, so that a shard with few writes takes little memory. */
+  /**
+   * The initial size of the ring buffer of write ids. It is small, so that a shard with few writes
+   * takes little memory.
+   */
   private static final int FIRST_SIZE = 1_024;
 
   private static final int GROWTH = 4;
 
   private final int capacity;
 
-  /** The size of the ring, at most the capacity. */
+  /** The current size of the ring buffer of write ids. It grows up to the window's capacity. */
   private int size;
 
   private long[] clientIds;
   private long[] sequences;
 
-  /** The upper half of a slot is the hash, the lower half the position in the ring. */
+  /**
+   * The hash table. A slot's upper 32 bits hold a write id's hash, and the lower 32 bits its
+   * position in the ring buffer.
+   */
   private long[] table;
 
   private int startPosition;
@@ -115,15 +121,14 @@ public final class RetryWindow {
   }
 
   /**
-   * Adds a write that never happens, because its condition was not met. {@link #find} does not
-   * return it: the entry has the complement of the client id. Ids are random, so no client has that
-   * id.
+   * Adds a write that was rejected because its condition was not met. {@link #find} does not return
+   * it: the entry has the complement of the client id. Ids are random, so no client has that id.
    */
   public void addNotMet(long clientId, long sequence) {
     add(~clientId, sequence);
   }
 
-  /** Returns the offset at which it was decided that a write never happens, or -1. */
+  /** Returns the offset at which this write was rejected for an unmet condition, or -1. */
   public long findNotMet(long clientId, long sequence) {
     return find(~clientId, sequence);
   }
@@ -218,7 +223,8 @@ public final class RetryWindow {
   }
 
   /**
-   * Returns the position in the ring. The offset may be {@link #endOffset} if the ring is not full.
+   * Returns an offset's index in the ring buffer. The offset may be {@link #endOffset} if the ring
+   * is not full.
    */
   private int position(long offset) {
     long position = startPosition + (offset - startOffset);

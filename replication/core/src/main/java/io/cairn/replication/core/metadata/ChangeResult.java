@@ -50,7 +50,7 @@ public sealed interface ChangeResult {
     NO_CHANGE_PENDING,
     /** Fewer in-sync replicas would remain than a STRONG write needs. */
     TOO_FEW_IN_SYNC,
-    /** A leader was to be forced although another replica can lead without loss. */
+    /** The change would force a leader, although another replica can lead without losing data. */
     NEEDLESS_DATA_LOSS,
     /** The node is running, or still holds a shard. */
     NODE_IN_USE,

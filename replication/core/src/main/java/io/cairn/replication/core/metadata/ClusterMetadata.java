@@ -129,7 +129,7 @@ public record ClusterMetadata(
     return Math.max(former.numbers(), shards.isEmpty() ? 0 : shards.lastKey() + 1);
   }
 
-  /** True if there was such a shard, and a neighbour has its keys now. */
+  /** True if this shard once existed and was merged into a neighbour. */
   public boolean isMerged(int shard) {
     return shard >= 0 && shard < former.numbers() && !shards.containsKey(shard);
   }
@@ -152,8 +152,9 @@ public record ClusterMetadata(
   }
 
   /**
-   * True if a shard can still be merged by this plan. Both shards have the leaders of the plan, and
-   * the keys would have as many copies as a STRONG write needs (I15).
+   * True if this merge plan is still valid: both shards have leaders in the plan's epochs, this
+   * shard has no pending replica change, and the keys would have as many copies as a STRONG write
+   * needs (I15).
    */
   boolean canMerge(ShardMetadata shard, ShardKeys.MergePlan plan) {
     ShardMetadata heir = heirOrNull(plan);
@@ -173,7 +174,7 @@ public record ClusterMetadata(
   }
 
   /**
-   * Returns the keys that a shard had at a place in its log.
+   * Returns the keys that a shard owned at this offset of its log.
    *
    * @param epoch the epoch of the record before the offset
    * @param isBehindDivision true for the keys after a division at exactly this offset, false for
@@ -204,7 +205,7 @@ public record ClusterMetadata(
   }
 
   /**
-   * A shard got keys, or gave some away.
+   * A change of a shard's key range: it gained keys, or gave some away.
    *
    * @param time sort key that orders the changes of a shard, derived from the epoch
    */
@@ -330,7 +331,7 @@ public record ClusterMetadata(
    * shards. That requires that no keys have moved between shards, and that this replica is neither
    * added nor removed.
    *
-   * @param told the version that all replicas of the node have got
+   * @param told the version that all the node's replicas have received
    * @param adopting the version for which the node opens or deletes shards
    */
   public boolean isUntouched(
@@ -385,9 +386,9 @@ public record ClusterMetadata(
   }
 
   /**
-   * Changes the plans of a shard. If that cancels a merge, the neighbour starts a new epoch, whose
-   * first record drops the copied keys. So the neighbour receives at most one copy of a shard in
-   * each epoch.
+   * Changes a shard's planned division or merge. If that cancels a merge, the neighbour starts a
+   * new epoch, whose first record drops the copied keys. So the neighbour receives at most one copy
+   * of a shard in each epoch.
    */
   ClusterMetadata withPlans(ShardMetadata shard, ShardKeys keys) {
     ClusterMetadata changed = withShard(shard.withKeys(keys));
@@ -444,7 +445,10 @@ public record ClusterMetadata(
     return node != null && node.alive() && node.holds(member);
   }
 
-  /** True if a leader has seen that every in-sync replica has all that is committed. */
+  /**
+   * True if a leader has verified, since each in-sync replica last restarted, that it has all
+   * committed records.
+   */
   public boolean isChecked(ShardMetadata shard) {
     return shard.isr().stream().allMatch(member -> isChecked(shard, member));
   }

@@ -42,7 +42,9 @@ public enum ClusterSetting {
     }
   },
 
-  /** How many nodes hold each shard; 0 for 3 or more. */
+  /**
+   * How many nodes hold each shard; 0 means 3, and keeps further replicas that an operator adds.
+   */
   REPLICATION_FACTOR(4, "replication-factor", Unit.COUNT, 100) {
     @Override
     public String sentence(int value) {
@@ -72,7 +74,7 @@ public enum ClusterSetting {
     }
   },
 
-  /** A shard with more data is divided; 0 for 8 GiB. */
+  /** The size above which a shard is divided; 0 for 8 GiB. */
   SPLIT_SIZE(7, "split-size", Unit.MEBIBYTES, 1 << 20) {
     @Override
     public String sentence(int value) {
@@ -92,7 +94,7 @@ public enum ClusterSetting {
     }
   };
 
-  /** The unit of a value, in which people write and read it. */
+  /** The unit in which operators enter and read a setting's value. */
   public enum Unit {
     COUNT,
     MILLIS,

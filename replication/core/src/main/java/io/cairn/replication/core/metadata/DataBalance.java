@@ -20,7 +20,8 @@ final class DataBalance {
   /**
    * Returns the best move, or null if no move is worthwhile.
    *
-   * @param maxFill the share of its disk that the receiver may have filled afterwards
+   * @param maxFill the largest fraction of the receiving node's disk that may be full after the
+   *     move
    */
   @Nullable Move bestMoveOrNull(List<ShardMetadata> movable, double maxFill) {
     List<Integer> emptiestFirst = new ArrayList<>(metadata.nodes().keySet());

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * ignored.
  *
  * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
- * hints that it receives. Time is in ticks, and passes only while this node is the controller. Not
- * thread-safe.
+ * hints (reports of a suspected failure) that it receives. Time is in ticks, and passes only while
+ * this node is the controller. Not thread-safe.
  */
 public final class FailureDetector {
   /** How long to wait for in-sync replicas that are down, in multiples of the failure timeout. */
@@ -36,10 +36,12 @@ public final class FailureDetector {
   private int patience = 1;
   private final SortedMap<Integer, WatchedProcess> processes = new TreeMap<>();
 
-  /** The tick at which another leader was last proposed, by shard. */
+  /** For each shard, the tick at which a change of leader was last proposed. */
   private final SortedMap<Integer, Long> leaderProposedAt = new TreeMap<>();
 
-  /** The tick since which a shard has no leader although an in-sync replica runs, by shard. */
+  /**
+   * For each shard that has no leader although an in-sync replica runs, the tick when that began.
+   */
   private final SortedMap<Integer, Long> leaderlessSince = new TreeMap<>();
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
@@ -64,8 +66,8 @@ public final class FailureDetector {
   }
 
   /**
-   * This node became the controller. The timeouts of all processes restart. Earlier hints remain,
-   * and count from now, because their processes have been silent since.
+   * This node became the controller. The timeouts of all processes restart. Earlier failure reports
+   * ({@link #onHint}) remain, and count from now, because their processes have been silent since.
    */
   public void onController(ClusterMetadata newest) {
     onMetadata(newest);
@@ -283,10 +285,12 @@ public final class FailureDetector {
     private NodeMetadata node;
     private long heardAt;
 
-    /** The number of ticks since the last heartbeat in which another message arrived. */
+    /**
+     * Counts the ticks in which a message other than a heartbeat arrived. A heartbeat resets it.
+     */
     private int signsOfLife;
 
-    /** The nodes that gave a hint since the last heartbeat. */
+    /** The nodes that have reported this process as possibly failed since its last heartbeat. */
     private final SortedSet<Integer> reporters = new TreeSet<>();
 
     /** The tick of the first hint. */

@@ -23,8 +23,8 @@ public record FormerShards(int numbers, List<MergedShard> merged) {
   }
 
   /**
-   * Returns null if the shard was never merged, or was merged so long ago that its entry has been
-   * dropped.
+   * Returns the entry of a merged shard. Null if the shard was never merged, or was merged so long
+   * ago that its entry has been dropped.
    */
   public @Nullable MergedShard mergedOrNull(int shard) {
     return merged.stream().filter(each -> each.shard() == shard).findFirst().orElse(null);

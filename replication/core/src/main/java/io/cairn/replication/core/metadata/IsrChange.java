@@ -33,7 +33,8 @@ public sealed interface IsrChange extends MetadataChange {
   int shard();
 
   /**
-   * The leader names its in-sync replicas. This is a compare-and-set on epoch and version.
+   * The leader sets the list of its in-sync replicas. This is a compare-and-set on epoch and
+   * version.
    *
    * <p>No other change adds a replica to the ISR within an epoch: {@link
    * ReplicaChange.RemoveReplica} only takes one out, and {@link ForceLeader} begins another epoch.
@@ -43,7 +44,7 @@ public sealed interface IsrChange extends MetadataChange {
    * removed. The change is refused if the replaced replica is in sync, and too few in-sync replicas
    * for a STRONG write would remain.
    *
-   * <p>Naming the same ISR again counts as a change. After it no earlier proposal can be accepted,
+   * <p>Setting the same ISR again counts as a change. After it no earlier proposal can be accepted,
    * so the leader need not count their members any longer. It also records that the leader has seen
    * the logs of members that have restarted.
    *
@@ -157,7 +158,7 @@ public sealed interface IsrChange extends MetadataChange {
    * Elects a leader for a shard without one, even if only a part of the in-sync replicas runs. The
    * controller proposes it when it has waited long enough for the others.
    *
-   * @param knownEnds the known ends of the logs, which decide between the replicas
+   * @param knownEnds the replicas' known log ends; the longest log is preferred
    */
   record Elect(int shard, long epoch, List<LogEnd> knownEnds) implements IsrChange {
 
@@ -188,8 +189,9 @@ public sealed interface IsrChange extends MetadataChange {
   }
 
   /**
-   * The leader's log lacks something that was committed, because its disk went back in time. An
-   * in-sync replica has revealed this. The leader leaves the ISR, and another replica leads.
+   * The leader's log lacks something that was committed, because its disk was reverted to an older
+   * state. An in-sync replica has revealed this. The leader leaves the ISR, and another replica
+   * leads.
    */
   record Resign(int shard, int leader, long epoch) implements IsrChange {
     @Override

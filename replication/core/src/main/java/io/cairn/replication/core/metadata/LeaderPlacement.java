@@ -44,7 +44,10 @@ final class LeaderPlacement {
     this.obstacles = obstacles;
   }
 
-  /** Transfers the leadership to the in-sync replica whose node is least busy as a leader. */
+  /**
+   * Transfers the leadership to the in-sync replica whose node has the least load from the shards
+   * it leads.
+   */
   void handOver(ShardMetadata shard) {
     if (changes.size() >= MAX_TRANSFERS) {
       return;
@@ -98,8 +101,8 @@ final class LeaderPlacement {
   }
 
   /**
-   * Returns the in-sync replica that is least busy as a leader; null if moving this load there
-   * gains too little.
+   * Returns the node, among the shard's in-sync replicas, with the least load from the shards it
+   * leads. Null if moving this shard's load there gains too little.
    */
   private @Nullable Integer relieverOrNull(ShardMetadata shard, long load, Map<Integer, Long> led) {
     Long own = led.get(shard.leader());
@@ -152,7 +155,7 @@ final class LeaderPlacement {
     return Math.max(MIN_LOAD, facts.usage(shard).load());
   }
 
-  /** Returns the load of the shards that each living node leads. */
+  /** Returns, for each live node, the total load of the shards that it leads. */
   private Map<Integer, Long> ledLoad() {
     Map<Integer, Long> led = new TreeMap<>();
     metadata.nodes().values().stream()

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * when it starts, so a restart of the controller can only lengthen the wait.
  */
 public final class LevelRise {
-  /** In {@link #remainingTicks()}: the level does not rise automatically. */
+  /** Returned by {@link #remainingTicks()} if the feature level will not rise automatically. */
   public static final long NEVER = -1;
 
   private final long patienceTicks;

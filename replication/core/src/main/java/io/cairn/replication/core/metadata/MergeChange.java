@@ -23,9 +23,9 @@ public sealed interface MergeChange extends MetadataChange {
   }
 
   /**
-   * Asks the leader of a shard to copy its keys to a neighbour, and then to end the shard.
+   * Asks the leader of a shard to copy its keys to a neighbour, and then to propose {@link Merge}.
    *
-   * @param plan null to take back an earlier plan
+   * @param plan null to cancel an earlier plan
    */
   record PlanMerge(int shard, @Nullable MergePlan plan) implements MergeChange {
     @Override
@@ -65,8 +65,8 @@ public sealed interface MergeChange extends MetadataChange {
   }
 
   /**
-   * Ends a shard, as it was planned. The neighbour owns the shard's keys from the neighbour's next
-   * epoch on. This is a compare-and-set on epoch and version.
+   * Completes a planned merge by removing the shard. The neighbour owns the shard's keys from the
+   * neighbour's next epoch on. This is a compare-and-set on epoch and version.
    *
    * <p>The versions of a key are offsets, and must not fall. So the plan is cancelled instead if
    * this shard's log is now longer than the neighbour's was at planning time. The plan is also

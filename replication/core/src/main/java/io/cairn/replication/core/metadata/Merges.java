@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link Placement} that chooses a shard to be merged, and the neighbour for its keys.
  */
 final class Merges {
-  /** A shard counts as small up to the split size divided by this number. */
+  /** To be merged, a shard must be at most {@link Placement.Disk#splitBytes} divided by this. */
   private static final int SMALL = 16;
 
-  /** A merge must not fill a disk beyond this share. */
+  /** A merge must not fill a disk beyond this fraction of its size. */
   private static final double FULL = 0.95;
 
   private final ClusterMetadata metadata;
@@ -26,7 +26,7 @@ final class Merges {
     this.facts = facts;
   }
 
-  /** Returns the changes that take back the plans which can no longer succeed. */
+  /** Returns the changes that cancel the merge plans which can no longer succeed. */
   static List<PlanMerge> cancellations(ClusterMetadata metadata) {
     List<PlanMerge> changes = new ArrayList<>();
     for (ShardMetadata shard : metadata.shards().values()) {
@@ -39,9 +39,9 @@ final class Merges {
   }
 
   /**
-   * Returns the plan for the first unused shard that a neighbour can take, or null.
+   * Returns a plan to merge the first unused shard whose keys a neighbour can take, or null.
    *
-   * @param obstacles gets a sentence if merges wait only for replicas that are not in sync
+   * @param obstacles receives an explanation if only out-of-sync replicas prevent a merge
    */
   @Nullable PlanMerge nextOrNull(List<String> obstacles) {
     PlanMerge next = firstOrNull(Merges::isSettled);

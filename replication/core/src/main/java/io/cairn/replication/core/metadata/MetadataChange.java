@@ -14,7 +14,7 @@ public sealed interface MetadataChange
         ChangeSetting,
         FeatureLevel.Raise {
 
-  /** Called by {@link ClusterMetadata#apply} alone, which checks the result. */
+  /** Applies this change. Only {@link ClusterMetadata#apply} calls this, and checks the result. */
   ChangeResult applyTo(ClusterMetadata before);
 
   /** Calls the visitor's method for this kind of change. */

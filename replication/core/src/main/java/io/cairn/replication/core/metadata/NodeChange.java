@@ -58,7 +58,7 @@ public sealed interface NodeChange extends MetadataChange {
       endpoints = List.copyOf(endpoints);
     }
 
-    /** A process on an empty data directory, in no zone. */
+    /** Registers a process that has an empty data directory and no zone. */
     public Register(
         int nodeId,
         UUID storeId,
@@ -128,8 +128,8 @@ public sealed interface NodeChange extends MetadataChange {
     }
 
     /**
-     * True if the old process has another address. With the same address, it cannot still be
-     * running.
+     * True if the node's previous process has a different address. One with the same address cannot
+     * still be running.
      */
     private boolean runsElsewhere(NodeMetadata known) {
       return !known.peerAddress().equals(NodeMetadata.peerAddress(endpoints));
@@ -137,9 +137,9 @@ public sealed interface NodeChange extends MetadataChange {
   }
 
   /**
-   * A process may now lead and enter ISRs. It has recovered its logs and has the metadata, or it
-   * was wrongly considered failed. A shard without a leader gets one if {@linkplain
-   * ClusterMetadata#canElect enough of its in-sync replicas} run now.
+   * Marks a process as ready, so that it may lead and enter ISRs. It has recovered its logs and has
+   * the metadata, or it was wrongly considered failed. A shard without a leader gets one if
+   * {@linkplain ClusterMetadata#canElect enough of its in-sync replicas} run now.
    */
   record Ready(int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds)
       implements NodeChange {
@@ -168,11 +168,11 @@ public sealed interface NodeChange extends MetadataChange {
   }
 
   /**
-   * A process was silent for too long, or has announced its shutdown. This is a guess. If the
-   * process still runs it does no harm, because others lead in newer epochs. It stays in ISRs until
-   * their leaders take it out.
+   * Marks a process as failed, because it was silent for too long or announced its shutdown. This
+   * is a guess. If the process still runs it does no harm, because others lead in newer epochs. It
+   * stays in ISRs until their leaders take it out.
    *
-   * @param knownEnds the known ends of the other logs, which decide who leads instead
+   * @param knownEnds the other replicas' known log ends, used to choose the new leaders
    */
   record Failed(int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds)
       implements NodeChange {
@@ -195,7 +195,7 @@ public sealed interface NodeChange extends MetadataChange {
     }
   }
 
-  /** Forgets a node. It must not run or hold a shard. */
+  /** Removes a node from the metadata. The node must be stopped and must hold no shard. */
   record Remove(int nodeId) implements NodeChange {
     @Override
     public <R> R accept(Visitor<R> visitor) {
@@ -222,7 +222,7 @@ public sealed interface NodeChange extends MetadataChange {
     }
   }
 
-  /** Marks a node as leaving, or takes that back. The shards of a leaving node move elsewhere. */
+  /** Marks a node as leaving, or clears that mark. The shards of a leaving node move elsewhere. */
   record Leave(int nodeId, boolean leaving) implements NodeChange {
     @Override
     public <R> R accept(Visitor<R> visitor) {

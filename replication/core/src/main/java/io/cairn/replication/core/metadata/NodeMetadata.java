@@ -13,9 +13,9 @@ import java.util.UUID;
  * @param endpoints {@link #peerAddress} and {@link #clientAddress}, as far as they are known
  * @param alive true if it may be elected and enter an ISR. False from its registration until it is
  *     ready, and while it counts as failed.
- * @param registeredAtVersion the version of the cluster metadata that its registration made
+ * @param registeredAtVersion the cluster metadata version created by its registration
  * @param release the release that its newest process runs
- * @param place decides which shards it gets
+ * @param place its zone and whether it is leaving, which decide which shards it gets
  */
 public record NodeMetadata(
     int nodeId,
@@ -64,7 +64,7 @@ public record NodeMetadata(
     return endpoints.isEmpty() ? "" : endpoints.get(0);
   }
 
-  /** True if the node runs on the disk that the ISR names. */
+  /** True if this node's store id is the one recorded for this ISR member. */
   boolean holds(IsrMember member) {
     return nodeId == member.nodeId() && storeId.equals(member.storeId());
   }

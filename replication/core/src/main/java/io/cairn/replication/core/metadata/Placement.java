@@ -34,16 +34,19 @@ public final class Placement {
    */
   private static final int MAX_MOVES = 2;
 
-  /** A node gives replicas away if its disk is fuller than this share. */
+  /** A node gives replicas away if its disk is fuller than this fraction. */
   private static final double FULL = 0.85;
 
-  /** No node gets a replica that would fill its disk beyond this share. */
+  /** No node gets a replica that would fill its disk beyond this fraction. */
   private static final double TARGET_FULL = 0.80;
 
   /** Like {@link #TARGET_FULL}, for a replica that replaces a lost one. */
   private static final double REPAIR_FULL = 0.90;
 
-  /** A move is made only if the imbalance is more than this many times the moved amount. */
+  /**
+   * Data or leader load moves only if the imbalance between the two nodes exceeds the moved amount
+   * times this factor.
+   */
   static final double WORTH = 1.5;
 
   /**
@@ -101,14 +104,14 @@ public final class Placement {
   /**
    * The reports of the nodes, and the events that the controller has noticed.
    *
-   * @param disks by node
-   * @param shards by their numbers
+   * @param disks each node's disk, by node id
+   * @param shards each shard's size and load, by shard number
    * @param busy nodes that use most of their processors' time
    * @param full nodes that refuse puts. Their leaderships move away, and none moves there.
    * @param lost nodes that have been away for so long that they are replaced
    * @param repaired shards whose pending change replaces a lost node
-   * @param restless shards whose leader has changed a moment ago
-   * @param unused shards that nobody has used for long
+   * @param restless shards whose leader changed a moment ago
+   * @param unused shards that nobody has used for a long time
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -125,7 +128,7 @@ public final class Placement {
   }
 
   /**
-   * @param changes to propose now
+   * @param changes the metadata changes to propose now
    * @param obstacles why something cannot be done, a sentence each
    */
   public record Plan(List<MetadataChange> changes, List<String> obstacles) {}

@@ -3,14 +3,14 @@ package io.cairn.replication.core.metadata;
 import java.util.UUID;
 
 /**
- * Identifies a process of a node, which sends messages, acknowledges records and registers.
+ * Identifies one run of a node's process in its messages, acknowledgements and registration.
  *
  * @param incarnation a random number chosen when the process starts. So two processes on copies of
  *     one data directory differ.
  */
 public record ProcessId(int nodeId, UUID storeId, long incarnation) {
 
-  /** Returns the member of an ISR that this process can be. */
+  /** Returns this process's node id and store id, which identify it in an ISR. */
   public IsrMember member() {
     return new IsrMember(nodeId, storeId);
   }

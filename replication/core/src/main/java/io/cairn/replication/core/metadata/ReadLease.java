@@ -21,7 +21,7 @@ public record ReadLease(int millis, int longestMillis) {
   /** No lease is longer. */
   public static final int MAX_MILLIS = 10_000;
 
-  /** The speeds of two clocks may differ by at most 1 divided by this number. */
+  /** The tolerated clock drift: two clocks' speeds may differ by one part in this many. */
   private static final int CLOCK_PARTS = 8;
 
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -43,14 +43,14 @@ public record ReadLease(int millis, int longestMillis) {
   }
 
   /**
-   * Returns how long a new leader waits by its own clock, which may be faster than the old
-   * leader's.
+   * Returns how long a new leader waits for earlier leases to expire. Includes a margin, because
+   * its clock may run faster than the old leader's.
    */
   public long waitNanos() {
     return waitNanos(longestMillis);
   }
 
-  /** Returns the longest time that any leader waits. */
+  /** Returns {@link #waitNanos()} for the longest lease that can be configured. */
   public static long maxWaitNanos() {
     return waitNanos(MAX_MILLIS);
   }

@@ -8,12 +8,12 @@ import java.util.Set;
  *
  * <p>A data directory records the incarnations of all its starts, and the cluster knows the node's
  * newest incarnation. If the directory contains that incarnation, it has everything that the node
- * ever acknowledged. If not, the directory went back in time, or it is a copy and the original has
- * run since. Then it lacks some of what was acknowledged.
+ * ever acknowledged. If not, the directory was reverted to an older state, or it is a copy and the
+ * original has run since. Then it lacks some of what was acknowledged.
  */
 public final class Registration {
 
-  /** The result, and what the process has to do. */
+  /** The state of this process's registration, which determines what it must do next. */
   public enum Standing {
     /** Propose {@link NodeChange.Register}. */
     MAY_REGISTER,
@@ -49,7 +49,7 @@ public final class Registration {
   }
 
   /**
-   * @param metadata not older than in the last call
+   * @param metadata at least as new as the metadata of the previous call
    */
   public Standing onMetadata(ClusterMetadata metadata) {
     NodeMetadata known = metadata.nodes().get(self.nodeId());
@@ -66,7 +66,7 @@ public final class Registration {
     return isOlderThan(known) ? Standing.OLD_COPY : Standing.MAY_REGISTER;
   }
 
-  /** The cluster has refused {@link NodeChange.Register}. */
+  /** Decides what to do after the cluster has refused {@link NodeChange.Register}. */
   public Standing onRefused(ChangeResult.Refusal refusal) {
     return switch (refusal) {
       case STALE_VERSION -> Standing.MAY_REGISTER; // with newer metadata

@@ -22,13 +22,17 @@ public record Release(String version, int oldestLevel, int newestLevel) {
         newestLevel);
   }
 
-  /** True if it works at this level. A cluster without nodes has no level, and any will do. */
+  /**
+   * True if this release supports the feature level. Always true for {@link FeatureLevel#NONE}, the
+   * level of a cluster without nodes.
+   */
   public boolean knows(int level) {
     return level == FeatureLevel.NONE || (oldestLevel <= level && level <= newestLevel);
   }
 
   /**
-   * Returns why this release does not work at a level, and what to do. The sentence has no period.
+   * Returns why this release does not support a feature level, and what to do. The sentence has no
+   * period.
    */
   public String misfit(int level) {
     return "the cluster is at feature level "
@@ -48,7 +52,7 @@ public record Release(String version, int oldestLevel, int newestLevel) {
     return version.isEmpty() ? "this version of Cairn" : "Cairn " + version;
   }
 
-  /** For example "level 1" or "levels 1 to 2". */
+  /** Describes the supported feature levels, for example "level 1" or "levels 1 to 2". */
   public String levels() {
     return oldestLevel == newestLevel
         ? "level " + oldestLevel

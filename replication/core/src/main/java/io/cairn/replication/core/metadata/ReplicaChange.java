@@ -10,7 +10,7 @@ import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A change of the nodes that hold a shard. Only one at a time is possible for a shard. */
+/** Changes which nodes hold a shard. A shard can have only one such change at a time. */
 public sealed interface ReplicaChange extends MetadataChange {
 
   /** The part of {@link MetadataChange.Visitor} for these changes. */
@@ -40,7 +40,7 @@ public sealed interface ReplicaChange extends MetadataChange {
       replicas = List.copyOf(replicas);
     }
 
-    /** Creates the shard that has the first key. */
+    /** Creates the first shard, whose range starts at the empty key. */
     public CreateShard(int shard, List<Integer> replicas, long lastEpoch) {
       this(shard, Key.EMPTY, replicas, lastEpoch);
     }

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes as one plan of {@link Placement} sees them: their data, disks, zones and moves. */
+/** Each node's data, disk, zone and moves, as {@link Placement} sees them while making one plan. */
 final class ReplicaLayout {
   /** The minimum size assumed for a shard, in bytes, so that small shards are spread evenly. */
   private static final long MIN_WEIGHT = 64L << 20;
@@ -137,7 +137,7 @@ final class ReplicaLayout {
     return Math.max(MIN_WEIGHT, facts.usage(shard).bytes());
   }
 
-  /** Returns the share of a disk that the node's shards take. */
+  /** Returns the fraction of the node's disk that its shards occupy. */
   double share(int nodeId) {
     return weightOf(nodeId) / size(nodeId);
   }

@@ -36,7 +36,7 @@ public record ShardKeys(
    */
   public record Origin(int shard, long epoch, long endOffset, int crc) {
 
-    /** True if a log of the other shard ends here, all of it on disk. */
+    /** True if this log of the original shard ends exactly at this origin and is all on disk. */
     public boolean isEndOf(ReplicaLog log) {
       return log.durableEndOffset() == endOffset
           && log.endOffset() == endOffset
@@ -70,22 +70,22 @@ public record ShardKeys(
     return new ShardKeys(start, null, null, null, 0);
   }
 
-  /** Only for a shard that was divided from another one. */
+  /** Returns the {@link Origin}. Throws unless this shard was divided from another one. */
   public Origin originOrThrow() {
     return Invariant.checkPresent(origin, "the shard was divided from another one");
   }
 
-  /** Returns these keys with a planned division, which replaces any earlier plan. */
+  /** Returns a copy with a planned division, which replaces any earlier plan. */
   ShardKeys withSplitAt(@Nullable Key key) {
     return new ShardKeys(start, key, null, origin, mergedEpoch);
   }
 
-  /** Returns these keys with a planned merge, which replaces any earlier plan. */
+  /** Returns a copy with a planned merge, which replaces any earlier plan. */
   ShardKeys withMergePlan(@Nullable MergePlan plan) {
     return new ShardKeys(start, null, plan, origin, mergedEpoch);
   }
 
-  /** Returns these keys extended by those of a merged neighbour, from this epoch on. */
+  /** Returns a copy whose range includes the keys of a neighbour that was merged in this epoch. */
   ShardKeys withMerged(Key newStart, long epoch) {
     return new ShardKeys(newStart, splitAt, mergePlan, origin, epoch);
   }

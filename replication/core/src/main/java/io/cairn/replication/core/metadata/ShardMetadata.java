@@ -130,7 +130,10 @@ public record ShardMetadata(
         version + 1);
   }
 
-  /** Makes a node the leader and the only in-sync replica. What only others have is lost. */
+  /**
+   * Makes a node the leader and the only in-sync replica. Any log records that only other replicas
+   * have are lost.
+   */
   ShardMetadata forced(IsrMember newLeader) {
     return new ShardMetadata(
         shard,
@@ -222,7 +225,7 @@ public record ShardMetadata(
         version + 1);
   }
 
-  /** Sets the version, so that two steps count as one change. */
+  /** Returns a copy with this version, so that a change made in two steps counts as one. */
   ShardMetadata atVersion(long newVersion) {
     return new ShardMetadata(
         shard,

@@ -10,9 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A step of the division of a shard. First somebody {@linkplain PlanSplit plans} it. Then its
- * leader pauses writes until the log is fully committed, and {@linkplain Split divides} it.
- * docs/cluster-protocol.md has the rules.
+ * A step of the division of a shard. First the division is {@linkplain PlanSplit planned}. Then the
+ * shard's leader pauses writes until the log is fully committed, and {@linkplain Split divides} the
+ * shard. docs/cluster-protocol.md has the rules.
  */
 public sealed interface SplitChange extends MetadataChange {
 

@@ -8,7 +8,7 @@ import java.util.Locale;
  * bytes.
  */
 public final class Key implements Comparable<Key> {
-  /** Comes before all other keys. No entry has it. */
+  /** The empty key, which sorts before all others. No stored entry has this key. */
   public static final Key EMPTY = Key.of(new byte[0]);
 
   private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
@@ -23,7 +23,7 @@ public final class Key implements Comparable<Key> {
     this.length = length;
   }
 
-  /** Takes the whole array. The caller must not change it afterwards. */
+  /** Wraps the whole array without copying it. The caller must not change it afterwards. */
   public static Key of(byte[] bytes) {
     return new Key(bytes, 0, bytes.length);
   }

@@ -186,13 +186,13 @@ public final class KeySelection {
     return null;
   }
 
-  /** True if both may have a key in common. */
+  /** True if the two selections may have a key in common. */
   public boolean overlaps(KeySelection other) {
     return other.ranges.stream().anyMatch(range -> overlaps(range.start(), range.end()));
   }
 
   /**
-   * True if it has a key of the range [start, end).
+   * True if this selection contains a key of the range [start, end).
    *
    * @param end empty for no upper bound
    */

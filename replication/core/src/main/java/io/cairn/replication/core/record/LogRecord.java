@@ -31,8 +31,8 @@ public final class LogRecord {
   public static final int HEADER_BYTES = 44;
 
   /**
-   * The largest record that followers accept. Each leader has a smaller limit for its own records,
-   * which is a setting.
+   * The largest record that followers accept. Each leader has a smaller, configurable limit for its
+   * own records.
    */
   public static final int MAX_BYTES = 64 << 20;
 

@@ -48,7 +48,7 @@ public final class Operation {
   /** The bytes before the value of an IMPORT. */
   static final int IMPORT_HEAD_BYTES = 2 * Long.BYTES;
 
-  /** Stands for no client id. A retry of the write cannot be recognised. */
+  /** The client id of a write that has no id. A retry of such a write cannot be recognised. */
   public static final long NO_CLIENT = 0;
 
   /** The kinds of operations. */
@@ -79,9 +79,9 @@ public final class Operation {
      */
     KEEP_RANGE(8),
     /**
-     * Puts a key of a neighbour that is being merged into this shard, keeping its version and
-     * modification time. Only the store gets it. Nobody reads it before a {@link #KEEP_RANGE}
-     * includes the key.
+     * Puts a key of an adjacent shard that is being merged into this one, keeping the key's version
+     * and modification time. Only the store gets the key. Nobody reads it until a {@link
+     * #KEEP_RANGE} includes it.
      */
     IMPORT(9);
 
@@ -220,7 +220,7 @@ public final class Operation {
     return encode(Kind.SYSTEM_DELETE, entry, EMPTY, 0, NO_CLIENT, 0);
   }
 
-  /** True if an encoded operation changes the shard's own space. */
+  /** True if an encoded operation changes the shard's internal key space. */
   public static boolean isSystem(byte[] operation) {
     return isSystemPut(operation) || isSystemDelete(operation);
   }
@@ -322,12 +322,12 @@ public final class Operation {
     return (operation[1] & FLAG_WRITE_ID) != 0 ? (long) LONG.get(operation, 10) : 0;
   }
 
-  /** Removes the keys that an encoded operation changes. */
+  /** Removes from the map the keys that an encoded operation changes. */
   public static void removeChanged(NavigableMap<Key, ?> keys, byte[] operation) {
     removeChanged(keys, Kind.of(operation[0]), key(operation), value(operation));
   }
 
-  /** Removes the keys that the cursor's operation changes. */
+  /** Removes from the map the keys that the cursor's operation changes. */
   public static void removeChanged(NavigableMap<Key, ?> keys, OperationCursor cursor) {
     Key key = new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength());
     Key end = new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength());
@@ -356,7 +356,7 @@ public final class Operation {
   /** The most bytes that an operation adds to a record besides its key and value. */
   public static final int MAX_OVERHEAD_BYTES = 2 + 16 + 8 + 8;
 
-  /** The approximate memory of an operation besides its bytes. */
+  /** The approximate memory that an operation takes in addition to its encoded bytes. */
   static final int MEMORY_OVERHEAD_BYTES = 128;
 
   /** Returns about how much memory an encoded operation takes until it is in the store. */
@@ -364,7 +364,7 @@ public final class Operation {
     return (long) operation.length + MEMORY_OVERHEAD_BYTES;
   }
 
-  /** Returns how much memory the operation that {@link #expire} makes for this key takes. */
+  /** Returns the memory size of an {@link #expire} operation for this key. */
   public static long expireBytes(Key key) {
     return 10L + key.length() + MEMORY_OVERHEAD_BYTES;
   }

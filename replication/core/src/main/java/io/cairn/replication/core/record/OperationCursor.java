@@ -163,7 +163,7 @@ public final class OperationCursor {
     return kind == Operation.Kind.CLOCK || (kind == Operation.Kind.NO_OP && expiryMillis != 0);
   }
 
-  /** True if the operation changes the shard's own space. */
+  /** True if the operation changes the shard's internal key space. */
   public boolean isSystem() {
     return kind == Operation.Kind.SYSTEM_PUT || kind == Operation.Kind.SYSTEM_DELETE;
   }
@@ -188,7 +188,7 @@ public final class OperationCursor {
     return Arrays.copyOfRange(bytes, operationPosition, nextPosition);
   }
 
-  /** Returns {@link Operation#NO_CLIENT} if the write has no id. */
+  /** Returns the client id, or {@link Operation#NO_CLIENT} if the write has no id. */
   public long clientId() {
     return clientId;
   }
@@ -197,7 +197,9 @@ public final class OperationCursor {
     return sequence;
   }
 
-  /** Returns milliseconds on the shard's clock; 0 if the key does not expire. */
+  /**
+   * Returns the expiry time, in milliseconds on the shard's clock; 0 if the key does not expire.
+   */
   public long expiryMillis() {
     return expiryMillis;
   }

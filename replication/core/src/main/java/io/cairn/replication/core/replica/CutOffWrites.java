@@ -41,7 +41,7 @@ final class CutOffWrites {
   private int ticksUntilSent;
 
   /**
-   * @param number the number after which the numbering of offers starts
+   * @param number the first offer gets this number plus one
    */
   CutOffWrites(ReplicaOptions options, ShardClock clock, long number) {
     this.options = options;
@@ -113,7 +113,10 @@ final class CutOffWrites {
     }
   }
 
-  /** Returns the offer to send now, or null. Called once a tick, and after an answer. */
+  /**
+   * Returns the cut-off writes to offer to the leader now, or null. Called once a tick, and after
+   * the leader has answered an offer.
+   */
   PeerMessage.@Nullable Offer nextOfferOrNull(long epoch) {
     if (waiting.isEmpty() || ticksUntilSent-- > 0) {
       return null;

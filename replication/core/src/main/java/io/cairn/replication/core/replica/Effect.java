@@ -49,7 +49,7 @@ public sealed interface Effect {
     void onHalt(Halt halt);
   }
 
-  /** Carries out the effects that the log must see in their order. */
+  /** Carries out the {@link ForLog} effects, which must reach the log in order. */
   interface LogHandler {
     void onAppend(Append append);
 
@@ -72,7 +72,9 @@ public sealed interface Effect {
     }
   }
 
-  /** The answer to a call. It is carried out even after the replica has stopped. */
+  /**
+   * The answer to a read or write request. It is carried out even after the replica has stopped.
+   */
   sealed interface Answer extends Effect {}
 
   /** Append the record, and report {@link Input.LogDurable} once it is forced to disk. */
@@ -244,7 +246,8 @@ public sealed interface Effect {
   }
 
   /**
-   * Resume the read: it may return what it saw (COMMITTED), or may now read the store (APPLIED).
+   * Resume the read that waits at this barrier. After a COMMITTED barrier it may return what it
+   * saw. After an APPLIED barrier it may read the store.
    */
   record CompleteRead(ReadBarrier barrier) implements Answer {
     @Override

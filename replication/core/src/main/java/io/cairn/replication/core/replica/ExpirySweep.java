@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Deletes the expired keys of a shard, while this node leads it. The store lists them in the order
  * of their deadlines. The sweep proposes an empty write for each key. The replica deletes an
- * expired key before it judges that write ({@link Guard}).
+ * expired key before it evaluates that write's condition ({@link Guard}).
  *
  * <p>Once all due keys are deleted, the sweep logs a mark ({@link Operation.Kind#CLOCK}). The
  * stores then drop the deadlines up to that time, including those of keys that were written again.
@@ -42,14 +42,17 @@ public final class ExpirySweep {
     void propose(Guard guard, Consumer<WriteResult> answer);
 
     /**
-     * A batch is done.
+     * Called when a batch of expired keys has been handled.
      *
      * @param lateMillis how long the batch's first key was overdue; 0 if no further batch is due
      */
     void onBatch(int expired, long lateMillis);
   }
 
-  /** After this many handled deadlines a mark is due, so that the stores can drop them. */
+  /**
+   * After this many handled deadlines a CLOCK operation is logged, so that the stores can drop
+   * them.
+   */
   private static final int MARK_DEADLINES = 100_000;
 
   private final Node node;
@@ -65,16 +68,19 @@ public final class ExpirySweep {
   /** The last deadline that was handled; null if none was handled in this epoch. */
   private @Nullable Deadline place;
 
-  /** The number of deadlines handled since the last mark. */
+  /** The number of deadlines handled since the last mark (a CLOCK operation). */
   private long done;
 
-  /** When the last mark was made, on the shard's clock; 0 for none in this epoch. */
+  /**
+   * When the last mark (a CLOCK operation) was made, on the shard's clock; 0 for none in this
+   * epoch.
+   */
   private long markedMillis;
 
   /**
-   * True if the sweep skipped a due key that a neighbour has copied here for a merge. The key may
-   * belong to this shard in the next epoch. Its deadline must be kept, so no mark is logged until
-   * then.
+   * True if the sweep skipped an expired key that an adjacent shard has copied here for a merge.
+   * The key may belong to this shard in the next epoch. Its deadline must be kept, so no CLOCK
+   * operation is logged until then.
    */
   private boolean hasSkipped;
 
@@ -88,7 +94,7 @@ public final class ExpirySweep {
 
   /**
    * @param batchKeys how many keys are deleted at a time
-   * @param markMillis the longest time between two marks
+   * @param markMillis the longest time between two CLOCK operations in the log
    */
   public ExpirySweep(Node node, int batchKeys, long markMillis) {
     this.node = node;
@@ -96,7 +102,9 @@ public final class ExpirySweep {
     this.markMillis = markMillis;
   }
 
-  /** Begins the next batch if none is under way, and if this node leads. */
+  /**
+   * Starts deleting the next batch of expired keys, if this node leads and no batch is under way.
+   */
   public void turn() {
     if (unanswered > 0) {
       return;
@@ -185,8 +193,8 @@ public final class ExpirySweep {
         && !hasSkipped
         && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())) {
       byte[] mark = Operation.clock(end.millis());
-      // The mark is valid only in its epoch, because another leader may have set earlier
-      // deadlines.
+      // The CLOCK operation is valid only in this epoch, because another leader may have set
+      // earlier deadlines.
       Guard sameEpoch =
           new Guard(Look.atNothing(end.epoch()), List.of(mark), newest -> List.of(mark));
       markedMillis = end.millis();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public enum FolderCheck {
   /** The folder belongs to this data directory. */
   SAME,
-  /** The data directory has never held this shard: the folder may be made. */
+  /** The data directory has never held this shard, so the folder may be created. */
   NEW,
   /** The node must stop: the folder once held data, but is now missing or empty. */
   MISSING,

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The follower role of a replica, for one epoch. It asks the leader where their logs diverge, cuts
- * off its own log there, and then appends what the leader sends. Checks I6 and I7.
+ * off its own log there, and then appends what the leader sends. Checks invariants I6 and I7 of
+ * docs/protocol.md.
  */
 final class Follower {
   private final ReplicaContext context;
@@ -24,7 +25,7 @@ final class Follower {
   /** The newest version of the cluster metadata that this replica knows. */
   private long metadataVersion;
 
-  /** The newest epoch whose leader was forced with loss of data; 0 for none. */
+  /** The newest epoch in which an operator forced a leader, accepting data loss; 0 for none. */
   private long forcedEpoch;
 
   /** The number of the newest Join. Only its answer counts. The numbering never restarts. */
@@ -35,13 +36,14 @@ final class Follower {
   private long leaderHighWatermark;
   private int silentTicks;
 
-  /** The additional time for which the leader may be silent, because the shard is at rest. */
+  /** The additional ticks for which the leader may be silent, because the shard is idle. */
   private int restTicks;
 
   /** The time of the last tick; 0 before the first. */
   private long tickNanos;
 
-  // All writes committed until freshNanos are below freshOffset; 0 if there is no new report
+  // The leader's report that all writes committed until freshNanos are below freshOffset.
+  // freshNanos is 0 if no report is pending.
   private long freshNanos;
   private long freshOffset;
 
@@ -100,7 +102,7 @@ final class Follower {
 
   /**
    * Without a connection to its leader, the follower soon counts as isolated, even if the shard is
-   * at rest.
+   * idle.
    */
   void onDisconnected(ProcessId peer) {
     if (peer.equals(leader)) {
@@ -272,7 +274,7 @@ final class Follower {
     }
   }
 
-  /** Called when more of the log, or a cut, has become durable. */
+  /** Called when appended records, or a truncation of the log, have become durable. */
   void onLogDurable(Consumer<Effect> effects) {
     if (joined) {
       raiseHighWatermark(leaderHighWatermark, effects);
@@ -281,8 +283,8 @@ final class Follower {
   }
 
   /**
-   * Acknowledges what is durable, and nothing else (I1). Each acknowledgement is also a promise
-   * ({@link LeasePromises}).
+   * Acknowledges only durable records (invariant I1). Each acknowledgement also supports the
+   * leader's read lease ({@link LeasePromises}).
    */
   private void acknowledge(Consumer<Effect> effects) {
     context.promises().give(Invariant.checkPresent(leader, "a follower knows whom it asks"));

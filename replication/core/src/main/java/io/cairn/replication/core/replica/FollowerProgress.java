@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The leader's view of one follower in this epoch: how much of the log the follower has, and which
  * records are on their way to it.
  *
- * <p>Holds at all times: acknowledged &lt;= next offset. What is in flight lies between the two.
+ * <p>Holds at all times: acknowledged &lt;= next offset. The records in flight lie between the two.
  */
 final class FollowerProgress {
   private static final long NOT_READING = -1;
@@ -20,7 +20,7 @@ final class FollowerProgress {
   private final int nodeId;
   private final ReplicaOptions.Replication options;
 
-  /** The process that has joined last; null if none has in this epoch. */
+  /** The follower's process that sent the latest Join; null if none has joined in this epoch. */
   private @Nullable ProcessId process;
 
   /** The number of times that the follower's process has reopened the replica. */
@@ -68,8 +68,8 @@ final class FollowerProgress {
 
   private int ticksWithoutProgress;
 
-  // The target is the leader's log end and round at an earlier tick. A follower keeps up if it
-  // reaches one target after the other.
+  // The target is the leader's log end and heartbeat round at an earlier tick. A follower keeps up
+  // if it reaches one target after the other.
   private long targetOffset;
   private long targetRound;
   private int ticksSinceTarget;
@@ -131,8 +131,8 @@ final class FollowerProgress {
   // Freshness of the follower's data
 
   /**
-   * Notes the follower's last reported time as a round begins. Once the round is confirmed, the
-   * leader is known to have still led at that time.
+   * Saves the follower's last reported clock time when a heartbeat round begins. Once the round is
+   * confirmed, this replica is known to have still been the leader at that time.
    */
   void noteHeard() {
     notedNanos = heardNanos;
@@ -260,7 +260,9 @@ final class FollowerProgress {
     return nextOffset;
   }
 
-  /** Returns false if this is not the read that was started last. */
+  /**
+   * Ends the log read for this follower. Returns false if it is not the read that was started last.
+   */
   boolean endRead(ProcessId to, long fromOffset) {
     if (!joined || !isProcess(to) || fromOffset != readingFromOffset) {
       return false;
@@ -273,7 +275,7 @@ final class FollowerProgress {
 
   /**
    * @param logEndOffset the leader's log end offset
-   * @param round the leader's newest round
+   * @param round the leader's newest heartbeat round (see {@link Followers})
    */
   void onTick(long logEndOffset, long round) {
     if (joined && nextOffset > ackedLogEndOffset) {

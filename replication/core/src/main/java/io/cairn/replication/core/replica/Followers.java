@@ -18,7 +18,8 @@ import java.util.function.Consumer;
  * have acknowledged.
  *
  * <p>Each message has the number of a <b>round</b>. A follower that acknowledges a round confirms
- * that it still followed this leader after the round had begun. Checks I6.
+ * that it still followed this leader after the round had begun. Checks invariant I6 of
+ * docs/protocol.md.
  */
 final class Followers {
   private final int self;
@@ -32,7 +33,7 @@ final class Followers {
 
   private long round;
 
-  /** The high watermark that the followers got with the newest round. */
+  /** The high watermark that the followers got with the newest heartbeat round. */
   private long sentHighWatermark;
 
   private int ticksSinceRound;
@@ -86,7 +87,7 @@ final class Followers {
     return offset;
   }
 
-  /** Returns the newest round that all other ISR members have acknowledged. */
+  /** Returns the newest heartbeat round that all other ISR members have acknowledged. */
   long ackedRound(List<IsrMember> members) {
     long acked = round;
     for (IsrMember member : members) {
@@ -110,8 +111,8 @@ final class Followers {
   }
 
   /**
-   * True if the process has since reopened its replica and joined again. Messages from the earlier
-   * replica may still arrive, but they describe a deleted log.
+   * True if the process has reopened its replica more than {@code reopened} times, and has joined
+   * again. Messages from the earlier replica may still arrive, but they describe a deleted log.
    */
   boolean hasReplaced(ProcessId process, int reopened) {
     FollowerProgress follower = byNode.get(process.nodeId());
@@ -216,7 +217,7 @@ final class Followers {
     return round;
   }
 
-  /** Begins a round because somebody waits for it. */
+  /** Begins a heartbeat round at once, because a read waits for one. */
   void beginRound(Consumer<Effect> effects) {
     unusedTicks = 0;
     sendRound(effects);
@@ -234,11 +235,11 @@ final class Followers {
   }
 
   /**
-   * Begins a round each tick, or less often if it would carry nothing new. This matters because a
-   * node may have hundreds of shards that wait for its disk or for a failed node. The rounds of a
-   * shard at rest are seconds apart.
+   * Begins a heartbeat round each tick, or less often if it would carry nothing new. This matters
+   * because a node may have hundreds of shards that wait for its disk or for a failed node. The
+   * rounds of an idle shard are seconds apart.
    *
-   * @param inSync the maximal ISR
+   * @param inSync the {@linkplain InSyncReplicas#maximal maximal ISR}
    * @param isLeased true if reads may need a round each tick, while the shard is in use
    * @return true if a round has begun
    */

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param look the state of the keys, read just before the proposal
  * @param holdsLocks true if the write belongs to a transaction that has locked keys in other
  *     shards. Such a write never waits for a locked key, because two transactions could deadlock.
- * @param largest an upper bound on the operations that the judge may return; empty if the judge
- *     never returns any. The first one has the write id. If there are several, they are a
- *     transaction.
+ * @param largest the largest operations that the {@link Judge} may return; empty if it never
+ *     returns any. The first one has the write id. If there are several, they are a transaction.
  */
 public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge judge) {
 
@@ -23,10 +22,10 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
   /** Decides on the write. */
   public interface Judge {
     /**
-     * Returns the operations to write, or null to write nothing. The thread that steps the replica
-     * calls it at most once for each proposal, before the proposal gets its result.
+     * Returns the operations to write, or null to write nothing. The thread that runs the replica's
+     * state machine calls it at most once for each proposal, before the proposal gets its result.
      *
-     * @param newest the look, brought up to date
+     * @param newest the newest state of the keys
      */
     @Nullable List<byte[]> operationsOrNull(Look newest);
   }

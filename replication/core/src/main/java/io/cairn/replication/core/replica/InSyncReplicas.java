@@ -34,7 +34,9 @@ final class InSyncReplicas {
   private ShardMetadata agreed;
   private List<IsrMember> maximal;
 
-  /** True if a change of the agreed version was proposed. */
+  /**
+   * True if this leader has proposed an ISR change since {@link #agreed} got its current version.
+   */
   private boolean proposed;
 
   private int ticksSinceProposal;
@@ -48,7 +50,7 @@ final class InSyncReplicas {
       ShardMetadata agreed,
       long epochStartOffset,
       int patience) {
-    // The leader writes the record, and then the follower.
+    // The epoch's first record is written twice in turn: by the leader, then by the follower.
     openingTicks = (2 * patience - 1) * context.options().replication().isrLagTicks();
     this.context = context;
     this.followers = followers;
@@ -114,8 +116,8 @@ final class InSyncReplicas {
   }
 
   /**
-   * True if the leader has now seen that all members have what is committed, and the metadata does
-   * not say so yet.
+   * True if the leader has verified that all ISR members have every committed record, but the
+   * metadata does not record that check yet.
    */
   private boolean isNewlyChecked(List<ProcessId> wanted, ClusterMetadata metadata) {
     return agreed.isr().size() > 1
@@ -125,7 +127,9 @@ final class InSyncReplicas {
 
   // Who should be in sync
 
-  /** Returns the members that may stay, then the replicas that may enter the ISR. */
+  /**
+   * Returns the desired ISR: the members that may stay, followed by the replicas that may enter.
+   */
   private List<ProcessId> wanted(ClusterMetadata metadata, boolean mayAdmit) {
     List<ProcessId> wanted = new ArrayList<>();
     for (IsrMember member : agreed.isr()) {

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the keys of a neighbour that is being merged, and writes them to this leader's log, one
- * slice at a time. They lie outside of the shard's range, so nobody sees them. The next epoch keeps
- * them if the merge was agreed, and drops them if not.
+ * Receives the keys of an adjacent shard that is being merged into this one, and writes them to
+ * this leader's log, one slice at a time. They lie outside of the shard's range, so nobody sees
+ * them. The next epoch keeps them if the merge was agreed, and drops them if not.
  */
 final class IncomingCopy {
 
@@ -22,10 +22,13 @@ final class IncomingCopy {
   private final ReplicaContext context;
   private final LeaderWrites writes;
 
-  /** The number of the newest slice in the log, by shard. Each shard sends one copy in an epoch. */
+  /**
+   * For each sending shard, the number of its newest slice of keys in this log. Each shard sends
+   * one copy in an epoch.
+   */
   private final Map<Integer, Long> newest = new TreeMap<>();
 
-  /** The slice that waits for the next tick. */
+  /** The received slice of keys that waits for a tick to be written. */
   private @Nullable Arrival arrival;
 
   private @Nullable Open open;

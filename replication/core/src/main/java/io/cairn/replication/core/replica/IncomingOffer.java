@@ -32,7 +32,7 @@ final class IncomingOffer {
 
   private long number;
 
-  /** Writes for which nothing newer was found so far. */
+  /** The offered writes for whose keys no newer operation has been found so far. */
   private final TreeMap<Key, OfferedWrite> open = new TreeMap<>();
 
   /** The log was read up to here. */
@@ -41,10 +41,13 @@ final class IncomingOffer {
   /** The log has to be read up to here. */
   private long readEndOffset;
 
-  /** The offsets, as in the offer, of the writes that were written again; null until they are. */
+  /**
+   * The original offsets of the offered writes that this leader wrote again; null until it has
+   * written them.
+   */
   private @Nullable List<Long> placed;
 
-  /** The end of the placed writes in this log. */
+  /** The offset in this log after the last offered write that was written again. */
   private long placedEndOffset;
 
   IncomingOffer(ReplicaContext context, MergedKeys mergedKeys) {
@@ -119,7 +122,10 @@ final class IncomingOffer {
     maybeRead(effects);
   }
 
-  /** Writes the remaining writes again, once the log is read and there is free space. */
+  /**
+   * Appends the offered writes that nothing has superseded, once the log has been checked and has
+   * free space.
+   */
   void maybePlace(LeaderWrites writes, LogSpace space, Consumer<Effect> effects) {
     if (from == null
         || placed != null

@@ -12,9 +12,9 @@ import java.util.List;
 public sealed interface Input {
 
   /**
-   * The next record of the log, which is durable. Only for a replica that recovers. The first such
-   * record contains {@link Replica#recoverFromOffset}. That offset may be below the applied offset,
-   * because the records also fill the retry window.
+   * The next record of the log, which is durable. Only sent to a replica during recovery. The first
+   * such record contains {@link Replica#recoverFromOffset}. That offset may be below the applied
+   * offset, because the records also fill the {@link RetryWindow}.
    */
   record Recovered(LogRecord record) implements Input {}
 
@@ -37,7 +37,8 @@ public sealed interface Input {
   record Propose(List<Proposal> proposals, long nowMillis, long nowNanos) implements Input {}
 
   /**
-   * Reads that must wait. They share one round, in which the leader asks whether it still leads.
+   * Reads that must wait. They share one heartbeat round, in which the leader checks that it still
+   * leads.
    */
   record Read(List<ReadBarrier> barriers) implements Input {}
 
@@ -51,8 +52,8 @@ public sealed interface Input {
   record LogDurable(int cuts, long durableEndOffset, long logStartOffset) implements Input {}
 
   /**
-   * The cluster has agreed that this node does not hold the shard, and the replica knows that. It
-   * takes no further part.
+   * The cluster has agreed that this node does not hold the shard, and the replica has seen that
+   * metadata. The replica stops taking part in replication.
    */
   record Withdraw() implements Input {}
 
@@ -63,8 +64,8 @@ public sealed interface Input {
   record Committed(long endOffset) implements Input {}
 
   /**
-   * The retry window of the shard from which this shard was divided, as of the division. This input
-   * is optional, and comes before the first metadata.
+   * The recent write ids of the shard from which this shard was divided, as of the division. This
+   * input is optional, and comes before the first metadata.
    *
    * @param window belongs to this replica from now on
    */
@@ -103,7 +104,7 @@ public sealed interface Input {
   record Received(ProcessId from, PeerMessage message) implements Input {}
 
   /**
-   * Time has passed. The node gives ticks at regular intervals.
+   * Time has passed. The node sends ticks at regular intervals.
    *
    * @param nowNanos a clock that never goes back, read just before this input. Leases and the
    *     {@link ShardClock} depend on it. The clocks of two nodes may start anywhere, but their

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * The leader role of a replica, for one epoch. Decides what is committed, and which followers may
  * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
  * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping} and {@link
- * IncomingCopy}. Checks I3.
+ * IncomingCopy}. Checks invariant I3 of docs/protocol.md.
  */
 final class Leader {
   private final ReplicaContext context;
@@ -110,8 +110,8 @@ final class Leader {
   }
 
   /**
-   * Pauses or resumes writes. In a merge it stops reads too, because the keys may get new values
-   * elsewhere.
+   * Pauses or resumes writes. Once a merge is proposed it stops reads too, because the keys may get
+   * new values in the other shard.
    */
   private void pause(Consumer<Effect> effects) {
     writes.pause(reshaping.isPausing(), reshaping.isSealed(), effects);
@@ -137,8 +137,8 @@ final class Leader {
 
   /**
    * Proposes a change of the in-sync replicas if one is due. Admits no replica until {@link
-   * LeaderWrites#mayConfirm} is true: the newcomer could lead next, and has promised nothing to an
-   * earlier leader that may still read by its lease.
+   * LeaderWrites#mayConfirm} is true: the newcomer could lead next, and would not wait for an
+   * earlier leader's read lease to expire ({@link LeasePromises}).
    */
   private void maybePropose(Consumer<Effect> effects) {
     IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, writes.mayConfirm());
@@ -150,7 +150,10 @@ final class Leader {
 
   // Commit
 
-  /** Raises the high watermark as far as the maximal ISR allows, and answers what waited for it. */
+  /**
+   * Raises the high watermark as far as the {@linkplain InSyncReplicas#maximal maximal ISR} has
+   * acknowledged, and answers the requests that waited for the commit.
+   */
   private void advance(Consumer<Effect> effects) {
     if (!writes.mayConfirm()) {
       return;
@@ -264,7 +267,7 @@ final class Leader {
 
   /**
    * True if the follower does not know yet that it was added to the shard. It may have held the
-   * shard before, and be about to delete what it has.
+   * shard before, and be about to delete its old copy.
    */
   private boolean isAddedAfter(ProcessId from, PeerMessage.Join join) {
     PendingMembership pending = isr.agreed().pending();
@@ -311,8 +314,8 @@ final class Leader {
 
   /**
    * The follower has committed operations that this leader lacks. A leader has all that was
-   * committed, so the disk of one of the two went back in time. If the follower is in sync, it is
-   * believed and this leader resigns. The follower gets no answer, so that it keeps its log.
+   * committed, so one of the two disks has reverted to an older state. If the follower is in sync,
+   * it is believed and this leader resigns. The follower gets no answer, so that it keeps its log.
    */
   private void onCommittedMissing(ProcessId from, PeerMessage.Join join, Consumer<Effect> effects) {
     status.missing(new ReplicaStatus.Missing(from.nodeId(), join.highWatermark()));

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>It is the only in-sync replica, so nobody else can be elected.
- *   <li>All others that could be elected have acknowledged a round that began after the read came.
- *       Reads that wait share a round.
+ *   <li>All others that could be elected have acknowledged a heartbeat round that began after the
+ *       read came. Reads that wait share a round.
  *   <li>It has a read lease, which such a round gave it in advance.
  * </ul>
  *
@@ -46,14 +46,17 @@ final class LeaderReads {
   private final WaitingRequests waiting;
 
   /**
-   * The rounds from whose start a lease may be measured, oldest first. Among those that are
-   * acknowledged, only the newest is kept.
+   * The heartbeat rounds whose start time may become the start of a read lease, oldest first. Among
+   * those that are acknowledged, only the newest is kept.
    */
   private final Deque<TimedRound> rounds = new ArrayDeque<>();
 
   private long leaseNanos;
 
-  /** The round whose confirmation shows the replicas how fresh their data is; null for none. */
+  /**
+   * The heartbeat round that, once acknowledged, shows the replicas how recent their data is; null
+   * for none.
+   */
   private @Nullable TimedRound freshnessRound;
 
   LeaderReads(
@@ -157,7 +160,10 @@ final class LeaderReads {
     return followers.ackedRound(isr.maximal());
   }
 
-  /** Confirms reads whose round is acknowledged. The reads that came meanwhile get the next one. */
+  /**
+   * Confirms the reads whose heartbeat round is acknowledged. Begins the next round for the reads
+   * that arrived meanwhile.
+   */
   void maybeConfirm(Consumer<Effect> effects) {
     if (waiting.hasUnconfirmedReads()) {
       long acked = ackedRound();
@@ -175,15 +181,15 @@ final class LeaderReads {
     leaseNanos = lease.nanos();
   }
 
-  /** The role or the maximal ISR has changed. */
+  /** Called when the role or the {@linkplain InSyncReplicas#maximal maximal ISR} has changed. */
   void onMaximalIsr() {
     status.leadsAlone(status.role() == Role.LEADER && isAlone() && !sealed);
     maybeExtendLease();
   }
 
   /**
-   * Notes when a round has begun, for the lease and for freshness. With a lease, each tick begins a
-   * round while the shard is in use.
+   * Records the start time of a heartbeat round, from which the read lease and the age of the data
+   * are measured. With a lease, each tick begins a round while the shard is in use.
    *
    * @param roundBegins true if this tick has begun a round
    */
@@ -224,8 +230,9 @@ final class LeaderReads {
   }
 
   /**
-   * Extends the lease from the newest acknowledged round. Shortens or ends the lease if the maximal
-   * ISR has a new member that has not acknowledged that round.
+   * Extends the read lease from the start of the newest acknowledged heartbeat round. Shortens or
+   * ends the lease if the {@linkplain InSyncReplicas#maximal maximal ISR} has a new member that has
+   * not acknowledged that round.
    */
   void maybeExtendLease() {
     if (status.role() != Role.LEADER || rounds.isEmpty()) {

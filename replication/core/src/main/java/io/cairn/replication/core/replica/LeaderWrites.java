@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Orders the writes of a leader. A write that is accepted gets its offset at once. While the log is
- * busy, accepted operations gather; then they become a record. Checks I8.
+ * busy, accepted operations gather; then they become a record. Checks invariant I8 of
+ * docs/protocol.md.
  *
  * <p>Holds at all times: log end + gathered operations = end of the retry window.
  */
@@ -38,7 +39,10 @@ final class LeaderWrites {
 
   private final boolean hasEveryKey;
 
-  /** True if there is, or was, another shard: the log then says which keys this one has. */
+  /**
+   * True if the cluster has ever had several shards. Each epoch's first record then states this
+   * shard's key range.
+   */
   private final boolean namesKeys;
 
   private LogSpace space = LogSpace.AVAILABLE;
@@ -92,7 +96,10 @@ final class LeaderWrites {
         effects);
   }
 
-  /** Sets the time. Call it before {@link #onPropose}, and before anything else is accepted. */
+  /**
+   * Sets the current time and the state of the log's disk space. Call it before {@link #onPropose},
+   * and before anything else is accepted.
+   */
   void onTime(Input.Propose propose, LogSpace spaceNow) {
     nowMillis = propose.nowMillis();
     clockMillis = clock.at(propose.nowNanos());
@@ -249,7 +256,10 @@ final class LeaderWrites {
     return assignOffset(operation, clientId, sequence);
   }
 
-  /** Lets the guard decide. If there is nothing to write, the proposal gets its result here. */
+  /**
+   * Lets the {@link Guard} decide what to write. If there is nothing to write, the proposal gets
+   * its result here.
+   */
   private void judge(Proposal proposal, Guard guard, Consumer<Effect> effects) {
     Look look = guard.look();
     if (look.epoch() != status.epoch() || log.pendingTail.storedEndOffset() > look.endOffset()) {
@@ -275,8 +285,9 @@ final class LeaderWrites {
   }
 
   /**
-   * Updates the look with the newest state of each key. The gathered operations take precedence,
-   * then the pending tail, then the state that the look found. An expired key is deleted first.
+   * Updates the {@link Look} with the newest state of each key. The gathered operations take
+   * precedence, then the pending tail, then the state that the look found. An expired key is
+   * deleted first.
    *
    * @return the offset of the newest operation that the state depends on
    */
@@ -326,7 +337,10 @@ final class LeaderWrites {
     return offset;
   }
 
-  /** Returns why a write that is certainly new is not accepted, or null. */
+  /**
+   * Returns the reason to refuse a write, or null to accept it. Only for a write that is known not
+   * to be a duplicate.
+   */
   private WriteResult.@Nullable Refusal refusalOrNull(Proposal proposal, boolean identified) {
     if (Operation.isSystemDelete(proposal.operation())) { // admitted when it was prepared
       return space == LogSpace.EXHAUSTED ? WriteResult.Refusal.DISK_FULL : null;
@@ -389,8 +403,8 @@ final class LeaderWrites {
   }
 
   /**
-   * False while an earlier leader may still read by its lease. Until then this leader commits and
-   * confirms nothing. Once true, it stays true in this epoch.
+   * False while an earlier leader's read lease may still be valid. Until then this leader commits
+   * and confirms nothing. Once true, it stays true in this epoch.
    */
   boolean mayConfirm() {
     return mayConfirm;
@@ -430,8 +444,8 @@ final class LeaderWrites {
   /**
    * Turns a time to live into the time at which the key expires. Rounds up, so that the key never
    * expires early. An increment keeps the expiry time of the previous value. If that time has
-   * passed, it is moved to just after the last tick, because the sweep no longer looks for earlier
-   * deadlines ({@link ReplicaStatus.Due}).
+   * passed, it is moved to just after the last tick, because the {@link ExpirySweep} no longer
+   * looks for earlier deadlines ({@link ReplicaStatus.Due}).
    */
   private void setExpiry(byte[] operation) {
     long expiry = Operation.expiry(operation);
@@ -454,14 +468,14 @@ final class LeaderWrites {
     return gathered.operations();
   }
 
-  // Writes that were cut off elsewhere, and keys of a neighbour: no client waits for them
+  // Writes cut off from a replica's log, and keys copied for a merge: no client waits for them
 
   boolean canTakeOffered(long bytes, LogSpace spaceNow) {
     return spaceNow == LogSpace.AVAILABLE && hasMemoryFor(bytes);
   }
 
   /**
-   * Accepts an offered write under its old write id, so that a client's retry is recognised.
+   * Accepts an {@link OfferedWrite} under its old write id, so that a client's retry is recognised.
    *
    * @param offered is not modified, because this replica may have to offer it again
    * @return its offset

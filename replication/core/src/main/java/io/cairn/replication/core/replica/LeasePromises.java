@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The promises that this replica gave to leaders. With each acknowledgement it promises to confirm
- * nothing as a leader itself while that leader may still read by its lease.
+ * The promises that this replica gave to leaders. With each acknowledgement it promises that, if it
+ * becomes leader, it confirms nothing while the earlier leader's read lease may be valid.
  *
  * <p>A promise counts from the next tick on. So it may end late, but never early. The node's
  * previous process may also have given a promise, so every process assumes one at its start.
@@ -42,10 +42,10 @@ final class LeasePromises {
   }
 
   /**
-   * Ends the promise to a leader that now follows, and so no longer reads by its lease. Earlier
-   * leaders without a promise from this replica do not read by a lease either: this replica entered
-   * the ISR after their epochs, and a leader admits no replica before the earlier leases have
-   * expired.
+   * Ends the promise to a former leader that is now a follower, and so no longer uses its read
+   * lease. Earlier leaders without a promise from this replica have no valid lease either: this
+   * replica entered the ISR after their epochs, and a leader admits no replica before the earlier
+   * leases have expired.
    */
   void release(ProcessId leader) {
     fresh.remove(leader);

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * applied, the pending tail, the retry window, and the end offsets.
  *
  * <p>Holds at all times: flushed, applied offset &lt;= handed to the store &lt;= high watermark
- * &lt;= durable end &lt;= log end. Checks I2, I4, I5, I6 and I9.
+ * &lt;= durable end &lt;= log end. Checks invariants I2, I4, I5, I6 and I9 of docs/protocol.md.
  */
 final class LogState {
   final PendingTail pendingTail = new PendingTail();
@@ -39,7 +39,7 @@ final class LogState {
   /** Not handed to the store yet. */
   private final OffsetQueue<LogRecord> uncommitted = new OffsetQueue<>();
 
-  /** The records that are not in the store yet; {@link #unappliedBytes} is their memory. */
+  /** The records that are not in the store yet; {@link #unappliedBytes} is their size in memory. */
   private final OffsetQueue<LogRecord> unapplied = new OffsetQueue<>();
 
   private final KeptRecords kept;
@@ -119,8 +119,8 @@ final class LogState {
   // Recovery
 
   /**
-   * Takes the retry window of the shard from which this one was divided, if both windows end at the
-   * same offset.
+   * Adopts the {@link RetryWindow} of the shard from which this one was divided, if both windows
+   * end at the same offset.
    */
   void maybeTake(RetryWindow other) {
     if (other.endOffset() == retryWindow.endOffset()) {
@@ -128,7 +128,10 @@ final class LogState {
     }
   }
 
-  /** Starts the retry window, and the records that the log keeps for it, at this offset. */
+  /**
+   * Restarts the {@link RetryWindow} at this offset. Also restarts the count of the records that
+   * the log keeps for that window.
+   */
   void recoverFrom(long offset) {
     retryWindow.restartAt(offset);
     kept.restartAt(offset);
@@ -179,8 +182,8 @@ final class LogState {
   }
 
   /**
-   * Adds a record's write ids, clock marks and transaction entries to the state. A leader skips
-   * this for its own records, because it knows them already.
+   * Adds a record's write ids, {@link ShardClock} times and transaction entries to this state. A
+   * leader skips this for its own records, because it knows them already.
    */
   private void take(LogRecord record) {
     OperationCursor cursor = new OperationCursor().wrap(record);
@@ -199,7 +202,7 @@ final class LogState {
     }
   }
 
-  /** Appends a record whose operations are in the retry window already. */
+  /** Appends a record whose operations are in the {@link RetryWindow} already. */
   void append(LogRecord record, Consumer<Effect> effects) {
     Invariant.check(
         record.previousCrc() == lastRecordCrc,
@@ -275,7 +278,7 @@ final class LogState {
 
   // What log and store report
 
-  /** Returns true if more is durable than before. */
+  /** Returns true if the durable end offset has advanced. */
   boolean onDurable(Input.LogDurable durable) {
     if (durable.cuts() != cuts) {
       return false; // reported before a cut that is still under way
@@ -327,7 +330,7 @@ final class LogState {
     }
   }
 
-  /** Returns true if more is applied than before. */
+  /** Returns true if the applied offset has advanced. */
   boolean onApplied(long appliedOffset) {
     if (appliedOffset <= status.appliedOffset()) {
       return false; // the store reports an offset again

@@ -44,8 +44,8 @@ public final class Look {
   }
 
   /**
-   * Looks into the pending tail. For each key for which {@link #found} then returns null, the
-   * caller reads the store and adds the result with {@link #inStore}. Any thread.
+   * Looks the keys up in the pending tail. If {@link #found} then returns null for a key, the
+   * caller reads the store and adds the result with {@link #inStore}. Any thread may call it.
    */
   public static Look at(ReplicaStatus status, PendingTail tail, Key... keys) {
     Look look =
@@ -56,7 +56,7 @@ public final class Look {
     return look;
   }
 
-  /** A look at no key, for a write that depends on the epoch alone. */
+  /** Returns a {@code Look} without keys, for a write that depends on the epoch alone. */
   public static Look atNothing(long epoch) {
     return new Look(epoch, Long.MAX_VALUE, new Key[0], new @Nullable Entry[0]);
   }

@@ -8,13 +8,13 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * The keys that a shard got through merges, directly or by way of other shards. Its log lacks their
- * earlier changes.
+ * The keys that a shard got through merges, directly or by way of other shards. Its log lacks the
+ * changes made to them before the merge.
  */
 final class MergedKeys {
 
   /**
-   * @param offset the shard has the keys from here on
+   * @param offset the log offset from which the shard owns these keys
    */
   private record Since(long offset, KeySelection keys) {}
 

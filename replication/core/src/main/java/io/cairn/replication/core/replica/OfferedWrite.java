@@ -31,7 +31,9 @@ public record OfferedWrite(long epoch, long offset, byte[] operation) {
     return new OfferedWrite(record.epoch(), cursor.offset(), cursor.operation());
   }
 
-  /** Returns a record with only this write. So it has a checksum when it is sent or stored. */
+  /**
+   * Wraps this write in a record of its own, so that it has a checksum when it is sent or stored.
+   */
   public LogRecord toRecord() {
     return LogRecord.of(LogRecord.Type.DATA, epoch, offset, 0, 0, List.of(operation));
   }

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the keys of a shard that is to be merged to the leader of its neighbour, one slice at a
- * time. The shard keeps serving requests meanwhile. The copy shows the state at one offset, so a
- * write makes it invalid.
+ * Before a merge, sends this shard's keys to the leader of the adjacent shard (the neighbour), one
+ * slice at a time. The shard keeps serving requests meanwhile. The copy shows the state at one
+ * offset, so a write makes it invalid.
  */
 final class OutgoingCopy {
-  /** The neighbour takes one slice a tick, so a copy runs at 20 MiB a second at most. */
+  /** The receiving shard accepts one slice per tick, so a copy runs at 20 MiB a second at most. */
   private static final int SLICE_BYTES = 1 << 20;
 
   /** The copy is given up after this number of attempts for one slice. */
@@ -30,7 +30,7 @@ final class OutgoingCopy {
   /** The copy contains exactly the operations below this offset. */
   private final long endOffset;
 
-  /** The keys that the neighbour has yet to commit; null for none. */
+  /** The keys that the receiving shard has yet to commit; null for none. */
   private KeySelection.@Nullable Range rest;
 
   /** The slice that was sent and is not acknowledged yet; null while the next one is read. */
@@ -41,8 +41,8 @@ final class OutgoingCopy {
   private int ticksUntilAttempt;
 
   /**
-   * @param to the leader of the neighbour
-   * @param keys those of the shard
+   * @param to the leader of the receiving shard
+   * @param keys the key range of this shard
    */
   OutgoingCopy(ReplicaContext context, MergePlan plan, ProcessId to, KeySelection.Range keys) {
     this.context = context;
@@ -56,7 +56,7 @@ final class OutgoingCopy {
     return plan;
   }
 
-  /** True if the neighbour has committed all keys, and no write has made the copy invalid. */
+  /** True if the receiving shard has committed all keys, and no write has made the copy invalid. */
   boolean isComplete() {
     return rest == null && !hasFailed();
   }

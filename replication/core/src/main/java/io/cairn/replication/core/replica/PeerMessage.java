@@ -52,7 +52,10 @@ public sealed interface PeerMessage {
     R staleEpoch(StaleEpoch stale);
   }
 
-  /** A message to a leader, from a follower or from the leader of a neighbour. */
+  /**
+   * A message to a leader, from a follower or, during a merge, from the leader of an adjacent
+   * shard.
+   */
   sealed interface ToLeader extends PeerMessage {
     void arrive(ProcessId from, Leader leader, Consumer<Effect> effects);
 
@@ -154,12 +157,13 @@ public sealed interface PeerMessage {
    * Consecutive records of the leader's log. A heartbeat has none.
    *
    * @param highWatermark the leader's high watermark
-   * @param round the newest round in which the leader asks whether it still leads
+   * @param round the number of the newest heartbeat round, by which the leader checks that it still
+   *     leads
    * @param clockMillis the time on the {@link ShardClock} at the leader's last tick; 0 if the
    *     leader runs an older version, which does not send it
    * @param freshNanos the {@link Ack#tickNanos} of an earlier Ack from this follower. Everything
    *     committed by that time is below the high watermark. 0 if the leader does not know.
-   * @param restTicks how long the leader may be silent because the shard is at rest
+   * @param restTicks how long the leader may be silent because the shard is idle
    */
   record Append(
       long epoch,
@@ -198,7 +202,7 @@ public sealed interface PeerMessage {
    * in this epoch.
    *
    * @param logEndOffset the end of the sender's log, from which the leader continues sending
-   * @param round the newest round that the sender has seen
+   * @param round the newest {@link Append#round} that the sender has seen
    * @param tickNanos the time of the sender's last tick, on its own clock; 0 if the sender does not
    *     report it
    * @param reopened {@link Start#reopened} of the sender. The promise ends when the node deletes
@@ -224,8 +228,8 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * A follower that has joined offers what was cut off from its log. Any newer write of the same
-   * key wins over an offered write.
+   * A follower that has joined asks the leader to redo the writes that were cut off from the
+   * follower's log. Any newer write of the same key wins over an offered write.
    *
    * @param number counts the offers of this follower. An offer that is repeated keeps its number.
    * @param cutOffset the follower's log was the same as the leader's up to here. A change of a key
@@ -277,9 +281,10 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Some keys of a shard that is being merged, from its leader to the leader of the neighbour.
+   * Some keys of a shard that is being merged, sent by its leader to the leader of the adjacent
+   * shard that receives them.
    *
-   * @param epoch the epoch of the neighbour
+   * @param epoch the epoch of the receiving shard
    * @param shard the shard that is being merged
    * @param shardEpoch its epoch
    * @param number counts the slices of the copy. A slice that is repeated keeps its number.
@@ -303,10 +308,10 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * The neighbour has committed a {@link Slice}.
+   * The shard that receives the keys in a merge has committed a {@link Slice}.
    *
    * @param epoch the epoch of the shard that is being merged
-   * @param shard the neighbour
+   * @param shard the receiving shard
    * @param shardEpoch its epoch
    */
   record SliceAck(long epoch, int shard, long shardEpoch, long number) implements ToLeader {

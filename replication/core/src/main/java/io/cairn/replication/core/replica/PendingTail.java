@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The newest operation on each key among the records that are in the log but not yet in the store.
  *
- * <p>Only the thread that steps the replica adds and removes. Any thread may read: first here, then
- * in the store. A record is applied before it is removed here, so a reader misses nothing.
+ * <p>Only the thread that calls {@link Replica#step} adds and removes. Any thread may read: first
+ * here, then in the store. A record is applied before it is removed here, so a reader misses
+ * nothing.
  *
  * <p>Entries and deleted ranges are two structures, and a reader may see one of them before a
  * removal and the other after it. So a removal first raises {@link #storedEndOffset}. A reader
@@ -74,7 +75,9 @@ public final class PendingTail {
   private final ArrayDeque<LogRecord> records = new ArrayDeque<>();
   private final OperationCursor cursor = new OperationCursor();
 
-  /** Returns the offset below which the tail knows nothing, because the store has it all. */
+  /**
+   * Returns the offset below which all operations are in the store, and no longer count as pending.
+   */
   long storedEndOffset() {
     return storedEndOffset;
   }
@@ -193,7 +196,7 @@ public final class PendingTail {
 
   /**
    * Returns the newest pending operation on a key, or null if the store has the key's newest state.
-   * Any thread.
+   * Any thread may call it.
    */
   public @Nullable Entry newestOrNull(Key key) {
     Entry entry = entries.get(key);

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param clientId {@link Operation#NO_CLIENT} if a retry of the write cannot be recognised
  * @param sequence the number of the write among those of its client
  * @param seenOffset a high watermark of this shard that the client had seen before it first sent
- *     the write. So earlier attempts are at or after it in the log. A log end would not do, because
- *     it can fall in a crash. Not used without a client id.
+ *     the write. So earlier attempts are at or after it in the log. A log end offset would not do,
+ *     because it can decrease in a crash. Not used without a client id.
  * @param firstAttempt true if the client has never sent this write before
  * @param guard null if the write does not depend on the state of any key. Else the write is STRONG,
  *     because a decision that is based on uncommitted data is worth nothing.
@@ -76,7 +76,7 @@ public record Proposal(
     return guard == null ? List.of(operation) : guard.largest();
   }
 
-  /** True if it writes something other than deletes. */
+  /** True if the write contains something other than deletes. */
   boolean needsSpace() {
     return guard == null
         ? !Operation.isDelete(operation)

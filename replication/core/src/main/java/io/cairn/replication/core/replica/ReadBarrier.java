@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * replica led when it came, so the read is linearizable.
  *
  * @param kind what else the barrier waits for
- * @param epoch COMMITTED: the {@link ReplicaStatus#epoch} from before the read looked. In a newer
- *     epoch, what the read saw may have been cut off, and another operation may have its offset.
+ * @param epoch COMMITTED: the {@link ReplicaStatus#epoch} from before the read looked up its keys.
+ *     In a newer epoch, what the read saw may have been cut off, and another operation may have its
+ *     offset.
  * @param offset COMMITTED: the newest offset that the read saw in the pending tail, or {@link
  *     #NOTHING_PENDING}. Not used for APPLIED.
  * @param keys APPLIED: the keys to be read. The barrier also waits for transactions that are

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  * <ol>
  *   <li>It notes {@link ReplicaStatus#epoch} and {@link ReplicaStatus#leadsAlone}, and stops if
  *       there is a {@link ReplicaStatus#readRefusalOrNull refusal}.
- *   <li>It looks, first into the pending tail and then into the store.
+ *   <li>It looks up its keys, first in the pending tail and then in the store.
  *   <li>It asks this rule. If the answer is no, it waits for a {@link ReadBarrier#committed}.
  * </ol>
  */
@@ -20,13 +20,13 @@ public final class ReadRule {
 
   /**
    * Returns true if two things hold. No other replica can have confirmed anything that the read
-   * missed: this one led alone when the read began, or its lease is still valid now. And what the
-   * read saw is committed, in the epoch in which it looked; in a newer epoch another operation may
-   * have the same offset.
+   * missed: this one was the only electable replica when the read began, or its read lease is still
+   * valid now. And what the read saw is committed, in the epoch in which it read its keys; in a
+   * newer epoch another operation may have the same offset.
    *
-   * @param status of the replica that the read looked into
-   * @param epoch the epoch that was noted before the read looked
-   * @param ledAlone true if the replica led alone before the read looked
+   * @param status the status of the replica that was read
+   * @param epoch the epoch from before the keys were read
+   * @param ledAlone {@link ReplicaStatus#leadsAlone} from before the keys were read
    * @param offset the newest offset that the read saw in the pending tail, or {@link
    *     ReadBarrier#NOTHING_PENDING}
    * @param clock the clock of the ticks, in nanoseconds; not read if the lease does not matter

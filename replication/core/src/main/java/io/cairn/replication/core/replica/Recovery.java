@@ -22,8 +22,8 @@ final class Recovery {
   }
 
   /**
-   * Returns the offset at which recovery begins. From there on, the log has all that the store
-   * lacks and the retry window needs.
+   * Returns the offset at which recovery begins. The log from there on has all operations that the
+   * store lacks, and all that are needed to recognise retries.
    */
   long fromOffset(long retryWindowOperations) {
     long windowStart = start.logEndOffset() - retryWindowOperations;

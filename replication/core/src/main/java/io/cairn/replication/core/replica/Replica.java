@@ -42,8 +42,8 @@ public final class Replica {
   private final LeasePromises promises = new LeasePromises();
   private final Recovery recovery;
 
-  // The role decides which of the two exists. Neither exists during recovery or after the replica
-  // has stopped.
+  // The role decides whether leader or follower is set. Neither is set during recovery or after the
+  // replica has stopped.
   private @Nullable Leader leader;
   private @Nullable Follower follower;
 
@@ -76,7 +76,7 @@ public final class Replica {
     return log.pendingTail;
   }
 
-  /** Returns a copy of the retry window. Only for the thread that steps the replica. */
+  /** Returns a copy of the retry window. Only for the thread that calls {@link #step}. */
   public RetryWindow copyRetryWindow() {
     return log.retryWindow.copy();
   }
@@ -256,7 +256,10 @@ public final class Replica {
     }
   }
 
-  /** Another shard has the keys now. The node will have this replica withdraw. */
+  /**
+   * Called when this shard has been merged into another. The node will send {@link Input.Withdraw}
+   * later.
+   */
   private void onMerged(Consumer<Effect> effects) {
     if (leader != null) {
       becomeFollower(status.epoch(), effects);
@@ -400,7 +403,7 @@ public final class Replica {
   /**
    * Stops the replica, and reports the uncommitted records that may be lost. Under load a follower
    * always has records that it does not know to be committed. Those from its current leader are not
-   * lost, because that leader has forced every record that it confirmed.
+   * lost, because that leader has every record that it confirmed on disk.
    */
   private void withdraw(Consumer<Effect> effects) {
     boolean anotherLeads = status.leader() != NodeMetadata.NONE && status.leader() != self.nodeId();

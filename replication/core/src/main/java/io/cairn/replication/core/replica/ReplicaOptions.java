@@ -29,7 +29,10 @@ public record ReplicaOptions(
     long retryWindowBytes,
     Replication replication) {
 
-  /** Returns these options without a retry window, for a replica that only refuses requests. */
+  /**
+   * Returns these options with no memory of write ids for retries, for a replica that only refuses
+   * requests.
+   */
   public static ReplicaOptions withoutWindow() {
     ReplicaOptions usual = defaults();
     return new ReplicaOptions(
@@ -79,8 +82,8 @@ public record ReplicaOptions(
     }
 
     /**
-     * Returns the time between rounds while nothing is written. It is short enough that followers
-     * do not consider the leader silent.
+     * Returns the ticks between the leader's heartbeats while nothing is written. It is short
+     * enough that followers do not consider the leader silent.
      */
     int quietRoundTicks() {
       return Math.max(1, silenceTicks / 2);

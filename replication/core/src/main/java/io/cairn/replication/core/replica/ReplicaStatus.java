@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The role of a replica, and the progress of its log and store. Any thread may read it; only the
- * thread that steps the replica writes, except in {@link #onKeys}.
+ * thread that calls {@link Replica#step} writes, except in {@link #onKeys}.
  *
  * <p>{@code appliedOffset <= highWatermark <= durableEndOffset <= logEndOffset}. All ends are
  * exclusive.
@@ -28,13 +28,14 @@ public final class ReplicaStatus {
      */
     OPENING_EPOCH,
     LEADER,
-    /** Takes no further part. A snapshot will replace its log and store. */
+    /** The replica has stopped, and a snapshot will replace its log and store. */
     REBUILDING,
-    /** Takes no further part, because other nodes hold the shard. */
+    /** The replica has stopped, because other nodes hold the shard. */
     WITHDRAWN,
     /**
-     * Takes no further part, because the log or the store has failed. A violated invariant does not
-     * cause this role: it throws an error, and the code that catches the error must stop the node.
+     * The replica has stopped, because the log or the store has failed. A violated invariant does
+     * not cause this role: it throws an error, and the code that catches the error must stop the
+     * node.
      */
     HALTED;
 
@@ -50,7 +51,7 @@ public final class ReplicaStatus {
       };
     }
 
-    /** True if the replica takes no further part. */
+    /** True if the replica has stopped for good. */
     public boolean isOver() {
       return this == REBUILDING || this == WITHDRAWN || this == HALTED;
     }
@@ -67,7 +68,7 @@ public final class ReplicaStatus {
       int nodeId, boolean inSync, boolean connected, long ackedOffset, long lagTicks) {}
 
   /**
-   * Committed operations that a leader lacks, because a disk went back in time.
+   * Committed operations that a leader lacks, because a disk has reverted to an older state.
    *
    * @param nodeId a replica that has them
    * @param endOffset that replica's high watermark
@@ -109,7 +110,7 @@ public final class ReplicaStatus {
   /** The epoch of the last record in the store. */
   private volatile long appliedEpoch;
 
-  /** The newest {@link ShardKeys#mergedEpoch} that anybody has reported. */
+  /** The highest {@link ShardKeys#mergedEpoch} that was passed to {@link #onKeys}. */
   private final AtomicLong mergedEpoch = new AtomicLong();
 
   ReplicaStatus() {}
@@ -139,7 +140,8 @@ public final class ReplicaStatus {
   }
 
   /**
-   * Returns what a leader's log lacks although another replica knows it to be committed, or null.
+   * Returns a report of committed operations that another replica has and this leader's log lacks;
+   * null if there are none.
    */
   public @Nullable Missing missingOrNull() {
     return missing;
@@ -192,8 +194,8 @@ public final class ReplicaStatus {
   }
 
   /**
-   * True if this replica may answer a STRONG read by its lease: no other replica confirms anything
-   * yet. Call it only after the read has looked up its keys.
+   * True if this replica's read lease is valid, so it may answer a STRONG read alone: no newer
+   * leader can have confirmed a write. Call it only after the read has looked up its keys.
    *
    * @param clock the clock of the ticks, in nanoseconds; not read if there is no lease
    */
@@ -241,24 +243,24 @@ public final class ReplicaStatus {
   }
 
   /**
-   * Refuses reads until the store has the keys of a merged neighbour, because those keys are never
-   * in the pending tail.
+   * Refuses reads until the store has the keys of a shard that was merged into this one, because
+   * those keys are never in the pending tail.
    */
   private WriteResult.@Nullable Refusal mergeRefusalOrNull() {
     return appliedEpoch < mergedEpoch.get() ? WriteResult.Refusal.NOT_SERVING : null;
   }
 
   /**
-   * Notes the shard's keys. The node calls this before it passes on a request for them, which may
-   * be before the replica gets the metadata. Any thread.
+   * Notes the epoch of the shard's latest merge. The node calls this before it passes on a request
+   * for these keys, which may be before the replica gets the metadata. Any thread.
    */
   public void onKeys(ShardKeys keys) {
     mergedEpoch.accumulateAndGet(keys.mergedEpoch(), Math::max);
   }
 
   /**
-   * True if the replica has not heard from the others for a while, so that it may not know what is
-   * committed.
+   * True if the replica has not heard from the other replicas for a while, so that it may not know
+   * what is committed.
    */
   public boolean isIsolated() {
     return isolated;

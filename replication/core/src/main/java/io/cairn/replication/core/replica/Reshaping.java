@@ -24,14 +24,17 @@ import org.jspecify.annotations.Nullable;
 final class Reshaping {
 
   /**
-   * The ticks from the plan of a division or merge until writes are paused. The nodes flush their
+   * How many ticks pass between planning a division and pausing writes. The nodes flush their
    * stores meanwhile, so that less is left to flush while calls wait.
    */
   private static final int NOTICE_TICKS = 20;
 
   private static final int PAUSE_TICKS = 10;
 
-  /** The wait before the next attempt, if the writes in flight did not finish during a pause. */
+  /**
+   * The ticks to wait before pausing writes again, if the writes in flight did not finish during
+   * the last pause.
+   */
   private static final int AGAIN_TICKS = 40;
 
   private final ReplicaContext context;
@@ -118,8 +121,8 @@ final class Reshaping {
   /**
    * Returns the change to propose now, or null.
    *
-   * @param isAtRest true if everything in the log is committed and answered, and nothing is about
-   *     to come in
+   * @param isAtRest true if everything in the log is committed and answered, and no accepted write,
+   *     open transaction or {@link IncomingOffer} can add to the log
    */
   @Nullable MetadataChange nextOrNull(ShardMetadata agreed, boolean isAtRest) {
     boolean mayRepeat = ticks >= context.options().replication().proposalTicks();

@@ -25,11 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record SessionRead(long committedEndOffset, boolean isFresh) {
 
-  /** Stands for a read that takes data of any age. */
+  /** The staleness limit of a read that accepts data of any age. */
   public static final long ANY_AGE = 0;
 
   /**
-   * Returns null if the replica lacks something that the client has seen: ask the leader.
+   * Begins a read. Returns null if the replica lacks something that the client has seen; the caller
+   * must then ask the leader.
    *
    * @param seenEpoch the newest epoch that the client has heard of
    * @param seenOffset the largest {@link ReplicaStatus#highWatermark} that it has heard of
@@ -45,14 +46,16 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
     boolean fresh =
         maxStalenessNanos == ANY_AGE || status.isFresh(maxStalenessNanos, clock.getAsLong());
     // A log with a record of seenEpoch or later has all that earlier epochs committed. Read the
-    // epoch first: while the log is cut and continued, its end falls before its epoch rises.
+    // epoch first: when the log is cut and appended to again, its end decreases before its epoch
+    // increases.
     if (status.logEpoch() < seenEpoch) {
       return null;
     }
     if (status.logEndOffset() >= seenOffset) {
       return new SessionRead(Math.max(seenOffset, status.highWatermark()), fresh);
     }
-    // A leader has everything, unless an operator has forced it and given up what the client saw.
+    // A leader has everything, unless an operator has forced its election and so discarded writes
+    // that the client saw.
     boolean leads = status.role() == Role.LEADER || status.role() == Role.OPENING_EPOCH;
     return leads ? new SessionRead(status.highWatermark(), fresh) : null;
   }

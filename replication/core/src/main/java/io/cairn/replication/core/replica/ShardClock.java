@@ -9,23 +9,23 @@ import org.jspecify.annotations.Nullable;
  * <p>Each Append carries the time to the followers, and a new leader continues from the last time
  * it received. That time lags by at most one tick plus the message delay. So after a failover keys
  * live a little longer, and never shorter. A process that has received no time since its start uses
- * the newest mark in the log, plus the wall time that has passed since that mark. Each epoch begins
- * with a mark, because the time may have gone back a little. The {@linkplain ExpirySweep sweep}
- * adds others.
+ * the newest {@link Mark} in the log, plus the wall time that has passed since that mark. Each
+ * epoch begins with a mark, because the time may have gone back a little. The {@linkplain
+ * ExpirySweep sweep} adds others.
  *
- * <p>Only the thread that steps the replica sets it. Any thread may read it.
+ * <p>Only the thread that calls {@link Replica#step} sets it. Any thread may read it.
  */
 public final class ShardClock {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   /**
-   * A mark in the log.
+   * A reading of this clock that is recorded in the log.
    *
    * @param millis the time on this clock
    * @param wallMillis milliseconds since 1970 on the leader's wall clock
    */
   public record Mark(long millis, long wallMillis) {
-    /** Stands for no mark: no key has ever expired. */
+    /** Used when no time has been recorded: no key has ever expired. */
     public static final Mark NONE = new Mark(0, 0);
   }
 
@@ -91,8 +91,8 @@ public final class ShardClock {
   }
 
   /**
-   * The process has just started. Until a leader sends its time, the time continues from the newest
-   * mark in the log.
+   * Starts the clock in a new process. Until a leader sends its time, the clock continues from the
+   * newest {@link Mark} in the log.
    *
    * @param wallMillis now, in milliseconds since 1970
    * @param nanos now, on the monotonic clock
@@ -104,8 +104,8 @@ public final class ShardClock {
   }
 
   /**
-   * This replica leads from now on. The time never falls below that of the last mark, because the
-   * sweep no longer looks for deadlines up to that mark.
+   * Called when this replica becomes the leader. The time never falls below that of the last {@link
+   * Mark}, because the {@link ExpirySweep} no longer looks for deadlines up to that mark.
    *
    * @param nanos now, on the monotonic clock
    */

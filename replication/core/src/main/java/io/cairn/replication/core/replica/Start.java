@@ -19,7 +19,8 @@ import java.util.List;
  *     the log end if no other node could ever have led the shard.
  * @param reopened how often the same process has opened the replica before. It lets the replica
  *     ignore answers meant for those earlier instances.
- * @param clock the newest mark in the store, or {@link ShardClock.Mark#NONE}
+ * @param clock the newest time of the shard's clock that the store has recorded, or {@link
+ *     ShardClock.Mark#NONE}
  * @param transactions what the store knows of transactions over several shards
  */
 public record Start(
@@ -34,7 +35,7 @@ public record Start(
     ShardClock.Mark clock,
     List<OpenTransactions.Entry> transactions) {
 
-  /** Without transactions over several shards. */
+  /** Creates a start state that has no transactions over several shards. */
   public Start(
       long logStartOffset,
       long logEndOffset,

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  *   APPLIED read     everything is applied that was in the log when it came
  * </pre>
  *
- * Before that, a read may have to wait for its round ({@link LeaderReads}).
+ * Before that, a read may have to wait for a heartbeat round ({@link LeaderReads}).
  *
  * <p>Most requests come in the order of their offsets, and then waiting allocates nothing. A retry
  * comes late, because it has the offset of the first attempt. COMMITTED reads may come late, too.
@@ -38,7 +38,10 @@ final class WaitingRequests {
   private final PriorityQueue<Late<Proposal>> eventualRetries = new PriorityQueue<>(Late.ORDER);
   private final PriorityQueue<Late<Proposal>> strongRetries = new PriorityQueue<>(Late.ORDER);
 
-  /** A read whose round is not confirmed yet. They come in the order of their rounds. */
+  /**
+   * A read whose heartbeat round is not confirmed yet. Such reads are queued in the order of their
+   * rounds.
+   */
   private record Unconfirmed(long round, long offset, ReadBarrier barrier) {}
 
   private final ArrayDeque<Unconfirmed> unconfirmedReads = new ArrayDeque<>();
@@ -77,7 +80,10 @@ final class WaitingRequests {
     return !unconfirmedReads.isEmpty();
   }
 
-  /** Confirms the reads up to this round: no other node was leader when they arrived. */
+  /**
+   * Confirms the reads that wait for this heartbeat round or an earlier one: no other node was
+   * leader when they arrived.
+   */
   void confirmReads(long round, Consumer<Effect> effects) {
     for (Unconfirmed first = unconfirmedReads.peek();
         first != null && first.round <= round;
@@ -88,8 +94,8 @@ final class WaitingRequests {
   }
 
   /**
-   * Completes a read, or queues it until its offset is committed or applied. Its round must be
-   * confirmed, unless it needs none.
+   * Completes a read, or queues it until its offset is committed or applied. If the read needs a
+   * heartbeat round, that round must already be confirmed.
    */
   void completeOrAddRead(long offset, ReadBarrier barrier, Consumer<Effect> effects) {
     boolean applied = barrier.kind() == ReadBarrier.Kind.APPLIED;
@@ -180,8 +186,8 @@ final class WaitingRequests {
 
   /**
    * Answers all requests, because the replica no longer leads. A write in the log may still be
-   * committed by the next leader, so its outcome is unknown. Gathered writes are refused, because
-   * they are in no log.
+   * committed by the next leader, so its outcome is unknown. Accepted writes that are not in a
+   * record yet are refused, because they are in no log.
    */
   void stop(
       WriteResult.UnknownReason unknown, WriteResult.Refusal refusal, Consumer<Effect> effects) {
@@ -202,7 +208,7 @@ final class WaitingRequests {
     }
   }
 
-  /** The answers to requests that can no longer be served. */
+  /** Answers the waiting requests when the replica stops leading. */
   private record Stop(
       long logEndOffset,
       WriteResult.UnknownReason unknown,

@@ -73,9 +73,9 @@ public sealed interface WriteResult {
   }
 
   /**
-   * The guard has decided to write nothing. The caller must not report that before it has waited
-   * for a {@link ReadBarrier#committed} with this epoch and offset, as for a STRONG read: the state
-   * that the guard saw may not be committed, or another node may lead by now.
+   * The write's {@link Guard} has decided to write nothing. The caller must not report that before
+   * it has waited for a {@link ReadBarrier#committed} with this epoch and offset, as for a STRONG
+   * read: the state that the guard saw may not be committed, or another node may lead by now.
    *
    * @param offset the offset of the newest operation that the decision depends on, or {@link
    *     ReadBarrier#NOTHING_PENDING}
@@ -111,7 +111,10 @@ public sealed interface WriteResult {
     NOT_ENOUGH_REPLICAS,
     /** A queue is full: try again later. */
     OVERLOADED,
-    /** The disk is nearly full: free some space, or delete while the reserve lasts. */
+    /**
+     * The disk is nearly full: free some space, or delete keys while the space reserved for deletes
+     * lasts.
+     */
     DISK_FULL,
     /**
      * The {@code seenOffset} does not fit the log: it is beyond the log's end, or the write is a
@@ -130,11 +133,14 @@ public sealed interface WriteResult {
 
   /** The reason why the outcome of a write is not known. */
   enum UnknownReason {
-    /** It was sent again after the retry window had moved past it. */
+    /**
+     * The write was retried too late: the replica no longer remembers the write ids from the time
+     * of its first attempt.
+     */
     OUTSIDE_RETRY_WINDOW,
-    /** It was appended, but the replica stopped before it was confirmed. */
+    /** The write was appended, but the replica stopped before confirming it. */
     STOPPED,
-    /** It was appended, but another node leads the shard now. */
+    /** The write was appended, but another node leads the shard now. */
     LEADERSHIP_LOST
   }
 }

@@ -21,46 +21,49 @@ import org.jspecify.annotations.Nullable;
 /**
  * The transactions over several shards that are open in a shard's log. These are the parts that are
  * prepared here and lock keys, and this shard's decisions that other shards may not have received
- * yet. Their entries are in the shard's own space ({@link Operation.Kind#SYSTEM_PUT}), so every
- * replica has them before it leads.
+ * yet. Their entries are in the shard's internal key space ({@link Operation.Kind#SYSTEM_PUT}), so
+ * every replica has them before it leads.
  *
- * <p>Only the thread that steps the replica changes it. Any thread may call the public methods that
- * say so.
+ * <p>Only the thread that runs the replica's state machine changes this object. Any thread may call
+ * the public methods that say so.
  */
 public final class OpenTransactions {
   private static final byte PREPARED = 1;
   private static final byte DECIDED = 2;
 
-  /** An entry of the shard's own space, as the store has it. */
+  /** An entry of the shard's internal key space, as the store has it. */
   public record Entry(Key key, Key value) {}
 
   /** Takes back what an operation at this offset has changed. */
   private record Change(long offset, Runnable undo) {}
 
-  /** A part that an accepted operation ends. That operation may not be in the log yet. */
+  /**
+   * A transaction part that an accepted operation commits or aborts. That operation may not be in
+   * the log yet.
+   */
   private record Ended(long offset, TransactionId id, TransactionPart part) {}
 
-  /** The parts that may still commit or abort. */
+  /** The prepared transaction parts that may still commit or abort. */
   private final Map<TransactionId, TransactionPart> prepared = new ConcurrentSkipListMap<>();
 
   /** The other shards in which each decided transaction writes. */
   private final Map<TransactionId, List<Integer>> decided = new ConcurrentSkipListMap<>();
 
   /**
-   * The parts that lock keys. A part holds its locks until the operation that ends it is in the
-   * log, where readers see its writes.
+   * The transaction parts that lock keys. A part holds its locks until the operation that ends it
+   * is in the log, where readers see its writes.
    */
   private final Map<TransactionId, TransactionPart> locking = new ConcurrentSkipListMap<>();
 
   private final Map<Key, TransactionId> writers = new ConcurrentSkipListMap<>();
 
-  /** The ranges that parts will delete; few parts have any. */
+  /** The key ranges that transaction parts will delete; few parts have any. */
   private final Map<TransactionId, KeySelection> clearing = new ConcurrentSkipListMap<>();
 
-  /** The ranges that prepared parts have read; few parts have any. */
+  /** The key ranges that prepared transaction parts have read; few parts have any. */
   private final Map<TransactionId, KeySelection> watching = new TreeMap<>();
 
-  /** The number of prepared parts that have read each key. */
+  /** For each key, the number of prepared transactions that have read it. */
   private final Map<Key, Integer> readers = new TreeMap<>();
 
   private final ArrayDeque<Change> uncommitted = new ArrayDeque<>();
@@ -71,13 +74,16 @@ public final class OpenTransactions {
 
   // Operations
 
-  /** Returns the operation that prepares a part. */
+  /** Returns the operation that prepares this shard's part of a transaction. */
   public static byte[] prepare(TransactionId id, TransactionPart part) {
     return Operation.systemPut(
         entry(PREPARED, id), ByteSource.of(part.toByteArray()), Operation.NO_CLIENT, 0);
   }
 
-  /** Returns the operation that ends a prepared part. If it commits, its writes follow. */
+  /**
+   * Returns the operation that ends this shard's prepared part of a transaction. If the transaction
+   * commits, the part's writes follow this operation.
+   */
   public static byte[] end(TransactionId id) {
     return Operation.systemDelete(entry(PREPARED, id));
   }
@@ -221,14 +227,14 @@ public final class OpenTransactions {
   }
 
   /**
-   * Returns the memory reserved for the writes of prepared parts. Those writes must not be refused
-   * later.
+   * Returns the memory reserved for the writes of prepared transactions. Those writes must not be
+   * refused later.
    */
   public long preparedBytes() {
     return preparedBytes;
   }
 
-  /** True if keys were released since the last call. */
+  /** True if a transaction has unlocked keys since the last call. */
   public boolean takeReleased() {
     boolean now = released;
     released = false;
@@ -237,7 +243,7 @@ public final class OpenTransactions {
 
   // What happens in the log
 
-  /** The store had these entries when the replica started. */
+  /** Loads the entries that the store had when the replica started. */
   public void load(Collection<Entry> entries) {
     for (Entry entry : entries) {
       put(0, entry.key(), entry.value());
@@ -245,7 +251,10 @@ public final class OpenTransactions {
     uncommitted.clear();
   }
 
-  /** An operation of the shard's own space was accepted, or came from the leader. */
+  /**
+   * Applies an operation on the shard's internal key space that was accepted here, or came from the
+   * leader.
+   */
   public void onOperation(long offset, byte[] operation) {
     if (Operation.isSystemPut(operation)) {
       put(offset, Operation.key(operation), Operation.value(operation));
@@ -337,7 +346,7 @@ public final class OpenTransactions {
     released = true;
   }
 
-  /** Readers see everything below this offset. */
+  /** Notes that readers now see every operation below this offset. */
   public void onVisible(long endOffset) {
     while (!ending.isEmpty() && ending.getFirst().offset < endOffset) {
       Ended ended = ending.removeFirst();

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 /**
  * Identifies a transaction over several shards.
  *
- * @param shard the deciding shard
+ * @param shard the shard that decides whether the transaction commits
  * @param epoch the epoch of that shard's leader. Only this leader can decide to commit.
  * @param number counts the transactions of the leader's process
  */

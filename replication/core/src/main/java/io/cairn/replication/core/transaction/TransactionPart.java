@@ -71,7 +71,7 @@ public record TransactionPart(List<Key> reads, KeySelection unchanged, List<byte
     return Key.of(item);
   }
 
-  /** True if all that it reads and writes is among these keys. */
+  /** True if this part reads and writes only keys of this selection. */
   boolean isWithin(KeySelection keys) {
     return reads.stream().allMatch(keys::contains)
         && keys.containsAll(unchanged)
@@ -95,7 +95,7 @@ public record TransactionPart(List<Key> reads, KeySelection unchanged, List<byte
             .toList());
   }
 
-  /** Returns about how much memory it takes. */
+  /** Returns about how much memory this part takes. */
   long memoryBytes() {
     long bytes = 0;
     for (byte[] write : writes) {

@@ -120,7 +120,10 @@ class FeedProperties {
       assertThat(before).as("nothing comes twice").isNull();
     }
 
-    /** Fails if the copy is not the state at the feed's position. */
+    /**
+     * Fails if the subscriber's copy of the data differs from the replica's state at the feed's
+     * position.
+     */
     void check(MemoryReplica replica, FeedPosition position) {
       assertThat(position.offset()).isLessThanOrEqualTo(replica.highWatermark());
       NavigableMap<Key, Long> expected = replica.stateAt(position.offset());

@@ -39,7 +39,7 @@ final class MemoryReplica implements FeedSource {
         LogRecord.of(LogRecord.Type.DATA, epoch, endOffset(records.size()), 0, 5, operations));
   }
 
-  /** The shard has only these keys from here on. */
+  /** Appends a record after which the shard has only these keys. */
   void divide(long epoch, KeySelection.Range kept) {
     records.add(
         LogRecord.of(
@@ -78,7 +78,7 @@ final class MemoryReplica implements FeedSource {
     return endOffset(trimmed);
   }
 
-  /** Applies the operations below an offset. The entries are the versions of the keys. */
+  /** Applies the operations below an offset. {@code entries} maps each key to its version. */
   static void apply(NavigableMap<Key, Long> entries, LogRecord record, long endOffset) {
     OperationCursor operation = new OperationCursor().wrap(record);
     while (operation.next() && operation.offset() < endOffset) {

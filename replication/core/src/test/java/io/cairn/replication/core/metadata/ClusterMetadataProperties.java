@@ -126,7 +126,7 @@ class ClusterMetadataProperties {
     }
   }
 
-  /** The neighbour has the keys from its next epoch on, and nothing else changes. */
+  /** The receiving shard owns the merged keys from its next epoch on, and nothing else changes. */
   private static void checkMerge(
       ClusterMetadata before, MergeChange.Merge merge, ClusterMetadata after) {
     assertThat(after.isMerged(merge.shard())).isTrue();
@@ -186,7 +186,7 @@ class ClusterMetadataProperties {
             .contains(new ProcessId(node.nodeId(), node.storeId(), node.incarnation()));
       }
     }
-    // One replica comes, or goes, or takes another's place; such changes never overlap.
+    // At most one replica is added, removed or replaced; such changes never overlap.
     Set<Integer> came = new HashSet<>(shard.replicas());
     old.replicas().forEach(came::remove);
     Set<Integer> went = new HashSet<>(old.replicas());

@@ -108,7 +108,7 @@ class FailureDetectorTest {
     assertThat(ticks(1)).contains(failed(2));
   }
 
-  /** If nodes report each other, one of them is cut off, and nobody knows which one. */
+  /** If nodes report each other as failed, one is cut off, but the detector cannot tell which. */
   @Test
   void whoIsInDoubtIsNotNeededAndTwoOthersAre() {
     detector.onHint(1, 2, disk(2), 1);
@@ -333,7 +333,7 @@ class FailureDetectorTest {
     return ticksWith(count);
   }
 
-  /** Passes ticks, each after a heartbeat of these nodes. */
+  /** Runs this many ticks, each after a heartbeat from each of these nodes. */
   private List<MetadataChange> ticksWith(int count, int... nodeIds) {
     List<MetadataChange> changes = new ArrayList<>();
     for (int i = 0; i < count; i++) {

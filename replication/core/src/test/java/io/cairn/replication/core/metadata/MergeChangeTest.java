@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The shards 0, 1 and 2 begin with "", "h" and "p". */
+/** The first keys of shards 0, 1 and 2 are "", "h" and "p". */
 class MergeChangeTest {
   private final MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
 
@@ -82,7 +82,8 @@ class MergeChangeTest {
   }
 
   /**
-   * A plan no longer fits if the versions of keys would fall, or if the planned neighbour is gone.
+   * A merge plan becomes invalid if the versions of keys would decrease, or if the shard that was
+   * to receive the keys is gone.
    */
   @Test
   void aPlanThatNoLongerFitsIsTakenBack() {

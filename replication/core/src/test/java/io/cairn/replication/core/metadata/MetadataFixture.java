@@ -15,7 +15,7 @@ final class MetadataFixture {
   static final int SHARD = 0;
   ClusterMetadata metadata = ClusterMetadata.empty();
 
-  /** Nodes 1 to n, alive, each on the disk of its own number. */
+  /** Returns live nodes 1 to {@code count}. Each node's disk id is its node id. */
   static MetadataFixture ofNodes(int count) {
     MetadataFixture fixture = new MetadataFixture();
     for (int nodeId = 1; nodeId <= count; nodeId++) {

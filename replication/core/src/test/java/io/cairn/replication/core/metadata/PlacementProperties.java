@@ -23,7 +23,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** Replicas and leaders move until everything is in its place, and then they rest. */
+/**
+ * Placement moves replicas and leaders until all are well placed, and then proposes no more moves.
+ */
 class PlacementProperties {
   private static final long GIB = 1L << 30;
 
@@ -66,7 +68,7 @@ class PlacementProperties {
     lost.add(nodeId);
   }
 
-  /** The leader names all living replicas as in sync, and the learner with them. */
+  /** Lets the leader propose an ISR of all live replicas and the learner, if it is alive. */
   private void letInAll(ShardMetadata shard) {
     List<ProcessId> isr = new ArrayList<>();
     for (NodeMetadata node : metadata.nodes().values()) {
@@ -230,7 +232,7 @@ class PlacementProperties {
                 + " space there.");
   }
 
-  /** Leaders leave a full disk, so balancing must not bring them back. */
+  /** Leadership moves away from a node with a full disk, so balancing must not move it back. */
   @Test
   void noLeaderMovesToAFullDisk() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
@@ -271,7 +273,7 @@ class PlacementProperties {
     assertThat(plan().changes()).isEmpty();
   }
 
-  /** This happens, for example, when all of the load is on the first shard of a cluster. */
+  /** One shard keeps its leader busy, for example, when all load is on a cluster's first shard. */
   @Test
   void aShardThatKeepsItsLeaderBusyIsDivided() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
@@ -405,7 +407,9 @@ class PlacementProperties {
     assertThat(plan().obstacles()).isEmpty();
   }
 
-  /** A disk of unknown size once counted as large, so replicas moved to every node that started. */
+  /**
+   * A disk of unknown size used to count as large, so replicas moved to every node that started.
+   */
   @Test
   void aNodeWhoseDiskIsUnknownGetsNothing() {
     for (int nodeId = 1; nodeId <= 5; nodeId++) {

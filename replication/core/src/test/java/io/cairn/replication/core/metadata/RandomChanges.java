@@ -94,8 +94,8 @@ public final class RandomChanges {
   }
 
   /**
-   * Returns a release that usually knows the cluster's level, so that the cluster can be upgraded
-   * now and then.
+   * Returns a release that usually supports the cluster's feature level, so that the cluster can be
+   * upgraded now and then.
    */
   private static Release release(Random random, ClusterMetadata metadata) {
     int oldest = Math.max(1, metadata.level() + 1 - random.nextInt(3));

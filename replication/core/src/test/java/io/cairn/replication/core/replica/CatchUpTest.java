@@ -57,7 +57,7 @@ class CatchUpTest {
     return new Input.Received(ONE, message);
   }
 
-  /** Otherwise the log would run out of space, which stops the node. */
+  /** If the follower kept appending, its log would run out of space, which stops the node. */
   @Test
   void aFollowerWithAFullDiskFallsBehind() {
     Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
@@ -112,7 +112,10 @@ class CatchUpTest {
                     .hasSize(1));
   }
 
-  /** Otherwise the follower would wait until the leader sends the records again. */
+  /**
+   * If the follower did not ask for the records that it dropped, it would wait until the leader
+   * sends them again.
+   */
   @Test
   void aFollowerAsksForWhatItHadNoRoomFor() {
     Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());

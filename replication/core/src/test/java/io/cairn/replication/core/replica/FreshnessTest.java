@@ -85,7 +85,7 @@ class FreshnessTest {
         .orElseThrow();
   }
 
-  /** A deposed leader may still send messages, but nobody confirms its rounds. */
+  /** A deposed leader may still send messages, but no follower acknowledges its heartbeats. */
   @Test
   void aLeaderNamesAnAnswerOnceItIsSureThatItStillLedThen() {
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());

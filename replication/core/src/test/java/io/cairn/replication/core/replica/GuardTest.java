@@ -47,7 +47,7 @@ class GuardTest {
     return new Proposal(operation, Consistency.STRONG, Operation.NO_CLIENT, 0, 0, true, "blind");
   }
 
-  /** Returns the look of a node whose store does not have the key. */
+  /** Returns a {@link Look} at the key, as if the store did not have it. */
   private Look look(String key) {
     return Look.at(replica.status(), replica.pendingTail(), Key.of(bytes(key)));
   }

@@ -143,7 +143,7 @@ class MergeTest {
     agree();
   }
 
-  /** The other shard may have applied the write already, and its log is gone. */
+  /** The shard that was merged into this one may have applied the write, and its log is gone. */
   @Test
   void aWriteThatIsSentAgainMayHaveGoneToTheOtherShard() {
     mergeBack();
@@ -176,7 +176,7 @@ class MergeTest {
     assertThat(mayRead()).isTrue();
   }
 
-  /** The other shard may have had a newer value, and have deleted it. */
+  /** The shard that was merged into this one may have had a newer value, and have deleted it. */
   @Test
   void whatWasCutOffBeforeDoesNotComeBack() {
     mergeBack();

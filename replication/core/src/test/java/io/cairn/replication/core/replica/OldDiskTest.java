@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A follower joins a leader, and the disk of one of the two went back in time. */
+/** A follower joins a leader, and one of their two disks has reverted to an older state. */
 class OldDiskTest {
   private static final ProcessId ONE = TestMetadata.process(1);
   private static final ProcessId TWO = TestMetadata.process(2);

@@ -34,7 +34,10 @@ class PendingTailTest {
 
   private volatile boolean written;
 
-  /** Otherwise a key that is always written would keep its first record in memory. */
+  /**
+   * Unless the tail copies it, a key that is overwritten constantly would keep its first record in
+   * memory.
+   */
   @Test
   void aKeyDoesNotHoldOnToTheRecordThatBroughtIt() {
     LogRecord first = record(0, operation(0));

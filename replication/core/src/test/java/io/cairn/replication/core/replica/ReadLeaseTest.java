@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A leader that reads by its lease, and the next leader. */
+/**
+ * Tests how a leader answers reads under its read lease, and how its successor waits for that
+ * lease.
+ */
 class ReadLeaseTest {
   private static final ProcessId ONE = TestMetadata.process(1);
   private static final ProcessId TWO = TestMetadata.process(2);
@@ -222,7 +225,7 @@ class ReadLeaseTest {
     assertThat(confirmed()).isTrue();
   }
 
-  /** A newcomer could lead next, and has promised nothing to earlier leaders. */
+  /** A new ISR member could lead next, and would not wait for the leases of earlier leaders. */
   @Test
   void aLeaderThatWaitsLetsNobodyIn() {
     Replica next = next();
@@ -239,7 +242,10 @@ class ReadLeaseTest {
     assertThat(effects).anyMatch(Effect.ProposeIsr.class::isInstance);
   }
 
-  /** A new process does not know what the node's previous process has promised. */
+  /**
+   * A new process does not know which read leases the node's previous process has promised to wait
+   * for.
+   */
   @Test
   void aProcessThatHasJustBegunWaits() {
     Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());

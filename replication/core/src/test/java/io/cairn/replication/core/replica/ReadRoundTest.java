@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The rounds in which a leader asks the others whether it still leads. */
+/** Tests the heartbeat rounds in which a leader asks the others whether it still leads. */
 class ReadRoundTest {
   private static final ProcessId ONE = TestMetadata.process(1);
   private static final ProcessId TWO = TestMetadata.process(2);
@@ -93,13 +93,13 @@ class ReadRoundTest {
     return rounds;
   }
 
-  /** The first round reports what is committed. Later ones have nothing new. */
+  /** The first heartbeat round carries the high watermark. Later ones carry nothing new. */
   @Test
   void anIdleLeaderSendsARoundEveryFifthTick() {
     assertThat(roundsIn(50)).isBetween(10, 11);
   }
 
-  /** Hundreds of shards may miss the same node, for hours. */
+  /** One node that is down for hours may be a follower of hundreds of shards. */
   @Test
   void aFollowerThatIsAwayCostsNoRounds() {
     step(new Input.PeerDisconnected(THREE));
@@ -191,7 +191,9 @@ class ReadRoundTest {
     assertThat(asked()).isEmpty();
   }
 
-  /** A round confirms nothing about the time after its start. */
+  /**
+   * An acknowledged heartbeat round does not prove leadership for any time after the round began.
+   */
   @Test
   void readsThatComeWhileARoundIsUnderWayShareTheNext() {
     read("a");

@@ -29,7 +29,7 @@ public final class TestMetadata {
     return of(epoch, epoch, process.nodeId(), List.of(process), List.of(process));
   }
 
-  /** A shard with number 0; all of its replicas live. */
+  /** A shard with number 0; all of its replicas are alive. */
   public static ClusterMetadata of(
       long version, long epoch, int leader, List<ProcessId> replicas, List<ProcessId> isr) {
     TreeMap<Integer, NodeMetadata> nodes = new TreeMap<>();

@@ -23,11 +23,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client with a map of the shards that may be old. Makes one request at a time, and sends it
- * again with the same write id until it has an answer.
+ * A client whose shard map may be stale. Makes one request at a time, and sends it again with the
+ * same write id until it has an answer.
  *
- * <p>Each letter is a register. A letter with the suffix {@link #CONSTANT} is a key that is written
- * once. With the suffix {@link #EXPIRING}, it is a key with a time to live.
+ * <p>Each of {@link #LETTERS} is a key used as a read/write register. A letter with the suffix
+ * {@link #CONSTANT} is a key that is written once. With the suffix {@link #EXPIRING}, it is a key
+ * with a time to live.
  */
 final class Client {
   static final List<String> LETTERS = List.of("a", "b", "c", "d", "e", "f", "g", "h");
@@ -65,7 +66,7 @@ final class Client {
   }
 
   /**
-   * Returns a client that runs as long as there are faults. It writes one letter for a while, so
+   * Returns a client that runs as long as there are faults. It writes the same key for a while, so
    * other shards become unused.
    */
   static Client wandering(ElasticSimulation simulation, int id) {
@@ -159,7 +160,7 @@ final class Client {
       boolean toAny = !shard.hasLeader() || (isRead && invocation.level() == Consistency.EVENTUAL);
       Host host = simulation.host(toAny ? chance.pick(shard.replicas()) : shard.leader());
       boolean first = doubtful++ == 0;
-      // After a division, a client may mistake the seen offset of one of the two shards for that of
+      // After a split, a client may send the high watermark that it saw on one of the two shards to
       // the other.
       int seenShard = chance.perMille(100) ? chance.pick(map.shardsByKey()).shard() : shard.shard();
       seenOffset = first ? seen.getOrDefault(seenShard, 0L) : seenOffset;

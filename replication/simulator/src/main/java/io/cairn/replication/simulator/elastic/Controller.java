@@ -26,8 +26,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The metadata quorum with its controller, which runs the product's {@link Placement}, and an
- * operator.
+ * Simulates an operator, the metadata quorum and the controller. The controller runs the product's
+ * {@link Placement}.
  */
 final class Controller {
   private static final int PLAN_TICKS = 4;
@@ -61,7 +61,7 @@ final class Controller {
     return metadata;
   }
 
-  /** True if placement had nothing to do when it was last asked. */
+  /** True if {@link Placement} had nothing to do when it was last asked. */
   boolean isAtRest() {
     return isAtRest;
   }
@@ -74,7 +74,7 @@ final class Controller {
     }
   }
 
-  /** Returns false if the first nodes are not ready yet. */
+  /** Creates the initial shards. Returns false if fewer than three nodes are alive. */
   boolean maybeCreateShards() {
     if (metadata.nodes().values().stream().filter(NodeMetadata::alive).count() < 3) {
       return false;

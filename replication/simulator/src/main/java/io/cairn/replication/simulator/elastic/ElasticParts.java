@@ -63,13 +63,13 @@ public class ElasticParts {
    * Returns where a scan continues; empty at the end of all keys.
    *
    * @param lookedUntil the end of the range that the node has scanned
-   * @param knownEnd where the shard ends by the client's map
+   * @param knownEnd where the shard ends according to the client's shard map
    */
   Key continuation(Key lookedUntil, Key knownEnd) {
     return lookedUntil;
   }
 
-  /** Returns the operation that copies a key to the neighbour. */
+  /** Returns the operation that copies a key to the neighbouring shard. */
   byte[] imported(String key, Versioned entry, long ttlMillis) {
     return Operation.imported(
         key.getBytes(UTF_8), entry.value().getBytes(UTF_8), entry.offset(), 0, ttlMillis);

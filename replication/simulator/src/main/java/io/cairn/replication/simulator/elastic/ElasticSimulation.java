@@ -12,14 +12,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * One run of a cluster that changes its shape. Clients use keys all over the range, while shards
- * are divided, moved and merged, and nodes join, leave and fail. Then the faults end, and the
- * cluster must come to rest with every key in its place.
+ * One run of a cluster whose shards and nodes change. Clients use keys all over the key space,
+ * while shards are divided, moved and merged, and nodes join, leave and fail. Then the faults end,
+ * and the cluster must come to rest with every key in its place.
  */
 public final class ElasticSimulation {
   static final int TICK_MICROS = 50_000;
 
-  /** The place of the controller in the network. The place of a node is its id. */
+  /** The controller's address in the simulated network. A node's address is its id. */
   static final int CONTROLLER = 0;
 
   private static final int FOUNDERS = 3;
@@ -188,7 +188,9 @@ public final class ElasticSimulation {
         : chance.between(20, 1_000);
   }
 
-  /** Sends a message between two places. It may get lost, arrive twice, or be overtaken. */
+  /**
+   * Sends a message between two network addresses. It may get lost, arrive twice, or be overtaken.
+   */
   void deliver(int from, int to, Runnable arrival) {
     if (!hasFaults || blockedUntilMicros[from][to] <= nowMicros()) {
       deliver(arrival);

@@ -66,7 +66,7 @@ final class Host {
   /** The newest metadata that has arrived. */
   private ClusterMetadata heard = ClusterMetadata.empty();
 
-  /** The metadata by which requests find their shards. */
+  /** The metadata used to route requests to shards. */
   private ClusterMetadata table = ClusterMetadata.empty();
 
   /** The newest metadata that all replicas have got. */
@@ -349,7 +349,9 @@ final class Host {
     }
   }
 
-  /** A node does not reopen a shard while it opens others. */
+  /**
+   * Reopens a replica on this folder, but waits until the node has finished opening other shards.
+   */
   private void reopen(HostedReplica old, Folder folder) {
     if (adopting != null) {
       schedule(ElasticSimulation.TICK_MICROS, () -> reopen(old, folder));

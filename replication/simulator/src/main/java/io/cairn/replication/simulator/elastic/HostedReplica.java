@@ -34,7 +34,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica of the product on a {@link Host}. Its log and its store work in events of their own.
+ * Runs the production replica code on a {@link Host}. Work on its log and its store is scheduled as
+ * separate simulation events.
  */
 final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySweep.Node {
   final int shard;
@@ -84,7 +85,10 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
     simulation.parts.step(replica, input, effect -> effect.handTo(this));
   }
 
-  /** Runs an action on another thread, unless the replica has ended by then. */
+  /**
+   * Runs an action after a delay, as if on another thread, unless the host no longer runs this
+   * replica by then.
+   */
   void later(Runnable action) {
     simulation.schedule(
         simulation.delayMicros(),
@@ -283,7 +287,7 @@ final class HostedReplica implements Effect.Handler, Effect.LogHandler, ExpirySw
   }
 
   /**
-   * Reads a key in the steps of a node, each in an event of its own.
+   * Reads a key in the same steps as a real node. Each step is a separate simulation event.
    *
    * @param answer gets null if the key is absent. Not called if the read is refused.
    */

@@ -24,7 +24,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The checks of a run. It knows the committed state of each key, whichever shard has it. */
+/**
+ * Checks a simulation run against the committed state of each key, which it tracks across shards.
+ */
 final class Ledger {
   private record WriteId(long client, long sequence) {}
 
@@ -60,7 +62,7 @@ final class Ledger {
     history.complete(entry, simulation.nowMicros(), answer);
   }
 
-  /** A replica knows that a record is committed. */
+  /** Called when a replica learns that a record is committed. */
   void onCommitted(int shard, LogRecord record) {
     if (record.endOffset() <= endOffsets.getOrDefault(shard, 0L)) {
       return;
@@ -123,8 +125,8 @@ final class Ledger {
   }
 
   /**
-   * True if a division moved the key from this shard to a new one that has since committed a
-   * record.
+   * True if this shard was divided, the key now belongs to the new shard, and the new shard has
+   * committed a record.
    */
   boolean isTakenOver(Key key, int shard) {
     ShardMetadata owner = Controller.ownerOf(simulation.controller.metadata(), key);
@@ -152,7 +154,7 @@ final class Ledger {
         written);
   }
 
-  /** Returns why the cluster is not at rest, or null. */
+  /** Returns why the cluster has not settled yet, such as a lagging replica; null if it has. */
   @Nullable String whatIsMissingOrNull() {
     ClusterMetadata metadata = simulation.controller.metadata();
     for (ShardMetadata shard : metadata.shards().values()) {

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * A client that scans all keys again and again, shard by shard, at any replica. Each scan must find
- * every constant key once, and in key order.
+ * every constant key (a key that always exists) once, and in key order.
  */
 final class Scanner {
   private static final List<String> EXPECTED =
@@ -32,7 +32,7 @@ final class Scanner {
     map = simulation.controller.metadata();
   }
 
-  /** Asks a node for the next keys. The node chooses the shard by its own table. */
+  /** Asks a node for the next keys. The node chooses the shard by its own copy of the metadata. */
   void ask() {
     map = chance.perMille(100) ? simulation.controller.metadata() : map;
     Host host = simulation.host(chance.pick(Controller.ownerOf(map, from).replicas()));

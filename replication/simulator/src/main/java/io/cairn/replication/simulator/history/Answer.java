@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value the value that a read returned; null for absent
  * @param succeeded false for a CAS that found another value than it expected
- * @param source where the answer comes from; null if the test does not need it
+ * @param source the node, epoch and offset of the answer; null if the test does not need it
  */
 public record Answer(
     Outcome outcome, @Nullable String value, boolean succeeded, @Nullable Source source) {
@@ -28,8 +28,8 @@ public record Answer(
    * The source of an answer.
    *
    * @param epoch the epoch that the node knew
-   * @param offset the offset of the write, or of the write that a read saw. Without meaning if the
-   *     key was absent.
+   * @param offset the offset of the write, or of the write that a read saw. Meaningless if the key
+   *     was absent.
    */
   public record Source(int node, long epoch, long offset) {}
 

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Knows for each state of the key which open operations still need it, and which can restore it.
- * Open operations are those that have no place in the order yet.
+ * Tracks, for each state (value) of a key, which open operations must find that state and which can
+ * write it. An operation is open until the {@link Search} places it in the order.
  */
 final class Demand {
   private final KeyHistory history;
@@ -94,14 +94,18 @@ final class Demand {
   }
 
   /**
-   * True if each needed state can be reached in time. Only valid before any operation is placed.
+   * True if each state that an operation needs can be written before that operation returns. Only
+   * valid before any operation is placed.
    */
   boolean canBeMet() {
     return IntStream.range(KeyHistory.ABSENT + 1, history.states)
         .allMatch(state -> comesInTime(state, openNeeding[state].nextSetBit(0)));
   }
 
-  /** True if no other operation still needs the state, or if it can be restored in time. */
+  /**
+   * True if no other operation still needs the state, or if the state can be written again before
+   * the first such operation returns.
+   */
   boolean allowsToLeave(int state, int operation) {
     int place = openNeeding[state].nextSetBit(0);
     if (place >= 0 && needing[state][place] == operation) {

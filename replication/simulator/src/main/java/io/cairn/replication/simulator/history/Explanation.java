@@ -8,12 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Explains in a few lines why the history of a key is not linearizable: the first answer that made
- * it impossible, the longest order up to then, and the operations that have no place in it.
+ * it impossible, the longest valid order of operations up to then, and the operations that do not
+ * fit into that order.
  */
 final class Explanation {
   private static final int MAX_LINES = 12;
 
-  /** A longer search rarely finds a longer order. */
+  /** Limits the search for the longest valid order; searching on rarely finds a longer one. */
   private static final long MAX_CONFIGURATIONS_FOR_ORDER = 10_000;
 
   private final String key;

@@ -10,7 +10,10 @@ import io.cairn.replication.core.replica.Consistency;
  */
 public record Invocation(long client, String key, Action action, Consistency level) {
 
-  /** Compares keys as strings. For ASCII that is the order of the store. */
+  /**
+   * True if the request touches this key. Compares keys as strings, which for ASCII is the order of
+   * the store.
+   */
   boolean covers(String other) {
     if (action.kind() != Action.Kind.CLEAR) {
       return key.equals(other);

@@ -41,10 +41,10 @@ final class KeyHistory {
   final long[] invokeTimes;
   final long[] returnTimes;
 
-  /** The state that the operation must find. */
+  /** For each operation, the state (numbered value) that the key must have before it. */
   final int[] needs;
 
-  /** The state that the operation must not find. */
+  /** For each operation, the state that the key must not have before it. */
   final int[] refuses;
 
   /** The state after the operation. */
@@ -53,7 +53,10 @@ final class KeyHistory {
   final int[] kinds;
   final int states;
 
-  /** For each kind, the index of its first optional operation; then the end of the last kind. */
+  /**
+   * For each kind, the index of its first optional operation. One extra element at the end holds
+   * the number of all operations.
+   */
   final int[] firstOptional;
 
   /** The kinds that have optional changes. */

@@ -31,8 +31,8 @@ public final class LinearizabilityChecker {
   }
 
   /**
-   * @param maxConfigurations the largest number of configurations to visit for a key. Each takes
-   *     about 200 bytes.
+   * @param maxConfigurations the largest number of configurations (see {@link Search}) to visit for
+   *     a key. Each takes about 200 bytes.
    */
   public LinearizabilityChecker(long maxConfigurations) {
     this.maxConfigurations = maxConfigurations;

@@ -50,7 +50,7 @@ final class Search {
    */
   private record Configuration(int firstOpen, BitSet placedFrom, int state, boolean mustBeSeen) {}
 
-  /** A choice between several changes, and the situation before it. */
+  /** A branch point: the writes that may be placed next, and the search state to backtrack to. */
   private static final class Choice {
     final int[] changes;
     final int state;
@@ -81,7 +81,7 @@ final class Search {
   private final int[] order;
   private int orderSize;
 
-  /** The next optional operation of each kind. */
+  /** For each kind (see {@link KeyHistory}), the next optional operation to place. */
   private final int[] nextOptional;
 
   private final Demand demand;
@@ -136,7 +136,10 @@ final class Search {
     return Outcome.PLACED;
   }
 
-  /** Places operations that need no choice. Then prepares the next choice, if it is a new one. */
+  /**
+   * Places the operations that need no choice. Then adds the next {@link Choice}, or backtracks if
+   * this configuration was already visited.
+   */
   private void descend() {
     long limit = placeWhatFits();
     if (visit()) {
@@ -146,7 +149,10 @@ final class Search {
     }
   }
 
-  /** Returns false if an equal or better configuration was visited before. */
+  /**
+   * Marks the current configuration as visited. Returns false if it was visited before with the
+   * same optional operations placed, or with a subset of them.
+   */
   private boolean visit() {
     BitSet placedFrom = placed.get(firstOpen, Math.max(firstOpen, placed.length()));
     Configuration here = new Configuration(firstOpen, placedFrom, state, mustBeSeen());
@@ -172,9 +178,9 @@ final class Search {
   }
 
   /**
-   * Places all operations without a change that fit now. Returns the first return time among the
-   * open ones; operations that were invoked later cannot be placed yet. One pass is enough, because
-   * the state stays the same.
+   * Places all operations that fit the current state and do not change it. Returns the earliest
+   * return time among the operations still unplaced; operations that were invoked later cannot be
+   * placed yet. One pass is enough, because the state stays the same.
    */
   private long placeWhatFits() {
     long limit = OperationRecord.OPEN;
@@ -189,7 +195,7 @@ final class Search {
     return limit;
   }
 
-  /** Returns the changes to try, in the order of their returns. */
+  /** Returns the writes that may be placed next, sorted by return time. */
   private int[] changes(long limit) {
     List<Integer> changes = new ArrayList<>();
     for (int i = firstOpen;
@@ -269,7 +275,7 @@ final class Search {
     }
   }
 
-  /** Returns the longest order that was found. */
+  /** Returns the longest valid order of operations that the search found. */
   List<OperationRecord> longestOrder() {
     return Arrays.stream(longest).mapToObj(history.operations::get).toList();
   }

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that transactions on one log are strictly serializable. Each must take effect at one place
- * of the log, with all that it read and wrote, and these places must be in the order of real time.
+ * Checks that transactions on one log are strictly serializable. Each must take effect at one log
+ * offset, its <i>place</i>, with all its reads and writes. The order of the places must respect
+ * real time.
  *
  * <p>A version is the offset of its write. So the place of a transaction that wrote is known, and
  * nothing has to be searched. A read-only transaction gets the first place that fits, because a
@@ -87,7 +88,7 @@ public final class SerializabilityChecker {
 
   private SerializabilityChecker() {}
 
-  /** Returns a text about the first transaction that has no place, or null. */
+  /** Describes the first transaction that cannot be serialized; null if all can. */
   public static @Nullable String violationOrNull(
       Changes changes, Collection<Transaction> transactions) {
     List<Transaction> byInvocation = new ArrayList<>(transactions);
@@ -134,7 +135,10 @@ public final class SerializabilityChecker {
     return null;
   }
 
-  /** Returns the first place at which all keys have the versions that were read. */
+  /**
+   * Returns the first offset from {@code earliest} on at which all keys have the versions that the
+   * transaction read, or {@link #NOWHERE}.
+   */
   private static long placeFrom(long earliest, Transaction transaction, Changes changes) {
     long place = earliest;
     while (true) {

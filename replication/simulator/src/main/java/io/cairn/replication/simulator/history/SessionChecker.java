@@ -77,7 +77,10 @@ public final class SessionChecker {
         && operation.answer().isOk();
   }
 
-  /** A read must see what was confirmed before it began. */
+  /**
+   * Returns a read's invocation time or a write's return time, because a read must see the writes
+   * that were confirmed before it began.
+   */
   private static long time(OperationRecord operation) {
     return operation.action().isRead() ? operation.invokeTime() : operation.returnTime();
   }
@@ -92,9 +95,9 @@ public final class SessionChecker {
   }
 
   /**
-   * Returns true if a delete may be the reason why a key was absent. For that, the delete must
-   * possibly be newer than the write. A delete that was confirmed in a newer epoch always
-   * qualifies, because an earlier attempt of it may have been cut off.
+   * Returns true if a delete may be the reason why a key was absent. A delete that is known to be
+   * older than the write cannot be. A delete that was confirmed in a newer epoch always qualifies,
+   * because an earlier attempt of it may have been truncated from the log.
    */
   private static boolean mayExplain(
       OperationRecord delete, OperationRecord read, OperationRecord write) {

@@ -27,7 +27,7 @@ public final class SeveralLogsChecker {
   /**
    * A transaction of a client.
    *
-   * @param returnTime {@link Long#MAX_VALUE} if the client does not know if it was done
+   * @param returnTime {@link Long#MAX_VALUE} if the client does not know whether it committed
    * @param reads the version of each key that it read
    */
   public record Transaction(long invokeTime, long returnTime, SortedMap<String, Long> reads) {
@@ -57,7 +57,7 @@ public final class SeveralLogsChecker {
   }
 
   /**
-   * Returns a text about a cycle, or null.
+   * Describes a violation, such as a cycle of "comes before"; null if there is none.
    *
    * @param changes of each key, in the order of its log
    * @param writers the total number of writers, including the transactions

@@ -47,7 +47,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** The new shard gets the store as it is, without what is only in the log. */
+  /** After a division, the new shard gets the old shard's store but not its pending tail. */
   FORK_WITHOUT_THE_TAIL(
       "a replica holds ",
       new ElasticParts() {
@@ -58,7 +58,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** An in-sync replica opens the new shard empty. */
+  /** After a division, an in-sync replica opens the new shard with an empty store. */
   NEW_SHARD_OPENED_EMPTY(
       "a read missed a key ",
       new ElasticParts() {
@@ -83,7 +83,10 @@ public enum ElasticBug implements PlantedBug {
             return new Input.EarlierWrites(blank);
           })),
 
-  /** A read checks the range only before it looks up its key, and the key is dropped meanwhile. */
+  /**
+   * A read checks that the shard has its key only before the lookup, and misses that a division
+   * drops the key meanwhile.
+   */
   RANGE_CHECKED_BEFORE_THE_DATA(
       "a read missed a key ",
       new ElasticParts() {
@@ -140,8 +143,8 @@ public enum ElasticBug implements PlantedBug {
       }),
 
   /**
-   * A leader accepts a seen offset beyond its log. The client has it from the other shard of a
-   * division.
+   * A leader accepts a {@code WriteId.seen_offset} beyond the end of its log. The client got that
+   * offset from the other half of a divided shard.
    */
   OFFSET_OF_THE_OTHER_PART_ACCEPTED(
       "a write lies before its seen offset ",
@@ -156,7 +159,9 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A follower offers writes that were cut off to the shard that no longer has their keys. */
+  /**
+   * A follower offers its truncated writes to the leader of a shard that no longer has their keys.
+   */
   CUT_OFF_WRITES_OFFERED_TO_THE_WRONG_PART(
       "I11: ",
       new ElasticParts() {
@@ -169,7 +174,10 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A scan continues where the shard ends by the client's old map. */
+  /**
+   * A scan continues at the shard's end according to the client's outdated metadata, instead of
+   * where the node stopped reading.
+   */
   SCAN_CONTINUES_AT_THE_OLD_END(
       "a scan has missed or repeated ",
       new ElasticParts() {
@@ -179,7 +187,10 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** A node answers a scan also for keys that a division has dropped before the node read them. */
+  /**
+   * A node reports a range as scanned, although a division dropped some of its keys before the node
+   * read them.
+   */
   SCAN_COVERS_MORE_THAN_IT_SAW(
       "a scan has missed or repeated ",
       new ElasticParts() {
@@ -210,7 +221,7 @@ public enum ElasticBug implements PlantedBug {
                           Long.MAX_VALUE))
                   : input)),
 
-  /** The leader answers reads while its shard may be gone already. */
+  /** The leader answers reads while its shard may already be merged into a neighbour. */
   READS_GO_ON_IN_A_MERGE(
       "a shard has answered a read ",
       new ElasticParts() {
@@ -228,7 +239,7 @@ public enum ElasticBug implements PlantedBug {
         }
       }),
 
-  /** The copy counts as complete after its first slice. */
+  /** Copying a shard for a merge counts as complete after the first slice of keys. */
   MERGE_OF_AN_UNFINISHED_COPY(
       "a replica holds ",
       inputs(
@@ -334,7 +345,8 @@ public enum ElasticBug implements PlantedBug {
   }
 
   /**
-   * Returns {@link Parts} without a bug, because a cluster with one shard does not have the bug.
+   * Returns the default {@link Parts}, because these bugs do not apply to the single-shard
+   * simulation.
    */
   @Override
   public Parts parts() {

@@ -41,7 +41,7 @@ final class Histories {
     return strong(invokeTime, returnTime, Action.write(value), Answer.failed());
   }
 
-  /** The client stopped waiting at the second time. */
+  /** The client stopped waiting at {@code returnTime}. */
   Histories unknownWrite(long invokeTime, long returnTime, String value) {
     return strong(invokeTime, returnTime, Action.write(value), Answer.unknown());
   }

@@ -92,7 +92,8 @@ class LinearizabilityProperties {
     assertThat(result.isOk())
         .as(() -> result.explanation() + "\n" + operations)
         .isEqualTo(BruteForce.isLinearizable(operations));
-    // Explanations search without the rule about needed states. The verdict must be the same.
+    // Explanations search without the last rule in the class comment of Search. The verdict must be
+    // the same.
     Search.Outcome outcome = new Search(new KeyHistory(operations), Long.MAX_VALUE, true).run();
     assertThat(outcome == Search.Outcome.PLACED).isEqualTo(result.isOk());
   }

@@ -36,7 +36,7 @@ class SerializabilityCheckerTest {
       return changes;
     }
 
-    /** True if the transactions can come one after the other, in the order of real time. */
+    /** True if the remaining transactions have a valid serial order that respects real time. */
     boolean isSerializable(List<Transaction> left, TreeMap<String, Long> state, long lastPlace) {
       if (left.isEmpty()) {
         return true;
