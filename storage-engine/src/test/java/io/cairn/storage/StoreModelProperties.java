@@ -205,7 +205,7 @@ class StoreModelProperties {
       assertThat(fields(actual)).isEqualTo(fields(expected));
     }
 
-    /** Lists the fields for comparing. A recursive comparison would reflect on each value byte. */
+    /** Lists the fields to compare. A recursive comparison would use reflection for every byte. */
     private static List<Object> fields(@Nullable StoredRecord record) {
       return record == null
           ? List.of()

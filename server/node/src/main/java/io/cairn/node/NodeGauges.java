@@ -150,7 +150,7 @@ final class NodeGauges {
         number,
         "cairn.under.min.insync",
         "",
-        "1 while this node leads the shard and STRONG writes lack in-sync replicas",
+        "1 while this node leads the shard and too few replicas are in sync for STRONG writes",
         shard,
         s -> s.status().lacksInSync() ? 1 : 0);
     metrics.shardGauges(

@@ -114,7 +114,7 @@ class MetricsDocsTest {
         - `max by (shard) (cairn_follower_lag_seconds)`: a follower that stays behind makes STRONG writes wait until it leaves
           the in-sync replicas.
         - `cairn_log_end_offset - cairn_applied_offset`: writes that the store has yet to take.
-        - `cairn_log_end_offset - cairn_flushed_offset`: writes that a start after a crash replays.
+        - `cairn_log_end_offset - cairn_flushed_offset`: operations that the node would replay after a crash.
         """);
     return text.toString();
   }

@@ -85,7 +85,7 @@ public final class ShardMetrics {
             number);
     expired = counter(registry, "cairn.expired.keys", "Keys that have expired", number);
     Gauge.builder("cairn.expiry.lag", () -> expiryLagMillis.get() / 1000.0)
-        .description("How late keys expire at the moment")
+        .description("How long the keys that are being deleted now are past their expiry time")
         .tag("shard", number)
         .baseUnit("seconds")
         .register(registry);

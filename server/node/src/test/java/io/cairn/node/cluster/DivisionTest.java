@@ -177,7 +177,7 @@ class DivisionTest {
     return LongStream.rangeClosed(1, last).boxed().toList();
   }
 
-  /** The feed's cursor is at the offset where the shard was divided, but predates the division. */
+  /** The feed's cursor was saved before the division, and nothing was written in between. */
   @Test
   void aFeedThatHadEverythingGetsTheChangesOfBothParts() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {

@@ -9,10 +9,8 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Draws a {@link Section} as bar charts: each contender's throughput at each load size, and below
- * that its CPU time. Each group of bars has its own scale, because 1 and 256 operations in flight
- * would not
- * fit on one scale. Each bar shows its value, and a thin line from the lowest to the highest result
+ * Draws a {@link Section} as bar charts: each contender's throughput for each workload, and below
+ * that its CPU time. Each group of bars has its own scale, because the results for 1 and 256 operations in flight differ too much. Each bar shows its value, and a thin line from the lowest to the highest result
  * of the rounds.
  */
 public final class Picture {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * whole log, so both parts of a division can start from it. Only then does the leader propose the
  * {@link SplitChange.Split} or the {@link MergeChange.Merge}.
  *
- * <p>The proposal may arrive late. So from then on no write may be accepted until the metadata
- * shows another version of the shard, which makes the proposal void, or another epoch.
+ * <p>Once sent, the proposal may be agreed at any time. So the leader accepts no write until the
+ * metadata shows a new epoch, or a new version of the shard, which makes the proposal void.
  */
 final class Reshaping {
 
