@@ -4,24 +4,53 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.v1.WriteOutcome;
 import io.grpc.Status;
-import java.util.Arrays;
-import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class CairnExceptionTest {
 
-  static List<Failure> invalidArguments() {
-    return Arrays.stream(Failure.values())
-        .filter(failure -> failure.code() == Status.Code.INVALID_ARGUMENT)
-        .toList();
+  @ParameterizedTest
+  @EnumSource(Failure.class)
+  void whatItSaysFollowsFromTheTable(Failure failure) {
+    CairnException read = CairnException.of(FailureStatus.ofRead(failure, "A sentence."), null);
+    CairnException write = CairnException.of(FailureStatus.ofWrite(failure, "A sentence."), null);
+    boolean unknown = failure.writeOutcome() == WriteOutcome.WRITE_OUTCOME_UNKNOWN;
+
+    assertThat(read).hasMessage("A sentence.");
+    assertThat(read.reason()).isEqualTo(failure);
+    assertThat(read.outcomeUnknown()).isFalse();
+    assertThat(read.isRetryable()).isEqualTo(failure.isRetryable());
+    assertThat(read.retryAfter()).isEqualTo(failure.retryDelay());
+    assertThat(write.outcomeUnknown()).isEqualTo(unknown);
+    assertThat(write.isRetryable()).isEqualTo(failure.isRetryable() && !unknown);
+    assertThat(write instanceof OutcomeUnknownException).isEqualTo(unknown);
+    assertThat(write instanceof UnavailableException).isEqualTo(write.isRetryable());
+    assertThat(read instanceof UnavailableException).isEqualTo(read.isRetryable());
   }
 
   @ParameterizedTest
-  @MethodSource("invalidArguments")
-  void anInvalidArgumentIsAnInvalidRequest(Failure failure) {
-    assertThat(CairnException.of(FailureStatus.ofRead(failure, "The call is wrong."), null))
-        .isInstanceOf(InvalidRequestException.class);
+  @EnumSource(Failure.class)
+  void aWriteThatIsThereIsNotToBeMadeAgain(Failure failure) {
+    CairnException below =
+        CairnException.of(
+            FailureStatus.ofWrite(failure, "A sentence.")
+                .withWriteOutcome(WriteOutcome.WRITE_OUTCOME_APPLIED_BELOW_LEVEL),
+            null);
+
+    assertThat(below.isRetryable()).isFalse();
+    assertThat(below.outcomeUnknown()).isFalse();
+    assertThat(below).isNotInstanceOf(UnavailableException.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Failure.class)
+  void aWrongCallIsAnInvalidRequest(Failure failure) {
+    CairnException read = CairnException.of(FailureStatus.ofRead(failure, "A sentence."), null);
+
+    assertThat(read instanceof InvalidRequestException)
+        .isEqualTo(
+            failure.code() == Status.Code.INVALID_ARGUMENT || failure == Failure.ANSWER_TOO_LARGE);
   }
 }
