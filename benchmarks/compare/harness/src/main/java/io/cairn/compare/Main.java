@@ -51,8 +51,7 @@ public final class Main {
     boolean outage =
         !arguments.isEmpty() && Set.of("failover", "restart").contains(arguments.get(0));
     Options options =
-        Options.parse(
-            outage ? arguments.subList(1, arguments.size()) : arguments, home);
+        Options.parse(outage ? arguments.subList(1, arguments.size()) : arguments, home);
     Path directory = Directories.onDisk(options.directory());
     Installation installation = new Installation(home, cairn, directory);
     Children children = new Children();

@@ -54,10 +54,7 @@ final class Plan {
               "Three nodes, a transaction that reads and writes two keys",
               3,
               Operation.TRANSFER,
-              List.of(
-                  CAIRN,
-                  CAIRN_TWO_SHARDS,
-                  new Contender("etcd", "", "etcd, Txn")),
+              List.of(CAIRN, CAIRN_TWO_SHARDS, new Contender("etcd", "", "etcd, Txn")),
               List.of(CAIRN, CAIRN_TWO_SHARDS)),
           new Section(
               "three-increment",

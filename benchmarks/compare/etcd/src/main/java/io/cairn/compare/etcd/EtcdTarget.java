@@ -23,9 +23,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd with the defaults of jetcd. Calls only the leader, as etcd's own benchmark does with
- * {@code --target-leader}, because a follower forwards writes and asks the leader before it reads.
- * The variant "all" uses all members, which a client needs to survive the loss of a member.
+ * etcd with the defaults of jetcd. Calls only the leader, as etcd's own benchmark does with {@code
+ * --target-leader}, because a follower forwards writes and asks the leader before it reads. The
+ * variant "all" uses all members, which a client needs to survive the loss of a member.
  */
 public final class EtcdTarget implements Target {
   private static final long WAIT_SECONDS = 5;

@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a fixed number of operations in flight, one in each loop (a lane). A lane starts its next
- * operation on
- * the thread that answers the previous one, so no other thread adds delay.
+ * operation on the thread that answers the previous one, so no other thread adds delay.
  */
 final class Lanes {
   /** A lane ends after this number of failures, because calls to a dead server fail fast. */

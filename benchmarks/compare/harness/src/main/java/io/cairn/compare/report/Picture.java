@@ -10,8 +10,9 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Draws a {@link Section} as bar charts: each contender's throughput for each workload, and below
- * that its CPU time. Each group of bars has its own scale, because the results for 1 and 256 operations in flight differ too much. Each bar shows its value, and a thin line from the lowest to the highest result
- * of the rounds.
+ * that its CPU time. Each group of bars has its own scale, because the results for 1 and 256
+ * operations in flight differ too much. Each bar shows its value, and a thin line from the lowest
+ * to the highest result of the rounds.
  */
 public final class Picture {
   /** Colours that colour-blind people can distinguish too (Okabe and Ito). */

@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
  * @param readLeaseMillis time in which a leader answers STRONG reads without asking the followers;
  *     0, the default, disables this
  */
-public record CairnStore(Installation installation, boolean divided, int readLeaseMillis) implements Store {
+public record CairnStore(Installation installation, boolean divided, int readLeaseMillis)
+    implements Store {
 
   @Override
   public String name() {

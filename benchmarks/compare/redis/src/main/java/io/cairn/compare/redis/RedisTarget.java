@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Redis on one connection to the master. Flushes by hand, as Lettuce advises for many commands: all
  * commands started while handling one batch of answers go out in one write. With replicas, a strong
- * put
- * is part of a batch of SETs that ends with WAIT.
+ * put is part of a batch of SETs that ends with WAIT.
  */
 public final class RedisTarget implements Target {
   /** Lua script that sets a key to the second argument if its value equals the first. */
@@ -100,8 +99,7 @@ public final class RedisTarget implements Target {
     };
   }
 
-  private <T> Call waiting(
-      WaitBatches.Command<T> command, Predicate<@Nullable T> asExpected) {
+  private <T> Call waiting(WaitBatches.Command<T> command, Predicate<@Nullable T> asExpected) {
     return new WaitBatches<>(commands, flush, replicas, command, asExpected);
   }
 

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes that are answered when all replicas have them. Commands that gather while a batch is under
- * way go out together, followed by one WAIT. WAIT blocks its connection, so a second batch could not
- * overtake the first. A WAIT for each command would cost a round trip to the replicas each time.
+ * way go out together, followed by one WAIT. WAIT blocks its connection, so a second batch could
+ * not overtake the first. A WAIT for each command would cost a round trip to the replicas each
+ * time.
  *
  * @param <T> what the command returns
  */
