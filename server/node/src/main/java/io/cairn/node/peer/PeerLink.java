@@ -126,7 +126,7 @@ final class PeerLink implements AutoCloseable {
         channel.shutdownNow();
         address = other;
         channel = made;
-      } catch (RuntimeException notMade) { // for example because a TLS file cannot be read now
+      } catch (RuntimeException notMade) { // for example because gRPC rejects the address
         problems.put(other, String.valueOf(notMade.getMessage()));
       }
     }

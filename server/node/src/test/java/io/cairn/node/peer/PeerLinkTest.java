@@ -61,7 +61,7 @@ class PeerLinkTest {
     Function<String, ManagedChannel> channels =
         address -> {
           if (address.equals("new:7401") && failures.incrementAndGet() < 3) {
-            throw new IllegalStateException("The file tls.crt cannot be read.");
+            throw new IllegalStateException("The address is rejected.");
           }
           String there = address.equals("new:7401") ? name : "nobody";
           return InProcessChannelBuilder.forName(there).build();
