@@ -71,11 +71,14 @@
     <argLine/>
     <!-- Two processors do the tests, the collector's threads and the compiler's. The tests end before C2 pays off. -->
     <tests.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</tests.jvm>
-    <tests.parallel>3</tests.parallel>
+    <!-- Tests that one Java process runs at once, for each processor. At least one runs. -->
+    <tests.per.processor>1</tests.per.processor>
     <tests.timeout>5 m</tests.timeout>
-    <!-- Java processes that share the tests of a module, and those that share its tests *IT. -->
+    <!-- Java processes that share the tests of a module, and those that share its tests *IT. 1C is one a processor. -->
     <tests.forks>1</tests.forks>
     <tests.programs.forks>1</tests.programs.forks>
+    <!-- What tests print goes to target/*-reports/CLASS-output.txt. The console gets results and failures. -->
+    <tests.quiet>true</tests.quiet>
     <!-- The tests *IT start what the build has made. -->
     <tests.programs.skip>${skipTests}</tests.programs.skip>
     <!-- How many runs of a cluster the simulator makes. -->
@@ -171,6 +174,7 @@
           <configuration>
             <argLine>@{argLine} ${tests.jvm} ${jvm.flags} ${library.flags}</argLine>
             <forkCount>${tests.forks}</forkCount>
+            <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <!-- Java passes arguments to processes in the locale's encoding, which it reads once, when it starts. -->
             <environmentVariables><LC_ALL>C.UTF-8</LC_ALL></environmentVariables>
             <includes>
@@ -189,9 +193,9 @@ jqwik.reporting.onlyfailures = true
 junit.jupiter.execution.timeout.default = ${tests.timeout}
 junit.jupiter.execution.timeout.mode = disabled_on_debug
 junit.jupiter.execution.parallel.enabled = true
-junit.jupiter.execution.parallel.config.strategy = fixed
-junit.jupiter.execution.parallel.config.fixed.parallelism = ${tests.parallel}
-junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${tests.parallel}
+junit.jupiter.execution.parallel.config.strategy = dynamic
+junit.jupiter.execution.parallel.config.dynamic.factor = ${tests.per.processor}
+junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor = 1
               </configurationParameters>
             </properties>
           </configuration>
@@ -203,6 +207,7 @@ junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${tests.parallel}
             <!-- Failsafe does not heed -DskipTests by itself any more. -->
             <skipITs>${tests.programs.skip}</skipITs>
             <forkCount>${tests.programs.forks}</forkCount>
+            <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <argLine>@{argLine} ${tests.jvm} ${jvm.flags} ${library.flags}</argLine>
             <environmentVariables><LC_ALL>C.UTF-8</LC_ALL></environmentVariables>
             <properties>
@@ -339,6 +344,14 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
         <cairn.seeds>300</cairn.seeds>
         <!-- Error Prone takes two thirds of the compiler's time. This flag changes nothing. -->
         <compiler.checks>-g</compiler.checks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Tests that are named with -Dtest=... print on the console. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <tests.quiet>false</tests.quiet>
       </properties>
     </profile>
     <profile>

@@ -13,8 +13,9 @@
 
   <modules>
     <module>core</module>
+    <!-- Early, so that it is done when the node's tests start their clusters. -->
+    <module>simulator</module>
     <module>journal</module>
     <module>metadata</module>
-    <module>simulator</module>
   </modules>
 </project>

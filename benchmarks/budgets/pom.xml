@@ -12,6 +12,8 @@
 
   <properties>
     <cairn.internal>true</cairn.internal>
+    <!-- The tests print only the table of the budgets. -->
+    <tests.quiet>false</tests.quiet>
   </properties>
 
   <dependencies>

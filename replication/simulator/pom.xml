@@ -11,8 +11,8 @@
 
   <properties>
     <cairn.internal>true</cairn.internal>
-    <!-- No module needs this one soon. On one thread it uses the time in which the tests of real nodes wait. -->
-    <tests.parallel>1</tests.parallel>
+    <!-- The simulator never waits, so it leaves half of the processors to the modules that are built beside it. -->
+    <tests.per.processor>0.5</tests.per.processor>
     <tests.timeout>15 m</tests.timeout>
     <!-- C2 that inlines little: a third less processor time than C1 alone, or than C2 as it comes. -->
     <tests.jvm>-XX:+UseSerialGC -XX:MaxInlineLevel=4 -XX:FreqInlineSize=35 -XX:InlineSmallCode=400</tests.jvm>
@@ -45,7 +45,7 @@
       <activation><property><name>cairn.seeds</name></property></activation>
       <properties>
         <tests.jvm>-XX:+UseSerialGC</tests.jvm>
-        <tests.parallel>3</tests.parallel>
+        <tests.per.processor>1</tests.per.processor>
         <tests.timeout>1 d</tests.timeout>
       </properties>
     </profile>

@@ -12,7 +12,7 @@
   <properties>
     <cairn.internal>true</cairn.internal>
     <tests.forks>2</tests.forks>
-    <tests.programs.forks>2</tests.programs.forks>
+    <tests.programs.forks>1C</tests.programs.forks>
   </properties>
 
   <dependencies>

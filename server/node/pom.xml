@@ -11,7 +11,9 @@
   <description>A Cairn node, to embed in a Java program</description>
 
   <properties>
-    <tests.forks>4</tests.forks>
+    <!-- Three clusters for two processors: a cluster waits for most of its time, but starves among many. -->
+    <tests.forks>3</tests.forks>
+    <tests.per.processor>0.5</tests.per.processor>
     <!-- In this order short tests come last. Otherwise a long test of a cluster may run alone at the end. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
   </properties>

@@ -11,7 +11,8 @@
 
   <properties>
     <cairn.internal>true</cairn.internal>
-    <tests.programs.forks>2</tests.programs.forks>
+    <!-- Each test keeps two processors busy. -->
+    <tests.programs.forks>0.5C</tests.programs.forks>
   </properties>
 
   <dependencies>
