@@ -15,6 +15,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>

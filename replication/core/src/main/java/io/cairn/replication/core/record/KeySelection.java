@@ -1,6 +1,7 @@
 package io.cairn.replication.core.record;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,39 @@ public final class KeySelection {
    */
   public record Range(Key start, Key end) {
 
-    boolean isEmpty() {
+    /** Returns the range that has only this key. */
+    public static Range only(Key key) {
+      return new Range(key, Key.of(Arrays.copyOf(key.toByteArray(), key.length() + 1)));
+    }
+
+    public boolean isEmpty() {
       return end.length() > 0 && start.compareTo(end) >= 0;
+    }
+
+    public boolean contains(Key key) {
+      return start.compareTo(key) <= 0 && (end.length() == 0 || key.compareTo(end) < 0);
+    }
+
+    public boolean overlaps(Range other) {
+      return !and(other).isEmpty();
+    }
+
+    /** Returns the keys that both ranges have, which may be none. */
+    public Range and(Range other) {
+      return new Range(
+          start.compareTo(other.start) >= 0 ? start : other.start,
+          endsNoLaterThan(other) ? end : other.end);
+    }
+
+    /** Returns the smallest range that contains both. */
+    public Range hull(Range other) {
+      return new Range(
+          start.compareTo(other.start) <= 0 ? start : other.start,
+          endsNoLaterThan(other) ? other.end : end);
+    }
+
+    private boolean endsNoLaterThan(Range other) {
+      return other.end.length() == 0 || (end.length() > 0 && end.compareTo(other.end) <= 0);
     }
 
     private boolean endsBefore(Key key) {
@@ -118,11 +150,7 @@ public final class KeySelection {
     List<Range> common = new ArrayList<>();
     for (Range one : ranges) {
       for (Range two : other.ranges) {
-        Key start = one.start().compareTo(two.start()) >= 0 ? one.start() : two.start();
-        boolean oneEnds =
-            one.end().length() > 0
-                && (two.end().length() == 0 || one.end().compareTo(two.end()) <= 0);
-        common.add(new Range(start, oneEnds ? one.end() : two.end()));
+        common.add(one.and(two));
       }
     }
     return of(common);

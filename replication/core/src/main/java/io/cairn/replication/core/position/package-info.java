@@ -1,0 +1,8 @@
+/**
+ * Positions: how far somebody has seen which keys. Sessions, write ids, scanned ranges and cursors
+ * all use them. Clients run this code too.
+ */
+@NullMarked
+package io.cairn.replication.core.position;
+
+import org.jspecify.annotations.NullMarked;
