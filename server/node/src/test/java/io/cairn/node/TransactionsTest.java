@@ -18,6 +18,7 @@ import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
 import io.cairn.client.WatchOptions;
+import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.TxnPut;
 import io.cairn.v1.TxnRequest;
@@ -173,6 +174,31 @@ class TransactionsTest {
         assertThat(failed.reason()).isEqualTo(Failure.NOT_A_NUMBER);
       }
       assertThat(store.keys()).containsExactly("word");
+    }
+  }
+
+  @Test
+  void aKeyIsClearedAndIncrementedByALongNumber() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node, true)) {
+      store.put("hits", "5");
+      Txn txn = new Txn().clear(KeyRange.prefix(bytes("hits"))).increment("hits", Long.MIN_VALUE);
+      assertThat(store.txn(txn).done()).isTrue();
+      assertThat(store.get("hits")).isEqualTo(Long.toString(Long.MIN_VALUE));
+    }
+  }
+
+  @Test
+  void aTransactionClearsMoreRangesThanMayWaitForTheStore() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node, true)) {
+      store.put("100/x", "1");
+      Txn txn = new Txn();
+      for (int i = 0; i <= ReplicaOptions.DEFAULT_MAX_PENDING_RANGES; i++) {
+        txn.clear(KeyRange.prefix(bytes(i + "/")));
+      }
+      assertThat(store.txn(txn).done()).isTrue();
+      assertThat(store.keys()).isEmpty();
     }
   }
 

@@ -189,7 +189,14 @@ final class DistributedTxn implements Coordinator.Transaction {
           coordinator.onVote(id, shard, response.getNotMet() ? Vote.NOT_MET : Vote.PREPARED);
         },
         status -> {
-          refusal = status.failure().isRetryable() ? refusal : status;
+          if (status.failure() == Failure.BELOW_LEVEL) { // true of the part, which is aborted
+            refusal =
+                FailureStatus.ofRead(
+                    Failure.NOT_ENOUGH_REPLICAS,
+                    "Shard " + shard + " has fewer in-sync replicas than a transaction needs.");
+          } else if (!status.failure().isRetryable()) {
+            refusal = status;
+          }
           coordinator.onVote(id, shard, Vote.REFUSED);
         });
   }

@@ -3,7 +3,6 @@ package io.cairn.node.kv;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.api.TxnKeys;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
@@ -324,7 +323,7 @@ final class TxnCall extends GuardedCall<TxnResponse> {
         impossible = StoredNumber.noSum("The value of " + key + " in a transaction");
         return null;
       }
-      boolean first = stage == null && TxnKeys.of(request.getWrites(0)).equals(increment.getKey());
+      boolean first = stage == null && i == 0 && request.getWrites(0).hasIncrement();
       sums.add(
           Operation.put(
               new KeySource(increment.getKey()),

@@ -150,6 +150,10 @@ public final class Answers {
               which
                   + " has a transaction over several shards that has locked a key and is not decided"
                   + " yet: try again.");
+      case PAUSED ->
+          FailureStatus.ofRead(
+              Failure.NOT_SERVING,
+              which + " has paused its writes while it is split or merged: try again soon.");
       case MOVED ->
           FailureStatus.ofRead(
               Failure.NOT_LEADER,

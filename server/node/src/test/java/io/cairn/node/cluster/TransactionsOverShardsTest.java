@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
@@ -25,8 +26,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -147,6 +151,56 @@ class TransactionsOverShardsTest {
         assertThat(store.keys()).containsExactly(account(5));
       }
     }
+  }
+
+  /** Parts that are under way when the node stops are prepared on too few replicas. */
+  @Test
+  void anAbortedTransactionIsNeverReportedAsApplied() {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
+      cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
+      Set<Integer> followers = new TreeSet<>(Set.of(1, 2, 3));
+      cluster.metadata().shards().values().forEach(shard -> followers.remove(shard.leader()));
+      int follower = followers.iterator().next();
+      try (DistributedKVStore store = connect(cluster);
+          CairnClient once =
+              CairnClient.builder()
+                  .endpoints("127.0.0.1:" + cluster.node(cluster.leader()).ports().client())
+                  .maxAttempts(1)
+                  .build()) {
+        AtomicInteger numbers = new AtomicInteger();
+        AtomicBoolean stopped = new AtomicBoolean();
+        Set<Integer> applied = ConcurrentHashMap.newKeySet();
+        Runnable writer =
+            () -> {
+              while (!stopped.get()) {
+                int number = numbers.incrementAndGet();
+                try {
+                  once.txn(new Txn().put("a" + number, "").put("z" + number, ""));
+                  applied.add(number);
+                } catch (CairnException failed) {
+                  if (failed.reason() == Failure.BELOW_LEVEL) {
+                    applied.add(number);
+                  }
+                }
+              }
+            };
+        List<CompletableFuture<Void>> writers = inThreads(8, writer);
+        await().atMost(Duration.ofSeconds(60)).until(() -> applied.size() > 16);
+        cluster.stop(follower);
+        stopped.set(true);
+        writers.forEach(CompletableFuture::join);
+        applied.forEach(number -> assertThat(store.exists("a" + number)).isTrue());
+      }
+    }
+  }
+
+  private static List<CompletableFuture<Void>> inThreads(int count, Runnable work) {
+    return IntStream.range(0, count)
+        .mapToObj(unused -> CompletableFuture.runAsync(work, task -> new Thread(task).start()))
+        .toList();
   }
 
   @Test

@@ -156,7 +156,7 @@ final class LeaderWrites {
       refuse(proposal, refusal, effects);
     } else if (isBlocked(proposal) || mustPause(proposal)) {
       if (proposal.guard() != null && proposal.guard().holdsLocks()) {
-        refuse(proposal, WriteResult.Refusal.LOCKED, effects);
+        refuse(proposal, whyItWaits(proposal), effects);
       } else {
         blocked.add(new BlockedWrites.Blocked(proposal, untilTick));
       }
@@ -194,6 +194,12 @@ final class LeaderWrites {
    */
   private boolean mustPause(Proposal proposal) {
     return sealed || (paused && !Operation.isSystemDelete(proposal.operation()));
+  }
+
+  private WriteResult.Refusal whyItWaits(Proposal proposal) {
+    return mustPause(proposal) && !isBlocked(proposal)
+        ? WriteResult.Refusal.PAUSED
+        : WriteResult.Refusal.LOCKED;
   }
 
   /**
@@ -243,7 +249,7 @@ final class LeaderWrites {
 
   void onTick(long nowNanos, Consumer<Effect> effects) {
     clockMillis = clock.at(nowNanos);
-    blocked.onTick(late -> refuse(late, WriteResult.Refusal.LOCKED, effects));
+    blocked.onTick(late -> refuse(late, whyItWaits(late), effects));
   }
 
   /** Refuses the writes that have no offset yet. */
@@ -360,13 +366,15 @@ final class LeaderWrites {
       return WriteResult.Refusal.DISK_FULL;
     }
     int ranges = proposal.rangeDeletes();
-    boolean tooManyRanges =
-        ranges > 0
-            && log.pendingTail.deletedRanges().size() + gathered.rangeDeletes() + ranges
-                > options.maxPendingRanges();
-    return tooManyRanges || !hasMemoryFor(proposal.memoryBytes())
+    return (ranges > 0 && !mayDeleteRanges(ranges)) || !hasMemoryFor(proposal.memoryBytes())
         ? WriteResult.Refusal.OVERLOADED
         : null;
+  }
+
+  /** If no range delete is pending, a transaction is accepted, however many it has. */
+  private boolean mayDeleteRanges(int ranges) {
+    int pending = log.pendingTail.deletedRanges().size() + gathered.rangeDeletes();
+    return pending == 0 || pending + ranges <= options.maxPendingRanges();
   }
 
   /** If nothing else is under way, a single write is always accepted, however large it is. */

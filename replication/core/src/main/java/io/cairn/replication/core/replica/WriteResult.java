@@ -122,11 +122,10 @@ public sealed interface WriteResult {
      * new offset and send again.
      */
     SEEN_OFFSET_TOO_OLD,
-    /**
-     * A transaction over several shards has locked a key and is not decided yet, or writes are
-     * paused for a division or merge.
-     */
+    /** A transaction over several shards has locked a key and is not decided yet. */
     LOCKED,
+    /** Writes are paused for a split or merge. */
+    PAUSED,
     /** The shard was divided, and the key belongs to the other part now. */
     MOVED
   }

@@ -115,6 +115,21 @@ class MergeTest {
         .isEqualTo(WriteResult.Refusal.NOT_LEADER);
   }
 
+  @Test
+  void aWriteThatWaitsTooLongForASplitIsToldSo() {
+    apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 1));
+    apply(new SplitChange.PlanSplit(0, Key.of("m".getBytes(UTF_8))));
+    agree();
+    assertThat(proposalAfterTicks()).isInstanceOf(SplitChange.Split.class);
+    List<WriteResult> results = put("a", 1, true);
+    for (int i = 0; i < 1_000 && results.isEmpty(); i++) {
+      nowNanos += TICK_NANOS;
+      step(new Input.Tick(nowNanos));
+      results = results();
+    }
+    assertThat(results).containsExactly(new WriteResult.Refused(WriteResult.Refusal.PAUSED));
+  }
+
   /** Returns the result of a write; nothing if it waits. */
   private List<WriteResult> put(String key, long sequence, boolean firstAttempt) {
     long client = 7;
@@ -128,6 +143,10 @@ class MergeTest {
                     operation, Consistency.EVENTUAL, client, sequence, 0, firstAttempt, "w")),
             0,
             nowNanos));
+    return results();
+  }
+
+  private List<WriteResult> results() {
     return effects.stream()
         .filter(Effect.CompleteWrite.class::isInstance)
         .map(effect -> ((Effect.CompleteWrite) effect).result())
