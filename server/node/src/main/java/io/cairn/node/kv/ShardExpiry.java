@@ -41,7 +41,8 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   void turn() {
     long end = shard.status().logEndOffset();
-    if (end == nothingUntilOffset) {
+    boolean needsMark = sweep.onClocks(System.currentTimeMillis(), System.nanoTime());
+    if (end == nothingUntilOffset && !needsMark) {
       return;
     }
     beganNanos = System.nanoTime();

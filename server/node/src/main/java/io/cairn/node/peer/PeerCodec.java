@@ -80,7 +80,8 @@ public final class PeerCodec {
               .setNumber(join.number())
               .setLogEndOffset(join.logEndOffset())
               .setHighWatermark(join.highWatermark())
-              .setMetadataVersion(join.metadataVersion());
+              .setMetadataVersion(join.metadataVersion())
+              .setClockMillis(join.clockMillis());
       for (ReplicaLog.EpochStart start : join.history()) {
         builder.addHistory(
             EpochStart.newBuilder().setEpoch(start.epoch()).setStartOffset(start.startOffset()));
@@ -189,7 +190,8 @@ public final class PeerCodec {
                   .toList(),
               wire.getJoin().getLogEndOffset(),
               wire.getJoin().getHighWatermark(),
-              wire.getJoin().getMetadataVersion());
+              wire.getJoin().getMetadataVersion(),
+              wire.getJoin().getClockMillis());
       case JOIN_ANSWER ->
           new PeerMessage.JoinAnswer(
               epoch,

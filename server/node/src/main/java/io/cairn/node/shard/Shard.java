@@ -230,7 +230,7 @@ public final class Shard {
   void tellEarlierWrites(Shard divided) {
     RunningReplica own = held();
     RunningReplica next = divided.held();
-    own.whenTaken(() -> next.report(new Input.EarlierWrites(own.replica.copyRetryWindow())));
+    own.whenTaken(() -> next.report(own.replica.inheritance()));
   }
 
   /** Tells the replica that its log up to this offset is committed. */

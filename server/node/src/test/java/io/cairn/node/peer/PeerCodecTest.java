@@ -36,7 +36,7 @@ class PeerCodecTest {
     for (PeerMessage message :
         List.of(
             new PeerMessage.Join(
-                9, 4, List.of(new EpochStart(1, 0), new EpochStart(3, 17)), 20, 18, 31),
+                9, 4, List.of(new EpochStart(1, 0), new EpochStart(3, 17)), 20, 18, 31, 77),
             new PeerMessage.JoinAnswer(9, 4, 17, true),
             new PeerMessage.Append(9, List.of(), 16, 5, 0, 0, 100),
             new PeerMessage.Ack(9, 18, 20, 5, 0, 0),

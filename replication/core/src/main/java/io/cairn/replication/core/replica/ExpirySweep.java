@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Once all due keys are deleted, the sweep logs a mark ({@link Operation.Kind#CLOCK}). The
  * stores then drop the deadlines up to that time, including those of keys that were written again.
  * The {@link ShardClock} needs the marks too, so one is logged periodically while any deadline
- * remains.
+ * remains, and one whenever the wall clock is set.
  *
  * <p>One thread at a time.
  */
@@ -55,6 +55,9 @@ public final class ExpirySweep {
    */
   private static final int MARK_DEADLINES = 100_000;
 
+  /** The wall clock counts as set if it moves this far against the monotonic clock. */
+  private static final long WALL_STEP_MILLIS = 10;
+
   private final Node node;
   private final int batchKeys;
   private final long markMillis;
@@ -84,6 +87,12 @@ public final class ExpirySweep {
    */
   private boolean hasSkipped;
 
+  /** The wall clock minus the monotonic clock, as of the last time that the wall clock was set. */
+  private @Nullable Long wallAheadMillis;
+
+  /** True if the wall clock was set after the last mark. */
+  private boolean isWallSet;
+
   // The batch under way
 
   /** The number of unanswered proposals, plus one while more are being made. */
@@ -100,6 +109,22 @@ public final class ExpirySweep {
     this.node = node;
     this.batchKeys = batchKeys;
     this.markMillis = markMillis;
+  }
+
+  /**
+   * Takes a reading of the node's two clocks. Call it before each {@link #turn}. After a restart,
+   * the wall time since the last mark counts as time that has passed. So a wall clock that was set
+   * needs a new mark.
+   *
+   * @return true if a mark is due, even if no key has a deadline
+   */
+  public boolean onClocks(long wallMillis, long nanos) {
+    long ahead = wallMillis - nanos / 1_000_000;
+    if (wallAheadMillis == null || Math.abs(ahead - wallAheadMillis) > WALL_STEP_MILLIS) {
+      isWallSet = wallAheadMillis != null;
+      wallAheadMillis = ahead;
+    }
+    return isWallSet;
   }
 
   /**
@@ -189,9 +214,11 @@ public final class ExpirySweep {
   private void maybeMark(Due end) {
     boolean isTime =
         markedMillis == 0 || end.millis() - markedMillis >= markMillis || done >= MARK_DEADLINES;
-    if (isTime
-        && !hasSkipped
-        && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())) {
+    if (!hasSkipped
+        && (isWallSet
+            || (isTime && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())))) {
+      boolean wasWallSet = isWallSet;
+      isWallSet = false;
       byte[] mark = Operation.clock(end.millis());
       // The CLOCK operation is valid only in this epoch, because another leader may have set
       // earlier deadlines.
@@ -204,6 +231,7 @@ public final class ExpirySweep {
           result -> {
             if (!(result instanceof WriteResult.Confirmed)) {
               markedMillis = 0;
+              isWallSet |= wasWallSet;
             }
           });
     }

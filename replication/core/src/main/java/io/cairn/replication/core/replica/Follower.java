@@ -169,7 +169,8 @@ final class Follower {
               log.epochHistory(),
               status.logEndOffset(),
               status.highWatermark(),
-              metadataVersion),
+              metadataVersion,
+              context.clock().toTell()),
           effects);
     }
   }

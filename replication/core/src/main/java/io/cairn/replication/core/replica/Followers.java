@@ -206,7 +206,7 @@ final class Followers {
                 records,
                 status.highWatermark(),
                 round,
-                clock.atTick(),
+                clock.toTell(),
                 follower.freshNanos(),
                 records.isEmpty() && isAtRest() ? options.restTicks() : 0)));
   }

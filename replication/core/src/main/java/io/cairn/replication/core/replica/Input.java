@@ -64,12 +64,12 @@ public sealed interface Input {
   record Committed(long endOffset) implements Input {}
 
   /**
-   * The recent write ids of the shard from which this shard was divided, as of the division. This
-   * input is optional, and comes before the first metadata.
+   * The recent write ids and the running clock of the shard from which this shard was split ({@link
+   * Replica#inheritance}). This input is optional, and comes before the first metadata.
    *
    * @param window belongs to this replica from now on
    */
-  record EarlierWrites(RetryWindow window) implements Input {}
+  record Inherited(RetryWindow window, ShardClock clock) implements Input {}
 
   /** Everything below this offset is in the store. */
   record Applied(long appliedOffset) implements Input {}

@@ -202,6 +202,7 @@ final class Leader {
 
   void onApplied(Consumer<Effect> effects) {
     if (status.role() == Role.OPENING_EPOCH && status.appliedOffset() > epochStartOffset) {
+      context.clock().trustGuess();
       status.role(Role.LEADER);
       reads.onMaximalIsr();
     }
@@ -249,6 +250,7 @@ final class Leader {
       return;
     }
     status.notMissing(from.nodeId());
+    context.clock().onFollowerTime(join.clockMillis());
     FollowerProgress follower = followers.progress(from.nodeId());
     if (common.offset() < status.highWatermark() && isInSync(from)) {
       follower.onCommittedLost(status.highWatermark());
@@ -383,9 +385,11 @@ final class Leader {
   // Time
 
   void onTick(long nowNanos, LogSpace space, Consumer<Effect> effects) {
-    status.due(
-        new ReplicaStatus.Due(
-            status.epoch(), context.clock().atTick(), log.retryWindow.endOffset()));
+    ShardClock clock = context.clock();
+    if (!clock.isGuess()) {
+      status.due(
+          new ReplicaStatus.Due(status.epoch(), clock.atTick(), log.retryWindow.endOffset()));
+    }
     isr.onTick();
     boolean roundBegins =
         followers.maybeBeginRound(isr.maximal(), metadata.readLease().nanos() > 0, effects);

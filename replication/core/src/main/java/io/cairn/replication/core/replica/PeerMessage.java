@@ -96,6 +96,7 @@ public sealed interface PeerMessage {
    *     lacks something that was committed.
    * @param metadataVersion the newest version of the cluster metadata that the follower knows. An
    *     older version can no longer make the follower delete its replica.
+   * @param clockMillis the time on the follower's {@link ShardClock}; 0 if it does not know it
    */
   record Join(
       long epoch,
@@ -103,7 +104,8 @@ public sealed interface PeerMessage {
       List<EpochStart> history,
       long logEndOffset,
       long highWatermark,
-      long metadataVersion)
+      long metadataVersion,
+      long clockMillis)
       implements ToLeader {
     /**
      * The number of low bits that count Joins or offers. The higher bits count how often the
@@ -114,6 +116,17 @@ public sealed interface PeerMessage {
 
     public Join {
       history = List.copyOf(history);
+    }
+
+    /** Creates the Join of a follower that does not know the time. */
+    public Join(
+        long epoch,
+        long number,
+        List<EpochStart> history,
+        long logEndOffset,
+        long highWatermark,
+        long metadataVersion) {
+      this(epoch, number, history, logEndOffset, highWatermark, metadataVersion, 0);
     }
 
     /** Returns {@link Start#reopened} of the sender. */

@@ -1,7 +1,6 @@
 package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.log.RetryWindow;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -76,9 +75,12 @@ public final class Replica {
     return log.pendingTail;
   }
 
-  /** Returns a copy of the retry window. Only for the thread that calls {@link #step}. */
-  public RetryWindow copyRetryWindow() {
-    return log.retryWindow.copy();
+  /**
+   * Returns the input for the replica of a shard that is split from this one. Only for the thread
+   * that calls {@link #step}.
+   */
+  public Input.Inherited inheritance() {
+    return new Input.Inherited(log.retryWindow.copy(), clock.copy());
   }
 
   public ShardClock clock() {
@@ -157,10 +159,10 @@ public final class Replica {
       if (committed.endOffset() > status.highWatermark()) {
         log.raiseHighWatermark(committed.endOffset(), effects);
       }
-    } else if (input instanceof Input.EarlierWrites earlier) {
-      Invariant.check(
-          status.role() == Role.RECOVERING, "earlier writes are known before a replica takes part");
-      log.maybeTake(earlier.window());
+    } else if (input instanceof Input.Inherited inherited) {
+      Invariant.check(status.role() == Role.RECOVERING, "a replica inherits before it takes part");
+      log.maybeTake(inherited.window());
+      clock.continueFrom(inherited.clock());
     } else if (input instanceof Input.LogSpaceChanged changed) {
       log.onSpace(changed.space());
     } else if (input instanceof Input.Withdraw) {
@@ -247,7 +249,7 @@ public final class Replica {
         becomeFollower(agreed.epoch(), effects);
       }
     } else if (agreed.leader() == self.nodeId() && agreed.epoch() > lastLedEpoch) {
-      clock.lead(changed.nowNanos());
+      clock.lead(changed.nowNanos(), agreed.isr().size() == 1);
       lead(metadata, agreed, changed.nowMillis(), effects);
     }
     if (follower != null) {

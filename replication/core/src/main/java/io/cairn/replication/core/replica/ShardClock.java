@@ -8,9 +8,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each Append carries the time to the followers, and a new leader continues from the last time
  * it received. That time lags by at most one tick plus the message delay. So after a failover keys
- * live a little longer, and never shorter. A process that has received no time since its start uses
- * the newest {@link Mark} in the log, plus the wall time that has passed since that mark. Each
- * epoch begins with a mark, because the time may have gone back a little. The {@linkplain
+ * live a little longer, and never shorter. The new shard of a split inherits the running clock.
+ *
+ * <p>A replica that has just been opened can only guess: it takes the newest {@link Mark} in the
+ * log, plus the wall time that has passed since. No key expires by a guess. If such a replica
+ * leads, it takes the time from a follower whose clock still runs. Only if none joins before the
+ * epoch is open does the guess become the time.
+ *
+ * <p>Each epoch begins with a mark, because the time may have gone back a little. The {@linkplain
  * ExpirySweep sweep} adds others.
  *
  * <p>Only the thread that calls {@link Replica#step} sets it. Any thread may read it.
@@ -33,10 +38,12 @@ public final class ShardClock {
   private record Moment(long millis, long nanos) {}
 
   private volatile @Nullable Moment known;
-  private volatile long tickMillis;
+  private long tickMillis;
+  private long tickNanos;
   private Mark mark;
+  private boolean isGuess = true;
 
-  /** The time that a leader has sent since the last tick; 0 for none. */
+  /** The time that another replica has sent since the last tick; 0 for none. */
   private long heardMillis;
 
   ShardClock(Mark mark) {
@@ -63,9 +70,24 @@ public final class ShardClock {
     return expiryMillis == 0 ? 0 : Math.max(1, expiryMillis - at(nanos));
   }
 
-  /** Returns the time at the last tick. The leader uses it to decide whether a key has expired. */
+  /**
+   * Returns a time that has surely come: that of the last tick, or of the last mark while the clock
+   * is a guess. The leader uses it to decide whether a key has expired.
+   */
   long atTick() {
-    return tickMillis;
+    return isGuess ? mark.millis : tickMillis;
+  }
+
+  /** Returns the time to send to another replica; 0 while it is a guess. */
+  long toTell() {
+    if (heardMillis != 0) {
+      return heardMillis;
+    }
+    return isGuess ? 0 : tickMillis;
+  }
+
+  boolean isGuess() {
+    return isGuess;
   }
 
   /** The log has a newer mark. */
@@ -73,34 +95,69 @@ public final class ShardClock {
     mark = newer;
   }
 
-  /** Notes the time that the leader has sent. The delay of the message does no harm. */
+  /** Notes the time that the leader has sent, unless it is 0. The message's delay does no harm. */
   void onHeard(long millis) {
-    heardMillis = millis;
+    heardMillis = millis == 0 ? heardMillis : millis;
+  }
+
+  /**
+   * Replaces a leader's guess by the time of a follower, unless that is 0. The clock never jumps
+   * ahead for it, because keys may have been put by the guess.
+   */
+  void onFollowerTime(long millis) {
+    if (isGuess && millis != 0) {
+      // The time may be newer than the last tick, so the next tick sets the clock again.
+      heardMillis = Math.max(mark.millis, Math.min(millis, tickMillis));
+      set(heardMillis, tickNanos);
+      isGuess = false;
+    }
+  }
+
+  /** Makes a leader's guess the time, because no in-sync replica knows better. */
+  void trustGuess() {
+    isGuess = false;
   }
 
   void onTick(long nanos) {
     takeHeard(nanos);
     tickMillis = at(nanos);
+    tickNanos = nanos;
   }
 
   private void takeHeard(long nanos) {
     if (heardMillis != 0) {
-      known = new Moment(heardMillis, nanos);
+      set(heardMillis, nanos);
       heardMillis = 0;
+      isGuess = false;
     }
   }
 
+  /** Returns a clock that runs like this one from now on, for another replica of this process. */
+  ShardClock copy() {
+    ShardClock copy = new ShardClock(mark);
+    copy.continueFrom(this);
+    return copy;
+  }
+
+  void continueFrom(ShardClock other) {
+    known = other.known;
+    tickMillis = other.tickMillis;
+    tickNanos = other.tickNanos;
+    isGuess = other.isGuess;
+    heardMillis = other.heardMillis;
+  }
+
   /**
-   * Starts the clock in a new process. Until a leader sends its time, the clock continues from the
-   * newest {@link Mark} in the log.
+   * Starts the clock with a guess, unless it was inherited.
    *
    * @param wallMillis now, in milliseconds since 1970
    * @param nanos now, on the monotonic clock
    */
   void begin(long wallMillis, long nanos) {
-    boolean none = mark.equals(Mark.NONE);
-    long passed = Math.max(0, wallMillis - mark.wallMillis);
-    set(none ? wallMillis : mark.millis + passed, nanos);
+    if (known == null) {
+      long passed = Math.max(0, wallMillis - mark.wallMillis);
+      set(mark.equals(Mark.NONE) ? wallMillis : mark.millis + passed, nanos);
+    }
   }
 
   /**
@@ -108,14 +165,19 @@ public final class ShardClock {
    * Mark}, because the {@link ExpirySweep} no longer looks for deadlines up to that mark.
    *
    * @param nanos now, on the monotonic clock
+   * @param isAlone true if no other replica is in sync
    */
-  void lead(long nanos) {
+  void lead(long nanos, boolean isAlone) {
     takeHeard(nanos);
     set(Math.max(at(nanos), mark.millis), nanos);
+    if (isAlone || mark.equals(Mark.NONE)) {
+      trustGuess();
+    }
   }
 
   private void set(long millis, long nanos) {
     known = new Moment(millis, nanos);
     tickMillis = millis;
+    tickNanos = nanos;
   }
 }

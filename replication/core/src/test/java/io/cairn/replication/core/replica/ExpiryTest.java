@@ -152,10 +152,10 @@ class ExpiryTest {
     clock.onHeard(8_000);
     clock.onTick(nanos(100));
     clock.onTick(nanos(150));
-    clock.lead(nanos(170));
+    clock.lead(nanos(170), false);
     assertThat(clock.at(nanos(170))).isEqualTo(8_070);
     clock.onMark(new ShardClock.Mark(8_500, WALL));
-    clock.lead(nanos(180));
+    clock.lead(nanos(180), false);
     assertThat(clock.at(nanos(180))).isEqualTo(8_500);
   }
 
@@ -166,7 +166,7 @@ class ExpiryTest {
     clock.begin(8_000, nanos(100));
     clock.onTick(nanos(150));
     clock.onHeard(8_020); // from another leader, while the local time keeps running
-    clock.lead(nanos(190));
+    clock.lead(nanos(190), false);
     assertThat(clock.at(nanos(190))).isEqualTo(8_020);
   }
 

@@ -212,13 +212,25 @@ class OffersTest {
   @Test
   void aKeyThatExpiresTakesAlongHowLongItHasLeft() {
     ShardClock clock = new ShardClock(new ShardClock.Mark(5_000, 0));
-    clock.begin(100, 0);
+    clock.onHeard(5_100);
+    clock.onTick(0);
     CutOffWrites cutOff = new CutOffWrites(OPTIONS, clock, 0);
     cutOff.add(4, List.of(record(4, expiring("a", 5_700), expiring("b", 5_050), put("c", "1"))));
     PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
     assertThat(offer.writes())
         .extracting(write -> Operation.expiry(write.operation()))
         .containsExactly(-600L, -1L, 0L);
+  }
+
+  /** After a restart the replica has only its wall clock, which may have been set ahead. */
+  @Test
+  void aGuessedTimeDoesNotShortenTheLifeOfAnOfferedKey() {
+    ShardClock clock = new ShardClock(new ShardClock.Mark(5_000, 0));
+    clock.begin(120_000, 0);
+    CutOffWrites cutOff = new CutOffWrites(OPTIONS, clock, 0);
+    cutOff.add(4, List.of(record(4, expiring("a", 5_700))));
+    PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
+    assertThat(Operation.expiry(offer.writes().get(0).operation())).isEqualTo(-700L);
   }
 
   private static byte[] expiring(String key, long expiry) {

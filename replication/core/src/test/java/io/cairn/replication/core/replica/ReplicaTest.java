@@ -80,7 +80,7 @@ class ReplicaTest {
     List<Input> inputs =
         List.of(
             new Input.Recovered(first),
-            new Input.EarlierWrites(new RetryWindow(1, 7)),
+            new Input.Inherited(new RetryWindow(1, 7), new ShardClock(ShardClock.Mark.NONE)),
             new Input.MetadataChanged(TestMetadata.alone(SELF, 2), 0, 0),
             new Input.Propose(List.of(), 0, 0),
             new Input.LogDurable(0, 2, 0),

@@ -290,8 +290,7 @@ final class Host {
       Snapshot fork = simulation.parts.forkOrNull(parent.snapshot(), origin);
       if (fork != null) {
         simulation.log(() -> "n" + id + " makes shard " + agreed.shard() + " at " + origin);
-        open(agreed.shard(), Folder.of(fork))
-            .step(new Input.EarlierWrites(parent.replica.copyRetryWindow()));
+        open(agreed.shard(), Folder.of(fork)).step(parent.replica.inheritance());
       }
     }
   }

@@ -73,14 +73,14 @@ public enum ElasticBug implements PlantedBug {
       "a write was applied twice",
       inputs(
           input -> {
-            if (!(input instanceof Input.EarlierWrites earlier)) {
+            if (!(input instanceof Input.Inherited earlier)) {
               return input;
             }
             RetryWindow blank = new RetryWindow(200, earlier.window().startOffset());
             while (blank.endOffset() < earlier.window().endOffset()) {
               blank.add(Operation.NO_CLIENT, 0);
             }
-            return new Input.EarlierWrites(blank);
+            return new Input.Inherited(blank, earlier.clock());
           })),
 
   /**
@@ -136,7 +136,7 @@ public enum ElasticBug implements PlantedBug {
         @Override
         void step(Replica replica, Input input, Consumer<Effect> effects) {
           replica.step(input, effects);
-          if (input instanceof Input.EarlierWrites) {
+          if (input instanceof Input.Inherited) {
             replica.step(new Input.Tick(0), effects); // backdates the lease promise
           }
         }
