@@ -14,7 +14,6 @@ import java.util.ArrayDeque;
  */
 final class Bounds {
   private final ReplicaOptions limits;
-  private final long largestOfferBytes;
   private final ArrayDeque<LogRecord> unsynced = new ArrayDeque<>();
   private final ArrayDeque<LogRecord> unapplied = new ArrayDeque<>();
   private int unappliedWrites;
@@ -25,13 +24,8 @@ final class Bounds {
   private long inheritedBytes;
   private int inheritedRanges;
 
-  /**
-   * @param largestOfferBytes the most bytes of truncated writes that another replica offers to the
-   *     leader at once. An idle leader accepts a whole offer, even from a node with larger limits.
-   */
-  Bounds(ReplicaOptions limits, long largestOfferBytes) {
+  Bounds(ReplicaOptions limits) {
     this.limits = limits;
-    this.largestOfferBytes = largestOfferBytes;
   }
 
   void onAppend(LogRecord record) {
@@ -129,7 +123,7 @@ final class Bounds {
     int writes = unappliedWrites + answers.notAppended();
     long bytes = unappliedBytes + answers.notAppendedBytes();
     Failure.require(
-        bytes <= Math.max(largestOfferBytes, inheritedBytes) || writes == 1,
+        bytes <= Math.max(limits.maxUnappliedBytes(), inheritedBytes) || writes == 1,
         "I8: too many bytes wait for the store: {}, the limit is {}",
         bytes,
         limits.maxUnappliedBytes());

@@ -55,7 +55,9 @@ final class ClusterTruth {
   private ShardKeys.@Nullable Origin divided;
 
   private boolean isrChecked = true;
-  private boolean gaveUp;
+
+  /** The disk of the replica that was forced to lead, until it has begun to. */
+  private @Nullable DiskTruth forced;
 
   /**
    * @param onCommitted gets each record when it is committed
@@ -164,11 +166,10 @@ final class ClusterTruth {
    * Called when an operator has forced this replica to lead. From now on the committed log is the
    * one on its disk. Committed records that it lacks are given up.
    *
-   * @throws Undecidable if the leader's snapshot brings back records that were given up when an
-   *     earlier leader was forced
+   * @throws Undecidable if the leader's snapshot brings back records that were given up
    */
   void onForced(DiskTruth leader) {
-    gaveUp = true;
+    forced = leader;
     while (committed.size() > 0
         && !leader.holds(committed.endOffset(), committed.get(committed.size() - 1).crc())) {
       committed.removeLast();
@@ -193,6 +194,16 @@ final class ClusterTruth {
     isrChecked = false;
   }
 
+  /**
+   * A snapshot has replaced a log. If its replica was forced to lead meanwhile, it leads with the
+   * snapshot.
+   */
+  void onInstalled(DiskTruth disk) {
+    if (disk == forced) {
+      onForced(disk);
+    }
+  }
+
   long forcedEpoch() {
     ShardMetadata shard = metadata.shards().get(Simulation.SHARD);
     return shard == null ? 0 : shard.forcedEpoch();
@@ -208,6 +219,7 @@ final class ClusterTruth {
 
   /** Checks I3. */
   void onLeads(ProcessId leader, long epoch) {
+    forced = epoch >= forcedEpoch() ? null : forced;
     ProcessId first = leaders.putIfAbsent(epoch, leader);
     if (first != null && !first.equals(leader)) {
       throw new Failure("I3: epoch " + epoch + " has two leaders, " + first + " and " + leader);
@@ -219,6 +231,7 @@ final class ClusterTruth {
    * are all records before them.
    */
   void onAppend(LogRecord record) {
+    cutOff.onAppend(record);
     Integer first =
         everAppended.putIfAbsent(new Place(record.epoch(), record.baseOffset()), record.crc());
     Failure.require(
@@ -322,12 +335,7 @@ final class ClusterTruth {
     }
   }
 
-  /**
-   * Checks I4: every replica that may lead next has all that is committed on its disk.
-   *
-   * @throws Undecidable if a replica was forced to lead while it copied a store that contains
-   *     records that were given up
-   */
+  /** Checks I4: every replica that may lead next has all that is committed on its disk. */
   void checkAlways() {
     if (isrChecked) {
       return;
@@ -338,9 +346,6 @@ final class ClusterTruth {
     for (List<IsrMember> isr : possibleIsrs()) {
       for (IsrMember member : isr) {
         DiskTruth disk = disks.get(member.storeId());
-        if (disk != null && gaveUp && end < disk.told.startOffset()) {
-          throw new Undecidable();
-        }
         if (disk != null && crc != null && !disk.holds(end, crc) && !disk.isOld()) {
           throw new Failure(
               "I4: node "

@@ -8,7 +8,9 @@ import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.OfferedWrite;
 import io.cairn.replication.simulator.history.OperationRecord;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +19,35 @@ import org.jspecify.annotations.Nullable;
  * if nothing newer has changed its key.
  */
 final class CutOffTruth {
+
+  private record Place(long epoch, long offset) {
+    boolean isBefore(OfferedWrite write) {
+      return epoch < write.epoch() || (epoch == write.epoch() && offset < write.offset());
+    }
+  }
+
   private final Records committed;
   private final Set<Key> operations = new HashSet<>();
+
+  /** The place where each operation was first appended, to any log. */
+  private final Map<Key, Place> firstPlaces = new HashMap<>();
+
   private final Set<String> values = new HashSet<>();
 
   CutOffTruth(Records committed) {
     this.committed = committed;
+  }
+
+  void onAppend(LogRecord record) {
+    OperationCursor cursor = new OperationCursor().wrap(record);
+    while (cursor.next()) {
+      if (cursor.isOfferable()) {
+        firstPlaces.merge(
+            DiskTruth.operation(cursor),
+            new Place(record.epoch(), cursor.offset()),
+            (one, other) -> one.epoch <= other.epoch ? one : other);
+      }
+    }
   }
 
   void onLost(Collection<LogRecord> lost) {
@@ -41,8 +66,8 @@ final class CutOffTruth {
 
   /**
    * Checks a truncated write that was offered to the leader and written again. Fails if it is not
-   * in the committed log. Also fails if another operation changed its key between the cut offset
-   * and the write.
+   * in the committed log. Also fails if its key was changed between the cut offset and the write,
+   * by anything but an EVENTUAL write that was first appended before it.
    */
   void onOfferPlaced(OfferedWrite write, long cutOffset) {
     Key operation = DiskTruth.operation(write.operation());
@@ -58,8 +83,9 @@ final class CutOffTruth {
           if (DiskTruth.operation(cursor).equals(operation)) {
             return;
           }
+          Place first = firstPlaces.get(DiskTruth.operation(cursor));
           Failure.require(
-              !changes(cursor, key),
+              !changes(cursor, key) || (first != null && first.isBefore(write)),
               "an offer won against something newer, at offset {}",
               cursor.offset());
         }

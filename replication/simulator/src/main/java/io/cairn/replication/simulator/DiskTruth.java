@@ -233,6 +233,7 @@ final class DiskTruth {
     refold();
     expectedInStore.clear();
     recordsInStore = 0;
+    cluster.onInstalled(this);
   }
 
   /**

@@ -51,7 +51,7 @@ final class OperatorFaults {
 
   // A copy that runs twice
 
-  private void maybeStartTwice(SimulatedNode node) {
+  void maybeStartTwice(SimulatedNode node) {
     if (second != null) {
       return; // only once in a run
     }
@@ -99,7 +99,7 @@ final class OperatorFaults {
   }
 
   private boolean isSecond(Register register) {
-    return second != null && second.newestIncarnation() == register.incarnation();
+    return second != null && second.hasRun(register.incarnation());
   }
 
   /**

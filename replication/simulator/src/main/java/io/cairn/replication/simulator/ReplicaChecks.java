@@ -52,7 +52,7 @@ final class ReplicaChecks {
     this.machine = machine;
     self = process.self();
     this.wasOnlyReplica = wasOnlyReplica;
-    bounds = new Bounds(process.options(), process.simulation.world.largestUnappliedBytes());
+    bounds = new Bounds(process.options());
     lastHighWatermark = disk.store.appliedOffset();
     if (wasOnlyReplica) {
       Failure.require(

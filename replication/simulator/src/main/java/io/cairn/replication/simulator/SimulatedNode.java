@@ -5,6 +5,8 @@ import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.Registration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +34,7 @@ final class SimulatedNode {
 
   private long pausedUntilMicros;
   private int starts;
-  private long newestIncarnation;
+  private final Set<Long> incarnations = new HashSet<>();
 
   SimulatedNode(Simulation simulation, Parts parts, int id) {
     this.simulation = simulation;
@@ -123,14 +125,14 @@ final class SimulatedNode {
     if (process == null && !retired && hasFolder()) {
       starts++;
       process = new SimulatedProcess(simulation, parts, this, disk);
-      newestIncarnation = process.self().incarnation();
+      incarnations.add(process.self().incarnation());
       process.start();
     }
   }
 
-  /** Returns the incarnation of the last process, which may have ended; 0 if there was none. */
-  long newestIncarnation() {
-    return newestIncarnation;
+  /** True if the process runs or ran on this machine. Its messages may arrive after its end. */
+  boolean hasRun(long incarnation) {
+    return incarnations.contains(incarnation);
   }
 
   /**

@@ -158,11 +158,6 @@ record World(
     return (hasOperatorFaults() ? MOST_TIMES_LARGER : 1) * options.maxRecordBytes();
   }
 
-  /** Returns the largest limit on unapplied bytes that any process may have. */
-  long largestUnappliedBytes() {
-    return (hasOperatorFaults() ? MOST_TIMES_LARGER : 1) * options.maxUnappliedBytes();
-  }
-
   /** Picks small random limits for the replicas, so that the run hits them. */
   private static ReplicaOptions options(Chance chance) {
     int maxRecordBytes = chance.between(130, 600);

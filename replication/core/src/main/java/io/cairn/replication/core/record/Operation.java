@@ -57,8 +57,8 @@ public final class Operation {
     DELETE(2),
     DELETE_RANGE(3),
     /**
-     * Changes nothing. Either the first operation of an epoch, or, with a write id, a note that
-     * this write never happens because its condition was not met.
+     * Changes nothing. It begins an epoch, fills an offset, or is a {@link Operation#note}. With a
+     * write id it says that this write never happens, because its condition was not met.
      */
     NO_OP(4),
     /**
@@ -209,6 +209,13 @@ public final class Operation {
   /** Records that a write never happens, because its condition was not met. */
   public static byte[] noOp(long clientId, long sequence) {
     return encode(Kind.NO_OP, EMPTY, EMPTY, 0, clientId, sequence);
+  }
+
+  /** A remark about the next operation, which must follow in the same record. */
+  public static byte[] note(byte[] value) {
+    byte[] operation = encode(Kind.NO_OP, EMPTY, ByteSource.of(value), 0, NO_CLIENT, 0);
+    operation[1] |= FLAG_JOINED;
+    return operation;
   }
 
   /** See {@link Kind#SYSTEM_PUT}. */

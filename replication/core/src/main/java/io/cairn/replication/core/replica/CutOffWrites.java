@@ -21,9 +21,15 @@ import org.jspecify.annotations.Nullable;
  * offered.
  */
 final class CutOffWrites {
+
+  /**
+   * @param cutOffset the smallest offset at which the log was cut since it had the write
+   */
+  private record Cut(OfferedWrite write, long cutOffset) {}
+
   private final ReplicaOptions options;
   private final ShardClock clock;
-  private final TreeMap<Key, OfferedWrite> waiting = new TreeMap<>();
+  private final TreeMap<Key, Cut> waiting = new TreeMap<>();
 
   /**
    * The keys of the shard. Cut-off writes of other keys are saved to a file by the node, but are
@@ -31,11 +37,11 @@ final class CutOffWrites {
    */
   private KeySelection keys = KeySelection.ALL;
 
-  /** The smallest offset at which the log was cut since {@link #waiting} was last empty. */
-  private long cutOffset;
-
   /** The part of {@link #waiting} that is offered now; empty for none. */
   private List<OfferedWrite> offered = List.of();
+
+  /** The cut offset of all writes in {@link #offered}. */
+  private long offeredCutOffset;
 
   private long number;
   private int ticksUntilSent;
@@ -65,15 +71,17 @@ final class CutOffWrites {
     if (lost.isEmpty()) {
       return; // nothing was cut off, so the offer under way stays as it is
     }
-    cutOffset = waiting.isEmpty() ? endOffset : Math.min(cutOffset, endOffset);
+    waiting.replaceAll((key, cut) -> new Cut(cut.write, Math.min(cut.cutOffset, endOffset)));
     offered = List.of(); // another offer replaces the one under way, with the new offset
     ticksUntilSent = 0;
     OperationCursor cursor = new OperationCursor();
     for (LogRecord record : lost) {
       cursor.wrap(record);
-      while (cursor.next()) {
-        if (cursor.isOfferable()) {
-          add(new OfferedWrite(record.epoch(), cursor.offset(), withTimeLeft(cursor.operation())));
+      for (WriteOrigin noted = null; cursor.next(); noted = WriteOrigin.ofNoteOrNull(cursor)) {
+        // A placed write is still offered by the replica that lost it first.
+        if (cursor.isOfferable() && noted == null) {
+          byte[] operation = withTimeLeft(cursor.operation());
+          add(new OfferedWrite(record.epoch(), cursor.offset(), operation), endOffset);
         }
       }
     }
@@ -96,20 +104,17 @@ final class CutOffWrites {
    * Adds a write, which replaces older writes of its keys. A range delete is not offered, because
    * by now it would delete different keys.
    */
-  private void add(OfferedWrite write) {
+  private void add(OfferedWrite write, long cutOffset) {
     Operation.removeChanged(waiting, write.operation());
     if (!Operation.isRangeDelete(write.operation()) && keys.contains(write.key())) {
-      waiting.put(write.key(), write);
+      waiting.put(write.key(), new Cut(write, cutOffset));
     }
   }
 
   private void forgetBeyondLimit() {
-    long bytes = 0;
-    for (OfferedWrite write : waiting.values()) {
-      bytes += write.memoryBytes();
-    }
+    long bytes = waiting.values().stream().mapToLong(cut -> cut.write.memoryBytes()).sum();
     while (bytes > options.maxUnappliedBytes()) {
-      bytes -= waiting.pollLastEntry().getValue().memoryBytes();
+      bytes -= waiting.pollLastEntry().getValue().write.memoryBytes();
     }
   }
 
@@ -123,10 +128,11 @@ final class CutOffWrites {
     }
     if (offered.isEmpty()) {
       number++;
+      offeredCutOffset = waiting.firstEntry().getValue().cutOffset;
       offered = first();
     }
     ticksUntilSent = options.replication().silenceTicks();
-    return new PeerMessage.Offer(epoch, number, cutOffset, offered);
+    return new PeerMessage.Offer(epoch, number, offeredCutOffset, offered);
   }
 
   /**
@@ -137,8 +143,9 @@ final class CutOffWrites {
     List<OfferedWrite> first = new ArrayList<>();
     Set<Long> offsets = new TreeSet<>();
     long bytes = 0;
-    for (OfferedWrite write : waiting.values()) {
-      if (!offsets.add(write.offset())) {
+    for (Cut cut : waiting.values()) {
+      OfferedWrite write = cut.write;
+      if (cut.cutOffset != offeredCutOffset || !offsets.add(write.offset())) {
         continue;
       }
       bytes += write.memoryBytes();
@@ -158,9 +165,13 @@ final class CutOffWrites {
     List<OfferedWrite> placed = new ArrayList<>();
     List<OfferedWrite> superseded = new ArrayList<>();
     if (answer.outOfReach()) {
-      effects.accept(
-          new Effect.OfferSettled(placed, superseded, new ArrayList<>(waiting.values())));
-      waiting.clear();
+      List<OfferedWrite> outOfReach =
+          waiting.values().stream()
+              .filter(cut -> cut.cutOffset <= offeredCutOffset)
+              .map(Cut::write)
+              .toList();
+      outOfReach.forEach(write -> waiting.remove(write.key()));
+      effects.accept(new Effect.OfferSettled(placed, superseded, outOfReach));
     } else {
       for (OfferedWrite write : offered) {
         waiting.remove(write.key());

@@ -18,12 +18,15 @@ import org.jspecify.annotations.Nullable;
  * writes them again, unless something newer has changed their keys.
  *
  * <p>An operation counts as newer if it lies in this log at or after the offset where the other log
- * was cut. The leader reads its log from that offset, and also checks the operations that it
- * accepts meanwhile.
+ * was cut, unless it is an EVENTUAL write with an earlier {@link WriteOrigin}. The leader reads its
+ * log from that offset, and also checks the operations that it accepts meanwhile.
  *
  * <p>It works on one offer at a time. The others are sent again until it is their turn.
  */
 final class IncomingOffer {
+  /** Limits the memory that padding takes from the writes of clients. */
+  private static final int PADDING_PER_TICK = 10_000;
+
   private final ReplicaContext context;
   private final MergedKeys mergedKeys;
 
@@ -32,7 +35,7 @@ final class IncomingOffer {
 
   private long number;
 
-  /** The offered writes for whose keys no newer operation has been found so far. */
+  /** The offered writes that are neither placed nor superseded so far. */
   private final TreeMap<Key, OfferedWrite> open = new TreeMap<>();
 
   /** The log was read up to here. */
@@ -41,11 +44,8 @@ final class IncomingOffer {
   /** The log has to be read up to here. */
   private long readEndOffset;
 
-  /**
-   * The original offsets of the offered writes that this leader wrote again; null until it has
-   * written them.
-   */
-  private @Nullable List<Long> placed;
+  /** The original offsets of the offered writes that this leader wrote again. */
+  private final List<Long> placed = new ArrayList<>();
 
   /** The offset in this log after the last offered write that was written again. */
   private long placedEndOffset;
@@ -68,7 +68,6 @@ final class IncomingOffer {
     }
     from = offering;
     number = offer.number();
-    placed = null;
     for (OfferedWrite write : offer.writes()) {
       if (!mergedKeys.lacked(write.key(), offer.cutOffset())) { // else another shard had it since
         open.put(write.key(), write);
@@ -86,16 +85,16 @@ final class IncomingOffer {
 
   /** Drops the offered writes to the keys of a newly accepted operation, because it is newer. */
   void onAccepted(byte[] operation) {
-    if (!open.isEmpty() && placed == null) {
+    if (!open.isEmpty()) {
       Operation.removeChanged(open, operation);
     }
   }
 
   private void maybeRead(Consumer<Effect> effects) {
     if (readOffset < context.log().logStartOffset()) {
-      answer(true, List.of(), effects);
+      answer(true, effects);
     } else if (open.isEmpty()) {
-      answer(false, List.of(), effects);
+      answer(false, effects);
     } else if (readOffset < readEndOffset) {
       effects.accept(
           new Effect.ReadLog(
@@ -104,45 +103,84 @@ final class IncomingOffer {
   }
 
   void onLogRead(Input.LogRead read, Consumer<Effect> effects) {
-    if (from == null || placed != null || read.fromOffset() != readOffset) {
+    if (from == null || readOffset >= readEndOffset || read.fromOffset() != readOffset) {
       return; // the read was for an earlier offer
     }
     if (read.records().isEmpty()) {
-      answer(true, List.of(), effects);
+      answer(true, effects);
       return;
     }
-    OperationCursor cursor = new OperationCursor();
     for (LogRecord record : read.records()) {
-      cursor.wrap(record);
-      while (cursor.next()) {
-        Operation.removeChanged(open, cursor);
-      }
+      dropSuperseded(record);
       readOffset = record.endOffset();
     }
     maybeRead(effects);
   }
 
+  private void dropSuperseded(LogRecord record) {
+    OperationCursor cursor = new OperationCursor().wrap(record);
+    for (WriteOrigin noted = null; cursor.next(); noted = WriteOrigin.ofNoteOrNull(cursor)) {
+      WriteOrigin origin = noted == null ? new WriteOrigin(record.epoch(), cursor.offset()) : noted;
+      if (!isOlderThanOffered(cursor, origin)) {
+        Operation.removeChanged(open, cursor);
+      }
+    }
+  }
+
   /**
-   * Appends the offered writes that nothing has superseded, once the log has been checked and has
-   * free space.
+   * True if the offered write of the operation's key may replace it. That is never so for a STRONG
+   * write, which may have begun after the offered one was confirmed. Nor is it so for another
+   * attempt of the offered write.
+   */
+  private boolean isOlderThanOffered(OperationCursor cursor, WriteOrigin origin) {
+    OfferedWrite write =
+        cursor.isOfferable() && cursor.kind() != Operation.Kind.DELETE_RANGE
+            ? open.get(new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength()))
+            : null;
+    return write != null
+        && origin.isBefore(write)
+        && (cursor.clientId() == Operation.NO_CLIENT
+            || cursor.clientId() != Operation.clientId(write.operation())
+            || cursor.sequence() != Operation.sequence(write.operation()));
+  }
+
+  /**
+   * Appends the offered writes that nothing has superseded, once the log has been checked, and as
+   * far as memory and disk space allow.
    */
   void maybePlace(LeaderWrites writes, LogSpace space, Consumer<Effect> effects) {
-    if (from == null
-        || placed != null
+    if (open.isEmpty()
         || readOffset < readEndOffset
         || open.keySet().stream().anyMatch(context.log().transactions::lock)) {
       return;
     }
-    long bytes = open.values().stream().mapToLong(OfferedWrite::memoryBytes).sum();
-    if (!writes.canTakeOffered(bytes, space)) {
-      return;
-    }
-    placed = new ArrayList<>();
-    for (OfferedWrite write : open.values()) {
-      placedEndOffset = writes.acceptOffered(write.operation()) + 1;
-      placed.add(write.offset());
+    for (int padded = 0; !open.isEmpty() && padded < PADDING_PER_TICK; ) {
+      OfferedWrite write = open.firstEntry().getValue();
+      byte[] note = new WriteOrigin(write.epoch(), write.offset()).toNote();
+      if (!writes.canTakeOffered(Operation.memoryBytes(note) + write.memoryBytes(), space)) {
+        break;
+      }
+      if (needsPadding(write)) {
+        writes.acceptOffered(Operation.noOp());
+        padded++;
+      } else {
+        writes.acceptOffered(note);
+        placedEndOffset = writes.acceptOffered(write.operation()) + 1;
+        placed.add(write.offset());
+        open.pollFirstEntry();
+      }
     }
     writes.maybeAppend(effects);
+  }
+
+  /**
+   * True if the write, after its note, would get a lower offset than it had. The retry window
+   * relies on no attempt lying below the offset that its client had seen, and that may be as high
+   * as the write's old offset: a forced leader has less than was committed.
+   */
+  private boolean needsPadding(OfferedWrite write) {
+    return Operation.clientId(write.operation()) != Operation.NO_CLIENT
+        && context.log().retryWindow.endOffset() + 1 < write.offset();
   }
 
   /**
@@ -150,17 +188,18 @@ final class IncomingOffer {
    * replica may forget its copies.
    */
   void maybeAnswer(Consumer<Effect> effects) {
-    List<Long> offsets = placed;
-    if (offsets != null && from != null && context.status().highWatermark() >= placedEndOffset) {
-      answer(false, offsets, effects);
+    if (from != null && open.isEmpty() && context.status().highWatermark() >= placedEndOffset) {
+      answer(false, effects);
     }
   }
 
-  private void answer(boolean outOfReach, List<Long> placedOffsets, Consumer<Effect> effects) {
+  private void answer(boolean outOfReach, Consumer<Effect> effects) {
     ProcessId offering = Invariant.checkPresent(from, "an offer that is answered");
     PeerMessage.OfferAnswer answer =
-        new PeerMessage.OfferAnswer(context.status().epoch(), number, outOfReach, placedOffsets);
+        new PeerMessage.OfferAnswer(
+            context.status().epoch(), number, outOfReach, List.copyOf(placed));
     from = null;
+    placed.clear();
     open.clear();
     if (offering.equals(context.self())) {
       context.cutOff().onAnswer(answer, effects);

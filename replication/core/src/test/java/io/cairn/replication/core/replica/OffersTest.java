@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.OperationCursor;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,7 @@ class OffersTest {
   private static final List<ProcessId> BOTH = List.of(ONE, TWO);
   private static final ReplicaOptions OPTIONS =
       new ReplicaOptions(1000, 10_000, 8, 100, 1000, 10_000);
+  private static final long CLIENT = 9;
   private static final Input TICK = new Input.Tick(0);
   private static final ShardClock CLOCK = new ShardClock(ShardClock.Mark.NONE);
 
@@ -71,8 +73,12 @@ class OffersTest {
 
   /** Returns node 1, which leads alone in epoch 2 with a new log. */
   private Replica leader(ReplicaOptions options) {
+    return leader(2, options);
+  }
+
+  private Replica leader(long epoch, ReplicaOptions options) {
     Replica leader = new Replica(ONE, 0, options, Start.empty());
-    ClusterMetadata alone = TestMetadata.of(1, 2, 1, BOTH, List.of(ONE));
+    ClusterMetadata alone = TestMetadata.of(1, epoch, 1, BOTH, List.of(ONE));
     appended(step(leader, new Input.MetadataChanged(alone, 0, 0)));
     commit(leader, 1);
     return leader;
@@ -85,8 +91,40 @@ class OffersTest {
   }
 
   private List<Effect> offer(Replica leader, long number, OfferedWrite... writes) {
+    long epoch = leader.status().epoch();
     return step(
-        leader, new Input.Received(TWO, new PeerMessage.Offer(2, number, 0, List.of(writes))));
+        leader, new Input.Received(TWO, new PeerMessage.Offer(epoch, number, 0, List.of(writes))));
+  }
+
+  /** Offers a write, and returns true if the leader answers that it has placed it. */
+  private boolean place(Replica leader, OfferedWrite write) {
+    List<PeerMessage> answers = new ArrayList<>(sent(offer(leader, 1, write)));
+    answers.addAll(sent(logRead(leader, 0)));
+    for (int ticks = 0; ticks < 10 && answers.isEmpty(); ticks++) {
+      answers.addAll(sent(appended(step(leader, TICK))));
+      answers.addAll(sent(appended(commit(leader, leader.status().logEndOffset()))));
+    }
+    assertThat(answers).hasSize(1);
+    return !((PeerMessage.OfferAnswer) answers.get(0)).placedOffsets().isEmpty();
+  }
+
+  /** Returns the puts in the log, as "key=value". */
+  private List<String> puts() {
+    List<String> puts = new ArrayList<>();
+    for (LogRecord record : log) {
+      for (OperationCursor cursor = new OperationCursor().wrap(record); cursor.next(); ) {
+        if (cursor.kind() == Operation.Kind.PUT) {
+          puts.add(Operation.key(cursor.operation()) + "=" + Operation.value(cursor.operation()));
+        }
+      }
+    }
+    return puts;
+  }
+
+  private static byte[] identified(String key, String value, long sequence) {
+    byte[] operation = Operation.put(text(key), text(value), CLIENT, sequence);
+    Operation.markOfferable(operation);
+    return operation;
   }
 
   private List<Effect> logRead(Replica leader, long from) {
@@ -115,9 +153,9 @@ class OffersTest {
     assertThat(sent(logRead(leader, 0))).isEmpty();
     List<Effect> placed = appended(step(leader, TICK));
     assertThat(sent(placed)).isEmpty();
-    assertThat(log).hasSize(3);
+    assertThat(puts()).containsExactly("b=new", "a=old");
     assertThat(leader.pendingTail().newestOrNull(Key.of("a".getBytes(UTF_8)))).isNotNull();
-    assertThat(sent(commit(leader, 3))).containsExactly(answer(7, 5L));
+    assertThat(sent(commit(leader, 4))).containsExactly(answer(7, 5L));
   }
 
   /** The node that first accepted the write may have had a higher size limit. */
@@ -127,8 +165,8 @@ class OffersTest {
     offer(leader, 7, write(5, put("a", "x".repeat(2_000))), write(6, put("b", "small")));
     logRead(leader, 0);
     appended(step(leader, TICK));
-    assertThat(log.stream().map(LogRecord::count)).containsExactly(1, 1, 1);
-    assertThat(sent(commit(leader, 3))).containsExactly(answer(7, 5L, 6L));
+    assertThat(log.stream().map(LogRecord::count)).containsExactly(1, 2, 2);
+    assertThat(sent(commit(leader, 5))).containsExactly(answer(7, 5L, 6L));
   }
 
   @Test
@@ -185,6 +223,76 @@ class OffersTest {
     offer(leader, 1, write(5, put("a", "old")));
     assertThat(offer(leader, 1, write(5, put("a", "old")))).isEmpty();
     assertThat(offer(leader, 2, write(9, put("b", "old")))).isEmpty();
+  }
+
+  /** The node that offers may have a higher limit than the leader. */
+  @Test
+  void anOfferIsPlacedOnlyAsFarAsTheMemoryLimitAllows() {
+    Replica leader = leader(new ReplicaOptions(400, 400, 8, 100, 1000, 10_000));
+    String large = "x".repeat(500);
+    offer(leader, 1, write(5, put("a", large)), write(6, put("b", "1")), write(7, put("c", "1")));
+    logRead(leader, 0);
+    appended(step(leader, TICK));
+    assertThat(puts()).containsExactly("a=" + large);
+    assertThat(sent(commit(leader, leader.status().logEndOffset()))).isEmpty();
+
+    propose(leader, put("b", "new"));
+    commit(leader, leader.status().logEndOffset());
+    appended(step(leader, TICK));
+    assertThat(puts()).containsExactly("a=" + large, "b=new", "c=1");
+    assertThat(sent(commit(leader, leader.status().logEndOffset())))
+        .containsExactly(answer(1, 5L, 7L));
+  }
+
+  @Test
+  void theNewestOfSeveralCutOffWritesWinsInWhateverOrderTheyAreOffered() {
+    Replica leader = leader(5, OPTIONS);
+    assertThat(place(leader, new OfferedWrite(1, 7, put("a", "first")))).isTrue();
+    assertThat(place(leader, new OfferedWrite(1, 7, put("a", "first")))).isFalse();
+    assertThat(place(leader, new OfferedWrite(1, 8, put("a", "second")))).isTrue();
+    assertThat(place(leader, new OfferedWrite(3, 2, put("a", "fourth")))).isTrue();
+    assertThat(place(leader, new OfferedWrite(2, 9, put("a", "third")))).isFalse();
+    assertThat(puts()).containsExactly("a=first", "a=second", "a=fourth");
+  }
+
+  /** The leader in between never had them. A STRONG write may be confirmed later, so it stays. */
+  @Test
+  void anEventualWriteOfAnEarlierEpochIsOlderAlsoIfItWasNotCutOff() {
+    Replica leader = leader(OPTIONS);
+    propose(leader, put("a", "older"));
+    propose(leader, Operation.put(text("b"), text("strong"), Operation.NO_CLIENT, 0));
+    appended(
+        step(
+            leader, new Input.MetadataChanged(TestMetadata.of(2, 4, 1, BOTH, List.of(ONE)), 0, 0)));
+    commit(leader, leader.status().logEndOffset());
+    assertThat(place(leader, new OfferedWrite(3, 1, put("a", "newer")))).isTrue();
+    assertThat(place(leader, new OfferedWrite(3, 2, put("b", "newer")))).isFalse();
+  }
+
+  @Test
+  void twoAttemptsOfOneWriteThatWereBothCutOffArePlacedOnce() {
+    Replica leader = leader(5, OPTIONS);
+    assertThat(place(leader, new OfferedWrite(1, 1, identified("a", "1", 1)))).isTrue();
+    assertThat(place(leader, new OfferedWrite(2, 1, identified("a", "1", 1)))).isFalse();
+    assertThat(puts()).containsExactly("a=1");
+  }
+
+  /**
+   * The client had seen offset 6, but an operator has forced a leader whose log is shorter. Placed
+   * below 6, the write would leave the retry window while 6 is still in it.
+   */
+  @Test
+  void aPlacedWriteIsNotAppliedAgainWhenItsClientHadSeenMoreThanAForcedLeaderHas() {
+    Replica leader = leader(new ReplicaOptions(1000, 10_000, 8, 100, 2, 10_000));
+    byte[] write = identified("a", "once", 1);
+    assertThat(place(leader, write(6, write))).isTrue();
+    Proposal retry = new Proposal(write, Consistency.EVENTUAL, CLIENT, 1, 6, false, "retry");
+    for (int i = 0; i < 10; i++) {
+      appended(step(leader, new Input.Propose(List.of(retry), 0, 0)));
+      propose(leader, put("b", "other"));
+      commit(leader, leader.status().logEndOffset());
+    }
+    assertThat(puts()).containsOnlyOnce("a=once");
   }
 
   // The replica that offers
@@ -258,16 +366,45 @@ class OffersTest {
     assertThat(cutOff.nextOfferOrNull(3)).isNull();
   }
 
+  /** The operations between the two cuts are newer than "a", but older than "b". */
   @Test
-  void whatIsCutOffMeanwhileIsOfferedFromTheEarlierCutOn() {
+  void eachWriteIsOfferedFromItsOwnCutOn() {
     CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
-    cutOff.add(4, List.of(record(4, put("a", "1"))));
-    PeerMessage.Offer first = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
-    cutOff.add(9, List.of(record(9, put("a", "2"), put("b", "2"))));
+    cutOff.add(4, List.of(record(4, put("a", "1"), put("b", "1"))));
+    PeerMessage.Offer replaced = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
+    cutOff.add(9, List.of(record(3, 9, put("b", "2"))));
+    PeerMessage.Offer first = Invariant.checkPresent(cutOff.nextOfferOrNull(5), "an offer");
+    assertThat(first.number()).isGreaterThan(replaced.number());
+    assertThat(first.cutOffset()).isEqualTo(4);
+    assertThat(first.writes()).extracting(OfferedWrite::offset).containsExactly(4L);
+
+    cutOff.onAnswer(new PeerMessage.OfferAnswer(5, first.number(), true, List.of()), effects::add);
+    assertThat(effects)
+        .containsExactly(new Effect.OfferSettled(List.of(), List.of(), first.writes()));
     PeerMessage.Offer second = Invariant.checkPresent(cutOff.nextOfferOrNull(5), "an offer");
-    assertThat(second.number()).isGreaterThan(first.number());
-    assertThat(second.cutOffset()).isEqualTo(4);
-    assertThat(second.writes()).extracting(OfferedWrite::offset).containsExactly(9L, 10L);
+    assertThat(second.cutOffset()).isEqualTo(9);
+    assertThat(second.writes()).extracting(OfferedWrite::offset).containsExactly(9L);
+  }
+
+  @Test
+  void aDeeperCutCountsForTheEarlierWritesToo() {
+    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    cutOff.add(9, List.of(record(9, put("a", "1"))));
+    cutOff.add(4, List.of(record(4, put("b", "1"))));
+    PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(5), "an offer");
+    assertThat(offer.cutOffset()).isEqualTo(4);
+    assertThat(offer.writes()).hasSize(2);
+  }
+
+  /** The replica from which it came offers it until it is committed. */
+  @Test
+  void aPlacedWriteThatIsCutOffAgainDoesNotDisplaceANewerOne() {
+    Replica leader = leader(5, OPTIONS);
+    place(leader, new OfferedWrite(1, 1, put("a", "older")));
+    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    cutOff.add(1, List.of(record(2, 1, put("a", "newer"))));
+    cutOff.add(1, log.subList(1, log.size()));
+    assertThat(offers(cutOff)).containsExactly("a of offset 1 of epoch 2");
   }
 
   @Test
@@ -306,7 +443,7 @@ class OffersTest {
     logRead(replica, 1);
     appended(step(replica, TICK));
     assertThat(log).hasSize(2);
-    step(replica, new Input.LogDurable(1, 3, 0));
+    step(replica, new Input.LogDurable(1, 4, 0));
     assertThat(effects)
         .anyMatch(e -> e instanceof Effect.OfferSettled settled && settled.placed().size() == 1);
   }
