@@ -2,7 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.v1.TxnResponse;
+import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import java.util.Objects;
@@ -185,14 +185,13 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   void onAnswer(Node node, A answer) {
     endAttempt();
     boolean description = rpc.retryRule() == RetryRule.ANY_NODE;
-    if (!client.cluster().accepts(rpc.header().apply(answer), node, description)) {
+    ResponseHeader header = rpc.header().apply(answer);
+    if (!client.cluster().accepts(header, node, description)) {
       maybeApplied |= rpc.retryRule().isWrite();
       retryOrFail(node, client.cluster().foreign(), null);
       return;
     }
-    if (answer instanceof TxnResponse transaction) {
-      client.cluster().saw(transaction.getSeenList());
-    }
+    route.onAnswer(header, Rpc.positionsOrNull(answer));
     answeredBy = node;
     client.leave();
     if (route.isToLeader()) {

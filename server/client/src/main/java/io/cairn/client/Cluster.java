@@ -5,9 +5,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.ResponseHeader;
-import io.cairn.v1.Seen;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -180,17 +178,9 @@ final class Cluster implements AutoCloseable {
     return adopted;
   }
 
-  /** Records the offsets that an answer reports for shards other than the one in its header. */
-  void saw(List<Seen> further) {
-    ShardMap known = map;
-    if (known != null) {
-      further.forEach(seen -> known.saw(seen.getShard(), seen.getEpoch(), seen.getOffset()));
-    }
-  }
-
   /**
-   * Learns from the header of an answer. Returns false if the answer must be ignored because the
-   * node belongs to another cluster.
+   * Returns false if an answer must be ignored because the node belongs to another cluster. Fetches
+   * the map if the header shows that it is outdated.
    *
    * @param description true if the answer describes the node's cluster
    */
@@ -201,9 +191,8 @@ final class Cluster implements AutoCloseable {
       return true;
     }
     if (known.clusterId().equals(clusterId)) {
-      known.saw(header.getShard(), header.getEpoch(), header.getOffset());
-      if (!known.has(header.getShard())) {
-        refresh(); // a shard was divided since
+      if (known.isOlderThan(header.getShard(), header.getEpoch())) {
+        refresh();
       }
       return true;
     }

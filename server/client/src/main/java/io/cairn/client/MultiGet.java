@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +95,7 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
       List<byte[]> asked = group.stream().map(keys::get).toList();
       Route route = Route.toShardsOf(client, asked, toLeaders);
       Call<MultiGetRequest, ?, List<@Nullable VersionedValue>> part =
-          new Call<>(client, Rpc.MULTI_GET, route, null, id -> request(asked), startNanos);
+          new Call<>(client, Rpc.MULTI_GET, route, null, id -> request(asked, route), startNanos);
       synchronized (this) {
         parts.add(part);
       }
@@ -109,14 +108,11 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
     }
   }
 
-  private MultiGetRequest request(List<byte[]> asked) {
+  private MultiGetRequest request(List<byte[]> asked, Route route) {
     MultiGetRequest.Builder request = MultiGetRequest.newBuilder().setConsistency(level.toWire());
     asked.forEach(key -> request.addKeys(UnsafeByteOperations.unsafeWrap(key)));
-    ShardMap map = client.cluster().mapOrNull();
-    if (level == ConsistencyLevel.SESSION && map != null) {
-      TreeSet<Integer> shards = new TreeSet<>();
-      asked.forEach(key -> shards.add(map.shardOf(key)));
-      request.addAllSeen(map.seen(shards));
+    if (level == ConsistencyLevel.SESSION) {
+      request.addAllSeen(route.seen());
       request.setMaxStalenessMillis(client.options().maxStalenessMillis());
     }
     return request.build();

@@ -4,12 +4,19 @@ import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Positions;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.Seen;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.ref.Cleaner;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +74,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private @Nullable T last;
   private long returned;
   private final Map<Integer, Long> readOffsets = new TreeMap<>();
+  private final List<Span> read = new ArrayList<>();
   private boolean finished;
   private @Nullable CairnException failed;
 
@@ -196,6 +204,16 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     return readOffsets;
   }
 
+  /**
+   * Returns how far the scan has seen its keys. A part that was resumed has the bound of its last
+   * stream. It lacks the keys that came from older nodes, which report only {@link #readOffsets}.
+   */
+  Frontier read() {
+    return read.stream()
+        .map(span -> Frontier.of(List.of(span)))
+        .reduce(Frontier.EMPTY, Frontier::with);
+  }
+
   private void open() {
     beginWaiting();
     if (client.isClosed()) {
@@ -235,6 +253,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private Q request(ShardMap map) {
     boolean session = level == ConsistencyLevel.SESSION;
+    KeySelection keys =
+        KeySelection.of(
+            List.of(new KeySelection.Range(Key.of(range.start()), Key.of(range.end()))));
     return rpc.request()
         .apply(
             new ScanRpc.Rest(
@@ -243,7 +264,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
                 level.toWire(),
                 after(),
                 itemsLeft(),
-                session ? map.seen(map.shardsOf(range)) : List.of(),
+                session ? map.seen(keys) : List.of(),
                 session ? client.options().maxStalenessMillis() : 0));
   }
 
@@ -332,6 +353,19 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
     if (header.getEpoch() > 0) { // the chunk has a shard's header
       readOffsets.putIfAbsent(header.getShard(), rpc.readOffset().applyAsLong(message));
+      Seen part = rpc.read().apply(message);
+      map()
+          .saw(
+              header,
+              List.of(
+                  part.toBuilder()
+                      .setShard(header.getShard())
+                      .setEpoch(header.getEpoch())
+                      .setOffset(header.getOffset())
+                      .build()));
+      if (part.hasStart()) {
+        read.add(Positions.span(part));
+      }
     }
     open.rest = rpc.rest().apply(message);
     open.items = rpc.items().apply(message);

@@ -2,11 +2,16 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -216,18 +221,37 @@ final class Route {
     named = null;
   }
 
-  /** The newest offset of the shard that the client has seen. */
-  long seenOffset() {
-    ShardMap map = map();
-    return map.seenOffset(shardIn(map));
+  /**
+   * Advances the client's session by the answer.
+   *
+   * @param positions as from {@link Rpc#positionsOrNull}
+   */
+  void onAnswer(ResponseHeader header, @Nullable List<Seen> positions) {
+    if (positions != null) {
+      map().saw(header, positions);
+    } else if (keys.isEmpty()) {
+      ShardMap map = client.cluster().mapOrNull();
+      if (map != null && map.clusterId().equals(header.getClusterId())) {
+        map.session().onDescribed(header.getShard(), header.getEpoch(), header.getOffset());
+      }
+    } else {
+      map()
+          .session()
+          .onAnswer(Key.of(keys.get(0)), header.getShard(), header.getEpoch(), header.getOffset());
+    }
   }
 
-  /**
-   * Returns the newest offset and epoch that the client has seen in the shard, for a SESSION read.
-   */
+  /** Returns the offset for the id of a new write. */
+  long seenOffset() {
+    return map().session().writeOffset(Key.of(keys.get(0)));
+  }
+
+  /** Returns how far the client has seen the keys, for a SESSION read. */
   List<Seen> seen() {
     ShardMap map = map();
-    return map.seen(List.of(shardIn(map)));
+    Map<Integer, Range> byShard = new TreeMap<>();
+    keys.forEach(key -> byShard.merge(map.shardOf(key), Range.only(Key.of(key)), Range::hull));
+    return map.seen(KeySelection.of(List.copyOf(byShard.values())));
   }
 
   /**
@@ -240,7 +264,7 @@ final class Route {
   boolean forgetOffset(long refused) {
     ShardMap map = map();
     int shard = shardIn(map);
-    if (!map.forget(shard, refused)) {
+    if (!map.session().forgetWriteOffset(Key.of(keys.get(0)), refused)) {
       return false;
     }
     Node leader = map.leaderOrNull(shard);

@@ -24,6 +24,7 @@ import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.Seen;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
 import io.cairn.v1.TxnRequest;
@@ -196,6 +197,17 @@ record Rpc<Q, A, R extends @Nullable Object>(
           ChangeResponse::getHeader,
           ChangeResponse::getVersion,
           null);
+
+  /** Returns how far an answer has seen its keys; null if it is of a kind that has one key. */
+  static @Nullable List<Seen> positionsOrNull(Object answer) {
+    if (answer instanceof TxnResponse txn) {
+      return txn.getSeenList();
+    }
+    if (answer instanceof MultiGetResponse values) {
+      return values.getSeenList();
+    }
+    return answer instanceof ClearResponse cleared ? cleared.getSeenList() : null;
+  }
 
   private static Written written(boolean notMet, long version, Value found) {
     boolean hasFound = notMet && found.getVersion() != 0;

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> item of a chunk
  * @param header reads the header of a chunk, which only the first chunk of each shard has
  * @param readOffset reads the offset below which the scan sees all changes of that shard
+ * @param read reads the keys that the scan gets from that shard; older nodes do not name them
  * @param items reads the items of a chunk, in order
  * @param rest reads the range to request from another node; null for none
  * @param key reads the key of an item
@@ -34,6 +35,7 @@ record ScanRpc<Q, A, T>(
     Function<Rest, Q> request,
     Function<A, ResponseHeader> header,
     ToLongFunction<A> readOffset,
+    Function<A, Seen> read,
     Function<A, List<T>> items,
     Function<A, @Nullable KeyRange> rest,
     Function<T, byte[]> key) {
@@ -43,7 +45,7 @@ record ScanRpc<Q, A, T>(
    *
    * @param after the last key that was read; empty at the start
    * @param limit 0 for all
-   * @param seen the newest offsets and epochs that the client has seen, for a SESSION read
+   * @param seen how far the client has seen the keys, for a SESSION read
    * @param maxStalenessMillis for a session read; 0 for data of any age
    */
   record Rest(
@@ -71,6 +73,7 @@ record ScanRpc<Q, A, T>(
                   .build(),
           ScanResponse::getHeader,
           ScanResponse::getReadOffset,
+          ScanResponse::getRead,
           chunk -> {
             List<KeyValue> items = new ArrayList<>(chunk.getEntriesCount());
             for (Entry entry : chunk.getEntriesList()) {
@@ -97,6 +100,7 @@ record ScanRpc<Q, A, T>(
                   .build(),
           KeysResponse::getHeader,
           chunk -> 0,
+          KeysResponse::getRead,
           chunk -> chunk.getKeysList().stream().map(ByteString::toByteArray).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
           Function.identity());

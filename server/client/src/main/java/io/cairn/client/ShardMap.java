@@ -1,26 +1,33 @@
 package io.cairn.client;
 
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
 import io.cairn.api.KeyRanges;
+import io.cairn.api.Positions;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.position.Session;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.Limits;
+import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
 import io.cairn.v1.ShardDescription;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's knowledge of its cluster: the limits, and for each shard its keys, its leader, its
- * replicas, and the newest offset and epoch that the client has seen. Only leaders, offsets and
- * epochs can change; the rest is fixed until the next map. Thread-safe.
+ * The client's knowledge of its cluster: the limits, and for each shard its keys, its leader and
+ * its replicas. Only the leaders can change; the rest is fixed until the next map. Thread-safe.
  */
 final class ShardMap {
 
@@ -31,30 +38,16 @@ final class ShardMap {
    */
   private record Leader(@Nullable Node node, long epoch) {}
 
-  /** The newest offset and epoch that this client has seen in the answers of a shard. */
-  private static final class Progress {
-
-    /** The largest high watermark seen, sent in write ids. A value that is too small is safe. */
-    final AtomicLong offset = new AtomicLong();
-
-    /**
-     * The newest epoch and offset in answers, for session reads. The epoch is written before the
-     * offset and read after it, so it is never older than the epoch in which the offset was
-     * committed.
-     */
-    final AtomicLong answeredEpoch = new AtomicLong();
-
-    final AtomicLong answeredOffset = new AtomicLong();
-  }
-
   private static final class Shard {
     final int number;
+    final long epoch;
     final int dividedFrom;
     final List<Node> replicas;
     volatile Leader leader;
 
     Shard(ShardDescription described, Leader leader, List<Node> replicas) {
       number = described.getShard();
+      epoch = described.getEpoch();
       dividedFrom = described.hasDividedFrom() ? described.getDividedFrom() : Route.NONE;
       this.leader = leader;
       this.replicas = replicas;
@@ -76,11 +69,11 @@ final class ShardMap {
   /** Maps each merged shard to the shard that took over its keys. */
   private final Map<Integer, Integer> merged = new HashMap<>();
 
-  /**
-   * The {@link Progress} of each shard, by shard number. All maps of a cluster share this object,
-   * so it may include a shard that a division created after this map was fetched.
-   */
-  private final Map<Integer, Progress> progress;
+  /** The keys and the epoch of each shard, as they were described. */
+  private final Frontier layout;
+
+  /** All maps of a cluster share it. */
+  private final Session session;
 
   /**
    * Builds the map from a node's description of the cluster.
@@ -93,46 +86,46 @@ final class ShardMap {
     this.version = answer.getVersion();
     this.limits = answer.getLimits();
     this.nodes = nodes;
-    // Before the cluster has shards, calls wait for the leader of a placeholder shard that has
-    // every key.
-    List<ShardDescription> described =
-        answer.getShardsCount() == 0
-            ? List.of(ShardDescription.getDefaultInstance())
-            : answer.getShardsList().stream()
-                .sorted(
-                    Comparator.comparing(s -> s.getStart().toByteArray(), Arrays::compareUnsigned))
-                .toList();
+    List<ShardDescription> described = inKeyOrder(answer);
     ranges = KeyRanges.of(described.stream().map(shard -> shard.getStart().toByteArray()).toList());
     byNumber =
         new Shard[described.stream().mapToInt(ShardDescription::getShard).max().orElse(0) + 1];
     keyChanges = answer.getKeyChanges();
     answer.getMergedShardsList().forEach(each -> merged.put(each.getShard(), each.getInto()));
-    progress = known == null ? new ConcurrentHashMap<>() : known.progress;
-    progress.keySet().removeAll(merged.keySet());
     for (ShardDescription each : described) {
       Shard shard =
           new Shard(
               each,
               newer(each, known == null ? null : known.shardOrNull(each.getShard())),
               each.getReplicasList().stream().filter(nodes::containsKey).map(nodes::get).toList());
-      progress(shard.number);
       byKey.add(shard);
       byNumber[shard.number] = shard;
-      if (known != null && !known.hasAll(shard.number, ranges, byKey.size() - 1)) {
-        // The client may have seen these keys in another shard. A replica that has reached this
-        // epoch has everything that the client saw there.
-        raise(progress(shard.number).answeredEpoch, each.getEpoch());
-      }
     }
-    saw(answer);
+    layout = layout(described);
+    session = known == null ? new Session() : known.session;
+    session.onMap(layout);
   }
 
-  /**
-   * True if, in this map, {@code shard} has all keys of the range at {@code index} in {@code
-   * newer}.
-   */
-  private boolean hasAll(int shard, KeyRanges newer, int index) {
-    return shardOf(newer.start(index)) == shard && shardBefore(newer.end(index)) == shard;
+  /** Before the cluster has shards, calls wait for the leader of one that has every key. */
+  private static List<ShardDescription> inKeyOrder(DescribeResponse answer) {
+    return answer.getShardsCount() == 0
+        ? List.of(ShardDescription.getDefaultInstance())
+        : answer.getShardsList().stream()
+            .sorted(Comparator.comparing(s -> s.getStart().toByteArray(), Arrays::compareUnsigned))
+            .toList();
+  }
+
+  private static Frontier layout(List<ShardDescription> inKeyOrder) {
+    List<Span> spans = new ArrayList<>();
+    ByteString end = ByteString.EMPTY;
+    for (ShardDescription shard : Lists.reverse(inKeyOrder)) {
+      spans.add(
+          new Span(
+              Positions.range(shard.getStart(), end),
+              new Bound(shard.getShard(), shard.getEpoch(), shard.getHighWatermark())));
+      end = shard.getStart();
+    }
+    return Frontier.of(spans);
   }
 
   /**
@@ -215,10 +208,6 @@ final class ShardMap {
     return known == null ? Route.NONE : known.dividedFrom;
   }
 
-  private Progress progress(int shard) {
-    return progress.computeIfAbsent(shard, unused -> new Progress());
-  }
-
   private @Nullable Shard shardOrNull(int number) {
     return number >= 0 && number < byNumber.length ? byNumber[number] : null;
   }
@@ -281,66 +270,74 @@ final class ShardMap {
     return now != null && !now.equals(denied);
   }
 
-  /** The largest high watermark that the client has seen. */
-  long seenOffset(int shard) {
-    return progress(shard).offset.get();
+  Session session() {
+    return session;
+  }
+
+  /** True if the shard has a newer epoch than this map knows, and so perhaps other keys. */
+  boolean isOlderThan(int shard, long epoch) {
+    Shard known = shardOrNull(shard);
+    return epoch > (known == null ? 0 : known.epoch);
   }
 
   /**
-   * Returns the offsets that a session read of these shards must see. Includes the offsets of
-   * shards that are newer than this map, which may have the keys by now.
-   */
-  List<Seen> seen(Collection<Integer> shards) {
-    if (progress.size() == byKey.size()) {
-      return shards.stream().map(this::seenOf).toList();
-    }
-    return progress.keySet().stream()
-        .filter(number -> shards.contains(number) || shardOrNull(number) == null)
-        .map(this::seenOf)
-        .toList();
-  }
-
-  private Seen seenOf(int shard) {
-    Progress known = progress(shard);
-    long offset = known.answeredOffset.get(); // before the epoch
-    return Seen.newBuilder()
-        .setShard(shard)
-        .setOffset(offset)
-        .setEpoch(known.answeredEpoch.get())
-        .build();
-  }
-
-  /** Learns from the header of an answer. */
-  void saw(int shard, long epoch, long offset) {
-    Progress known = progress(shard);
-    raise(known.answeredEpoch, epoch);
-    raise(known.answeredOffset, offset);
-    raise(known.offset, offset);
-  }
-
-  private static void raise(AtomicLong seen, long value) {
-    long before = seen.get();
-    while (value > before && !seen.compareAndSet(before, value)) {
-      before = seen.get();
-    }
-  }
-
-  /**
-   * Records each shard's high watermark from a description of the cluster, and ignores the rest.
-   */
-  void saw(DescribeResponse answer) {
-    for (ShardDescription shard : answer.getShardsList()) {
-      raise(progress(shard.getShard()).offset, shard.getHighWatermark());
-    }
-  }
-
-  /**
-   * Forgets the high watermark that was sent in a write id, after the leader refused it. The offset
-   * is too old, or it is beyond the log of a node that was restored from a backup.
+   * Returns what a session read of these keys must see.
    *
-   * @return false if the client has seen another offset since
+   * <p>Older nodes ignore the keys in a {@link Seen}, and heed only the first one of their shard.
+   * So a shard whose keys were seen elsewhere, or unevenly, first gets one that sums them up. A
+   * replica that has reached the shard's epoch has everything from the shards before it.
    */
-  boolean forget(int shard, long refused) {
-    return progress(shard).offset.compareAndSet(refused, 0);
+  List<Seen> seen(KeySelection keys) {
+    Frontier seen = session.seen(keys);
+    List<Seen> wire = new ArrayList<>();
+    for (Span shard : layout.within(keys).spans()) {
+      List<Span> parts = seen.within(KeySelection.of(List.of(shard.keys()))).spans();
+      int number = shard.bound().shard();
+      if (parts.size() > 1 || parts.stream().anyMatch(part -> part.bound().shard() != number)) {
+        Bound sum =
+            parts.stream()
+                .map(Span::bound)
+                .filter(bound -> bound.shard() == number)
+                .reduce(new Bound(number, shard.bound().epoch(), 0), Bound::latest);
+        wire.add(
+            Seen.newBuilder()
+                .setShard(number)
+                .setEpoch(sum.epoch())
+                .setOffset(sum.offset())
+                .build());
+      }
+    }
+    seen.spans().forEach(span -> wire.add(Positions.toWire(span)));
+    return wire;
+  }
+
+  /** Notes the answer to a request for several keys. */
+  void saw(ResponseHeader header, List<Seen> positions) {
+    positions.forEach(
+        seen ->
+            session.onAnswer(
+                seen.hasStart() ? Positions.span(seen) : spanOf(Positions.bound(seen))));
+    if (header.getEpoch() > 0
+        && positions.stream().noneMatch(seen -> seen.getShard() == header.getShard())) {
+      session.onAnswer(spanOf(new Bound(header.getShard(), header.getEpoch(), header.getOffset())));
+    }
+  }
+
+  /**
+   * Places the bound of an older node, which names no keys. In an epoch that this map does not
+   * know, the shard may have any keys. Too many cost only reads at a leader.
+   */
+  private Span spanOf(Bound bound) {
+    return layout.spans().stream()
+        .filter(
+            span -> span.bound().shard() == bound.shard() && span.bound().epoch() == bound.epoch())
+        .map(span -> new Span(span.keys(), bound))
+        .findFirst()
+        .orElse(new Span(new Range(Key.EMPTY, Key.EMPTY), bound));
+  }
+
+  /** Takes the high watermarks from a description that is older than this map. */
+  void saw(DescribeResponse answer) {
+    session.onDescribed(layout(inKeyOrder(answer)));
   }
 }

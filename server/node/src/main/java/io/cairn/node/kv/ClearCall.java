@@ -147,6 +147,8 @@ final class ClearCall {
           ClearResponse.newBuilder()
               .setHeader(
                   around.answers().header(parts.stream().map(ShardTable.Part::shard).toList()));
+      parts.forEach(
+          part -> response.addSeen(Answers.seen(part.shard(), Ranges.keys(part.range()))));
       caller.answer((rest == null ? response : response.setRest(rest)).build());
     } else {
       around

@@ -2,20 +2,13 @@ package io.cairn.node.kv;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.cairn.node.request.Checks;
-import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.PendingTail;
-import io.cairn.replication.core.replica.SessionRead;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.storage.StoredRecord;
-import io.cairn.v1.Seen;
 import io.cairn.v1.Value;
-import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,30 +67,8 @@ final class Lookup {
         .build();
   }
 
-  /**
-   * Begins a session read; see {@link SessionRead#beginOrNull}.
-   *
-   * @param known the metadata by which the shard was chosen, or newer
-   * @param allSeen what the client has seen, by shard
-   * @param maxStalenessMillis unsigned; 0 for data of any age
-   */
-  static @Nullable SessionRead sessionReadOrNull(
-      ClusterMetadata known, Shard shard, List<Seen> allSeen, int maxStalenessMillis) {
-    if (Checks.isBehind(known, allSeen, shard.number())) {
-      return null;
-    }
-    Seen seen = Checks.seen(allSeen, shard.number());
-    return SessionRead.beginOrNull(
-        shard.status(),
-        seen.getEpoch(),
-        seen.getOffset(),
-        TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(maxStalenessMillis)),
-        System::nanoTime);
-  }
-
   /** Selects one key. */
   static KeySelection only(byte[] key) {
-    byte[] next = Arrays.copyOf(key, key.length + 1);
-    return KeySelection.of(List.of(new KeySelection.Range(Key.of(key), Key.of(next))));
+    return KeySelection.of(List.of(KeySelection.Range.only(Key.of(key))));
   }
 }

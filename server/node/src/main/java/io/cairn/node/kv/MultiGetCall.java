@@ -14,6 +14,7 @@ import io.cairn.node.shard.ShardTable;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
@@ -60,8 +61,22 @@ final class MultiGetCall {
     /** Null unless the client asks for session reads. */
     @Nullable SessionRead session;
 
+    private Key first = Key.EMPTY;
+    private Key last = Key.EMPTY;
+
     Part(Shard shard) {
       this.shard = shard;
+    }
+
+    void add(int place, Key key) {
+      first = places.isEmpty() || key.compareTo(first) < 0 ? key : first;
+      last = key.compareTo(last) > 0 ? key : last;
+      places.add(place);
+    }
+
+    /** Returns the smallest range with all the keys. */
+    Range keys() {
+      return new Range(first, Range.only(last).end());
     }
   }
 
@@ -103,7 +118,8 @@ final class MultiGetCall {
     shards = around.shards();
     ShardTable table = shards.table();
     for (int i = 0; i < values.length; i++) {
-      parts.computeIfAbsent(table.of(request.getKeys(i).toByteArray()), Part::new).places.add(i);
+      byte[] key = request.getKeys(i).toByteArray();
+      parts.computeIfAbsent(table.of(key), Part::new).add(i, Key.of(key));
     }
     caller.whenEnded(share::end);
   }
@@ -184,11 +200,13 @@ final class MultiGetCall {
       WriteResult.Refusal refusal = status.readRefusalOrNull(level);
       if (refusal == null && isSession()) {
         part.session =
-            Lookup.sessionReadOrNull(
-                shards.table().metadata(),
-                part.shard,
-                request.getSeenList(),
-                request.getMaxStalenessMillis());
+            new SessionBounds(
+                    shards.table().metadata(),
+                    part.shard,
+                    part.keys(),
+                    request.getSeenList(),
+                    request.getMaxStalenessMillis())
+                .beginOrNull();
         refusal = part.session == null ? WriteResult.Refusal.NOT_LEADER : null;
       }
       if (refusal != null) {
@@ -329,7 +347,13 @@ final class MultiGetCall {
               ? OptionalValue.getDefaultInstance()
               : OptionalValue.newBuilder().setValue(value).build());
     }
+    parts.values().forEach(part -> response.addSeen(Answers.seen(part.shard, part.keys())));
     MultiGetResponse built = response.build();
+    if (built.getSerializedSize() > maxAnswerBytes) {
+      // The keys in the positions must not make an answer too large. The shards say less, safely.
+      response.getSeenBuilderList().forEach(seen -> seen.clearStart().clearEnd());
+      built = response.build();
+    }
     if (built.getSerializedSize() > maxAnswerBytes) {
       refuseAsTooLarge();
     } else if (answered.compareAndSet(false, true)) {

@@ -47,7 +47,10 @@ final class Ranges {
   }
 
   static KeySelection selection(ScanRange range) {
-    return KeySelection.of(
-        List.of(new KeySelection.Range(Key.of(range.start()), Key.of(range.end()))));
+    return KeySelection.of(List.of(keys(range)));
+  }
+
+  static KeySelection.Range keys(ScanRange range) {
+    return new KeySelection.Range(Key.of(range.start()), Key.of(range.end()));
   }
 }

@@ -10,6 +10,7 @@ import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
@@ -43,7 +44,7 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   private final byte[] key;
   private final Consistency level;
 
-  /** For a session read: what the client has seen of each shard. Null for any other read. */
+  /** For a session read: what the client has seen. Null for any other read. */
   private final @Nullable List<Seen> seen;
 
   private final int maxStalenessMillis;
@@ -170,8 +171,10 @@ abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
       return;
     }
     if (seen != null) {
+      Range keys = Range.only(Key.of(key));
       session =
-          Lookup.sessionReadOrNull(shards.table().metadata(), shard, seen, maxStalenessMillis);
+          new SessionBounds(shards.table().metadata(), shard, keys, seen, maxStalenessMillis)
+              .beginOrNull();
       if (session == null) {
         onRefused(WriteResult.Refusal.NOT_LEADER);
         return;

@@ -11,6 +11,7 @@ import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.ScanRange;
+import io.cairn.v1.Seen;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -45,7 +46,8 @@ final class ScanCall {
    * @param view chosen when the scan comes to a shard
    * @param partial true if the client asks other nodes for shards that this one cannot read
    */
-  record Selection(ScanRange range, long limit, Function<Shard, View> view, boolean partial) {}
+  record Selection(
+      ScanRange range, long limit, Function<ShardTable.Part, View> view, boolean partial) {}
 
   /** The number of messages after which another scan gets the thread. */
   private static final int MESSAGES_PER_TURN = 16;
@@ -127,7 +129,7 @@ final class ScanCall {
   /** Returns why this node cannot read the whole range, or null if it can. */
   private @Nullable FailureStatus problemOrNull() {
     for (ShardTable.Part each : table.get().parts(selection.range())) {
-      FailureStatus problem = problemOrNull(each.shard(), selection.view().apply(each.shard()));
+      FailureStatus problem = problemOrNull(each.shard(), selection.view().apply(each));
       if (problem != null) {
         return problem;
       }
@@ -152,7 +154,7 @@ final class ScanCall {
     }
     ShardTable.Part next = table.get().firstPart(left);
     part = next;
-    view = selection.view().apply(next.shard());
+    view = selection.view().apply(next);
     unreadable = problemOrNull(next.shard(), view);
     mayRead = unreadable != null || view != View.NEWEST;
     if (!mayRead) {
@@ -290,7 +292,7 @@ final class ScanCall {
   private boolean open() {
     ShardTable.Part next = part;
     if (next == null) { // the range can have no key
-      sink.sendHeader(answers.header(List.of()), 0);
+      sink.sendHeader(answers.header(List.of()), Seen.getDefaultInstance());
       end();
       sink.complete();
       return false;
@@ -316,7 +318,9 @@ final class ScanCall {
     }
     cursor = opened;
     sentAny = true;
-    sink.sendHeader(answers.header(shard), opened.appliedOffset());
+    Seen read = Answers.seen(shard, Ranges.keys(next.range()));
+    sink.sendHeader(
+        answers.header(shard), read.toBuilder().setOffset(opened.appliedOffset()).build());
     return true;
   }
 

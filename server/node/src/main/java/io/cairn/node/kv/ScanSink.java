@@ -9,6 +9,7 @@ import io.cairn.v1.KeyRange;
 import io.cairn.v1.KeysResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ScanResponse;
+import io.cairn.v1.Seen;
 import io.cairn.v1.Value;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -52,7 +53,7 @@ abstract class ScanSink<R> implements Refusable {
 
   abstract boolean keysOnly();
 
-  abstract R headerMessage(ResponseHeader header, long readOffset);
+  abstract R headerMessage(ResponseHeader header, Seen read);
 
   abstract R lastMessage(KeyRange rest);
 
@@ -63,10 +64,10 @@ abstract class ScanSink<R> implements Refusable {
   /**
    * Sends the header that precedes the entries of a shard.
    *
-   * @param readOffset the scan sees everything below this offset of the shard
+   * @param read the keys that the scan reads there, and the offset below which it sees everything
    */
-  final void sendHeader(ResponseHeader header, long readOffset) {
-    observer.onNext(headerMessage(header, readOffset));
+  final void sendHeader(ResponseHeader header, Seen read) {
+    observer.onNext(headerMessage(header, read));
   }
 
   /**
@@ -110,8 +111,12 @@ abstract class ScanSink<R> implements Refusable {
     }
 
     @Override
-    ScanResponse headerMessage(ResponseHeader header, long readOffset) {
-      return ScanResponse.newBuilder().setHeader(header).setReadOffset(readOffset).build();
+    ScanResponse headerMessage(ResponseHeader header, Seen read) {
+      return ScanResponse.newBuilder()
+          .setHeader(header)
+          .setReadOffset(read.getOffset())
+          .setRead(read)
+          .build();
     }
 
     @Override
@@ -146,8 +151,8 @@ abstract class ScanSink<R> implements Refusable {
     }
 
     @Override
-    KeysResponse headerMessage(ResponseHeader header, long readOffset) {
-      return KeysResponse.newBuilder().setHeader(header).build();
+    KeysResponse headerMessage(ResponseHeader header, Seen read) {
+      return KeysResponse.newBuilder().setHeader(header).setRead(read).build();
     }
 
     @Override

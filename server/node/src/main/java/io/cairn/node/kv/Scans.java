@@ -3,14 +3,11 @@ package io.cairn.node.kv;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Checks;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Share;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.replica.SessionRead;
+import io.cairn.node.shard.ShardTable;
 import io.cairn.v1.Consistency;
-import io.cairn.v1.Seen;
 import java.util.concurrent.Executor;
 
 /**
@@ -32,31 +29,20 @@ final class Scans {
   }
 
   /** Decides what a scan must see of a shard that it is about to read. */
-  private ScanCall.View view(Shard shard, ScanQuery query) {
+  private ScanCall.View view(ShardTable.Part part, ScanQuery query) {
     if (query.consistency() == Consistency.CONSISTENCY_SESSION) {
-      return hasInStore(shard, query) ? ScanCall.View.STORED : ScanCall.View.NEWEST;
+      SessionBounds bounds =
+          new SessionBounds(
+              around.shards().table().metadata(),
+              part.shard(),
+              Ranges.keys(part.range()),
+              query.seen(),
+              query.maxStalenessMillis());
+      return bounds.areInStore() ? ScanCall.View.STORED : ScanCall.View.NEWEST;
     }
     return query.consistency() == Consistency.CONSISTENCY_EVENTUAL
         ? ScanCall.View.PENDING_TOO
         : ScanCall.View.NEWEST;
-  }
-
-  /**
-   * True if the store has everything that the read must see. The store contains only committed
-   * data.
-   */
-  private boolean hasInStore(Shard shard, ScanQuery query) {
-    Seen seen = Checks.seen(query.seen(), shard.number());
-    SessionRead session =
-        Lookup.sessionReadOrNull(
-            around.shards().table().metadata(), shard, query.seen(), query.maxStalenessMillis());
-    if (session == null || !session.isFresh()) {
-      return false;
-    }
-    boolean anyAge = query.maxStalenessMillis() == 0;
-    return shard.transactions().lockNothing()
-        && shard.status().appliedOffset()
-            >= (anyAge ? seen.getOffset() : session.committedEndOffset());
   }
 
   /**
@@ -83,7 +69,7 @@ final class Scans {
         new ScanCall.Selection(
             Ranges.of(query.range(), query.reverse(), query.after(), sink.keysOnly()),
             query.maxEntries(),
-            shard -> view(shard, query),
+            part -> view(part, query),
             query.partial());
     new ScanCall(
             around.shards()::table,

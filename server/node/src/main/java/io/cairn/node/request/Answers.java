@@ -3,15 +3,20 @@ package io.cairn.node.request;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Positions;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.Seen;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +86,13 @@ public final class Answers {
    */
   public ResponseHeader header(List<Shard> shards) {
     return shards.size() == 1 ? header(shards.get(0)) : ofSeveral;
+  }
+
+  /** Returns how far an answer has seen these keys of a shard. Call it after reading them. */
+  public static Seen seen(Shard shard, Range keys) {
+    long offset = shard.status().highWatermark(); // before the epoch, as for a header
+    return Positions.toWire(
+        new Span(keys, new Bound(shard.number(), shard.status().epoch(), offset)));
   }
 
   /**

@@ -5,8 +5,6 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Condition;
@@ -310,24 +308,6 @@ public final class Checks {
       }
     }
     return Seen.getDefaultInstance();
-  }
-
-  /**
-   * True if the client has seen a shard other than {@code shard} in an epoch that this node does
-   * not know yet. That shard was then divided or merged, or has a new leader. So a key that this
-   * node still places in one of its own shards may have moved, and the client may have seen it
-   * there.
-   */
-  public static boolean isBehind(ClusterMetadata known, List<Seen> all, int shard) {
-    for (Seen seen : all) {
-      ShardMetadata agreed = known.shards().get(seen.getShard());
-      if (seen.getShard() != shard
-          && seen.getEpoch() > (agreed == null ? 0 : agreed.epoch())
-          && !known.isMerged(seen.getShard())) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private @Nullable FailureStatus writeConsistency(Consistency consistency) {

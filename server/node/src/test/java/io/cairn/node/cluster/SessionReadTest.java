@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.CairnClient;
+import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
+import io.cairn.client.Txn;
 import io.cairn.client.VersionedValue;
 import io.cairn.node.CairnNode;
+import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.record.Key;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -18,6 +22,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -48,6 +53,9 @@ class SessionReadTest {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
       start(nodeId);
     }
+    cluster.awaitInSync(3);
+    cluster.propose(new SplitChange.PlanSplit(0, Key.of(bytes("p"))));
+    await().atMost(Duration.ofMinutes(1)).until(() -> cluster.metadata().shards().size() == 2);
   }
 
   private static void start(int nodeId) {
@@ -125,6 +133,42 @@ class SessionReadTest {
       }
       assertThat(strict.multiGet(List.of(bytes("k")), SESSION).get(0).text()).isEqualTo("new");
     }
+  }
+
+  /** A scan reads the store, which on every replica lags behind the log. */
+  @Test
+  void aScanSeesTheProgramsOwnTransactionOverShards() {
+    try (CairnClient client = CairnClient.connect("127.0.0.1:" + aFollower().ports().client())) {
+      for (int i = 0; i < 100; i++) {
+        String value = Integer.toString(i);
+        client.txn(new Txn().put("l", value).put("z", value));
+        assertThat(scanned(client, "z")).containsExactly(value);
+      }
+    }
+  }
+
+  @Test
+  void anAnswerFromSeveralShardsAdvancesTheSession() {
+    String endpoints = "127.0.0.1:" + aFollower().ports().client();
+    try (CairnClient writer = CairnClient.connect(endpoints);
+        CairnClient client = CairnClient.connect(endpoints)) {
+      for (int i = 0; i < 30; i++) {
+        String value = Integer.toString(i);
+        writer.put(bytes("q"), bytes(value));
+        client.multiGet(List.of(bytes("o"), bytes("q")), ConsistencyLevel.STRONG);
+        assertThat(scanned(client, "q")).as("after multiGet").containsExactly(value);
+        client.clear(KeyRange.between(bytes("o"), bytes("r")), ConsistencyLevel.STRONG);
+        assertThat(scanned(client, "q")).as("after clear").isEmpty();
+      }
+    }
+  }
+
+  private static List<String> scanned(CairnClient client, String prefix) {
+    List<String> values = new ArrayList<>();
+    try (var scan = client.scan(ScanOptions.in(KeyRange.prefix(bytes(prefix))).at(SESSION))) {
+      scan.forEachRemaining(entry -> values.add(entry.value().text()));
+    }
+    return values;
   }
 
   /** Returns how many gets a node has answered. */

@@ -60,6 +60,15 @@ public final class Session {
     }
   }
 
+  /** Takes a high watermark from an answer that concerns no keys. */
+  public synchronized void onDescribed(int shard, long epoch, long offset) {
+    for (int index = 0; index < forWrites.length; index++) {
+      if (boundAt(index).shard() == shard && epoch <= boundAt(index).epoch()) {
+        forWrites[index] = Math.max(forWrites[index], offset); // the log has only grown since
+      }
+    }
+  }
+
   /** Notes the answer to a request for one key. */
   public synchronized void onAnswer(Key key, int shard, long epoch, long offset) {
     int index = layout.indexOf(key);
@@ -67,6 +76,7 @@ public final class Session {
       raise(index, offset);
     } else {
       addStray(new Span(Range.only(key), new Bound(shard, epoch, offset)));
+      onDescribed(shard, epoch, offset);
     }
   }
 

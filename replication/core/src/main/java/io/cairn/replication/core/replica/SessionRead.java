@@ -1,6 +1,9 @@
 package io.cairn.replication.core.replica;
 
+import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.transaction.OpenTransactions;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * #mayAnswer}. If that says no, the leader can still answer it like a STRONG read.
  *
  * @param committedEndOffset everything below it is committed
- * @param isFresh false if the data may be older than the read allows
+ * @param isFresh false if the data may be older than the read allows, or than what the client saw
+ *     in another shard
  */
 public record SessionRead(long committedEndOffset, boolean isFresh) {
 
@@ -31,6 +35,35 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
   /**
    * Begins a read. Returns null if the replica lacks something that the client has seen; the caller
    * must then ask the leader.
+   *
+   * <p>A bound of another shard proves nothing about this log. But the versions of a key only grow.
+   * So a replica that has the keys, and has committed up to that offset, has all that was seen.
+   *
+   * @param seen the client's bounds for the keys that it reads from this shard
+   */
+  public static @Nullable SessionRead beginOrNull(
+      ReplicaStatus status,
+      int shard,
+      List<Bound> seen,
+      long maxStalenessNanos,
+      LongSupplier clock) {
+    Bound own = new Bound(shard, 0, 0);
+    long elsewhere = 0;
+    for (Bound bound : seen) {
+      if (bound.shard() == shard) {
+        own = own.latest(bound);
+      } else {
+        elsewhere = Math.max(elsewhere, bound.offset());
+      }
+    }
+    SessionRead read = beginOrNull(status, own.epoch(), own.offset(), maxStalenessNanos, clock);
+    return read == null || read.committedEndOffset >= elsewhere
+        ? read
+        : new SessionRead(read.committedEndOffset, false);
+  }
+
+  /**
+   * Begins a read for a client that has seen these keys only in this shard.
    *
    * @param seenEpoch the newest epoch that the client has heard of
    * @param seenOffset the largest {@link ReplicaStatus#highWatermark} that it has heard of
@@ -68,5 +101,22 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
    */
   public boolean mayAnswer(long offset) {
     return isFresh && offset < committedEndOffset;
+  }
+
+  /**
+   * True if the store alone has everything that a scan must see. The client's own transaction over
+   * several shards may be written here after the offset that the client has seen.
+   */
+  public boolean isInStore(
+      ReplicaStatus status,
+      OpenTransactions transactions,
+      List<Bound> seen,
+      long maxStalenessNanos) {
+    long needed =
+        maxStalenessNanos == ANY_AGE
+            ? seen.stream().mapToLong(Bound::offset).max().orElse(0)
+            : committedEndOffset;
+    long applied = status.appliedOffset();
+    return isFresh && applied >= needed && transactions.haveEndedBelow(applied);
   }
 }

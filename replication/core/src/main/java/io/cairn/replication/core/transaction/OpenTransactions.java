@@ -72,6 +72,9 @@ public final class OpenTransactions {
   private boolean released;
   private volatile boolean none = true;
 
+  /** The offset of the operation that last ended a part; -1 for none. */
+  private volatile long lastEndOffset = -1;
+
   // Operations
 
   /** Returns the operation that prepares this shard's part of a transaction. */
@@ -117,6 +120,11 @@ public final class OpenTransactions {
   /** True if no key is locked. */
   public boolean lockNothing() {
     return none;
+  }
+
+  /** True if no key is locked, and every part has ended in a record below this offset. */
+  public boolean haveEndedBelow(long offset) {
+    return none && lastEndOffset < offset; // in this order: a part ends before it unlocks
   }
 
   /** True if a prepared transaction may write the key. */
@@ -299,6 +307,7 @@ public final class OpenTransactions {
       TransactionPart part = prepared.remove(id);
       if (part != null) {
         preparedBytes -= part.memoryBytes();
+        lastEndOffset = offset;
         ending.add(new Ended(offset, id, part));
         uncommitted.add(new Change(offset, () -> undoEnd(id, part)));
       }

@@ -1,4 +1,4 @@
-package io.cairn.node.request;
+package io.cairn.node.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A client may have read a key from a shard that this node does not know yet. */
-class BehindTest {
+class SessionBoundsTest {
   private static final ProcessId SELF = TestMetadata.process(1);
 
   /** Shard 0 in epoch 5. */
@@ -22,15 +22,15 @@ class BehindTest {
 
   @Test
   void aShardOrAnEpochThatIsNewHereMeansThatThisNodeIsBehind() {
-    assertThat(Checks.isBehind(KNOWN, List.of(seen(3, 2)), 0)).isTrue();
-    assertThat(Checks.isBehind(KNOWN, List.of(seen(0, 6)), 1)).isTrue();
-    assertThat(Checks.isBehind(KNOWN, List.of(seen(0, 5)), 1)).isFalse();
-    assertThat(Checks.isBehind(KNOWN, List.of(), 0)).isFalse();
+    assertThat(SessionBounds.isBehind(KNOWN, List.of(seen(3, 2)), 0)).isTrue();
+    assertThat(SessionBounds.isBehind(KNOWN, List.of(seen(0, 6)), 1)).isTrue();
+    assertThat(SessionBounds.isBehind(KNOWN, List.of(seen(0, 5)), 1)).isFalse();
+    assertThat(SessionBounds.isBehind(KNOWN, List.of(), 0)).isFalse();
   }
 
   /** For the key's own shard, the replica's log decides whether the node is behind the client. */
   @Test
   void theShardOfTheKeyDoesNotCount() {
-    assertThat(Checks.isBehind(KNOWN, List.of(seen(0, 6)), 0)).isFalse();
+    assertThat(SessionBounds.isBehind(KNOWN, List.of(seen(0, 6)), 0)).isFalse();
   }
 }
