@@ -35,6 +35,7 @@ final class FailingEngines implements Engines {
   private volatile boolean cursorFails;
   private volatile @Nullable LogSpace space;
   private final AtomicInteger openCursors = new AtomicInteger();
+  private final AtomicInteger openStores = new AtomicInteger();
 
   private FailingEngines(DataDirectory directory, NodeConfig config) {
     real = new DiskEngines(directory, config);
@@ -95,6 +96,10 @@ final class FailingEngines implements Engines {
     return openCursors.get();
   }
 
+  int openStores() {
+    return openStores.get();
+  }
+
   /** Sets the disk space that the logs report; null reports the real one. */
   void plantSpace(@Nullable LogSpace planted) {
     space = planted;
@@ -145,6 +150,7 @@ final class FailingEngines implements Engines {
 
   @Override
   public KeyValueStore openStore(int shard) {
+    openStores.incrementAndGet();
     return wrap(KeyValueStore.class, real.openStore(shard));
   }
 
@@ -162,6 +168,9 @@ final class FailingEngines implements Engines {
               LogSpace planted = space;
               if (method.getName().equals("space") && planted != null) {
                 return planted;
+              }
+              if (port == KeyValueStore.class && method.getName().equals("close")) {
+                openStores.decrementAndGet();
               }
               beforeCall(method.getName());
               try {

@@ -42,6 +42,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -213,24 +214,25 @@ class NodeFailureTest {
     }
   }
 
-  /** The time needed to stop does not grow with the number of shards. */
+  /** A node that waited for one busy store after the other would outlast the test. */
   @Test
   void allShardsShareTheTimeOfAStop() throws Exception {
-    CairnNode node = start(Map.of("split-keys", "k1,k15,k2,k25,k3,k35,k4", "drain-timeout", "2s"));
+    List<String> keys = IntStream.range(10, 50).mapToObj(i -> "k" + i).toList();
+    Map<String, String> shards =
+        Map.of("split-keys", String.join(",", keys), "drain-timeout", "4s");
+    CairnNode node = start(shards);
     ManagedChannel channel = TestNodes.channel(node);
     engines().failApplies(StoreException.Category.BUSY);
-    for (int i = 0; i < 40; i++) {
+    for (String key : keys) {
       KvGrpc.newBlockingStub(channel)
-          .put(
-              put("k" + i, "v").toBuilder()
-                  .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
-                  .build());
+          .put(put(key, "v").toBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build());
     }
     TestNodes.close(channel);
-    long began = System.nanoTime();
+
     node.close();
-    // Stopping one shard after the other would take 16 s. The limit only has to rule that out.
-    assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(12));
+
+    assertThat(node.failureOrNull()).isNull();
+    assertThat(engines().openStores()).isZero();
   }
 
   private void leaveOutOfTheStore(String key, String value) throws Exception {

@@ -2,6 +2,7 @@ package io.cairn.replication.metadata;
 
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeChange;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -34,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One case remains: an operator's change (CancelAdd, RemoveReplica, ChangeSetting) is repeated
  * after another operator has done the opposite within those few seconds.
+ *
+ * <p>A Failed is not sent to the next leader. A controller that is cut off finds all others silent,
+ * and they must not count as failed when it is back.
  */
 final class Proposals {
 
@@ -114,10 +118,14 @@ final class Proposals {
 
     private @Nullable Throwable lastFailure;
 
+    /** For a Failed, the leader at the time of the proposal. Otherwise null. */
+    private final @Nullable RaftPeerId onlyTo;
+
     Proposal(long callId, MetadataChange change, CompletableFuture<ChangeResult> result) {
       this.callId = callId;
       message = Message.valueOf(ByteString.copyFrom(MetadataCodec.encode(change)));
       this.result = result;
+      onlyTo = change instanceof NodeChange.Failed ? route.leaderOrNull() : null;
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
@@ -128,6 +136,9 @@ final class Proposals {
       RaftPeerId leader = route.leaderOrNull();
       if (leader == null) {
         later(this::attempt, AGAIN_MILLIS);
+      } else if (onlyTo != null && !leader.equals(onlyTo)) {
+        PendingProposals.fail(
+            result, "the controller has changed; the change may have been applied", lastFailure);
       } else if (!leader.equals(asked)) {
         asked = leader;
         route

@@ -46,6 +46,9 @@ final class RatisMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisMember.class);
   private static final long RECONNECT_MILLIS = 1_000;
 
+  /** A candidate reconnects only at one of so many checks: a new connection delays its votes. */
+  private static final int CANDIDATE_CHECKS = 5;
+
   private final ClientId clientId;
   private final AtomicLong callIds;
   private final RaftGroup group;
@@ -71,8 +74,8 @@ final class RatisMember implements AutoCloseable {
   private @Nullable ScheduledFuture<?> reconnecting;
   private volatile boolean closing;
 
-  /** True if there was a leader at the last check. Used only by the thread that reconnects. */
-  private boolean hadLeader = true;
+  /** The checks in a row that found no leader. Used only by the thread that reconnects. */
+  private int leaderlessChecks;
 
   /**
    * @param known addresses of the members, which override those on disk
@@ -125,13 +128,14 @@ final class RatisMember implements AutoCloseable {
    * returning member for its vote, because gRPC pauses up to two minutes before it connects again.
    */
   private void maybeReconnect() {
-    boolean hasLeader = division.getInfo().getLeaderId() != null;
-    if (!hasLeader && !hadLeader) {
+    RatisSettings.endFirstElection(server.getProperties());
+    leaderlessChecks = division.getInfo().getLeaderId() == null ? leaderlessChecks + 1 : 0;
+    if (leaderlessChecks > 1
+        && (!division.getInfo().isCandidate() || leaderlessChecks % CANDIDATE_CHECKS == 0)) {
       for (RaftPeer peer : division.getRaftConf().getAllPeers()) {
         reconnect(peer.getId(), "there is no leader");
       }
     }
-    hadLeader = hasLeader;
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure

@@ -93,7 +93,8 @@ public record RatisOptions(
   /**
    * @param electionMin shortest time without a message from the leader after which a member starts
    *     an election; the leader sends two heartbeats in that time
-   * @param electionMax longest such time; a member chooses a random one in between
+   * @param electionMax longest such time; a member chooses a random one in between, and waits as
+   *     long for votes. A leader steps down when no majority has answered for this time.
    * @param proposalLimit time after which a proposal without an answer fails
    */
   public record Timing(Duration electionMin, Duration electionMax, Duration proposalLimit) {
@@ -111,8 +112,13 @@ public record RatisOptions(
       }
     }
 
+    /**
+     * Ratis cannot adapt its timeouts. So their range is wide, and a starved machine sooner or
+     * later draws one that is long enough. A failover does not wait for them ({@link
+     * RatisMetadata#campaign}).
+     */
     public static Timing defaults() {
-      return new Timing(Duration.ofMillis(600), Duration.ofMillis(900), Duration.ofSeconds(5));
+      return new Timing(Duration.ofMillis(600), Duration.ofMillis(2_500), Duration.ofSeconds(5));
     }
   }
 

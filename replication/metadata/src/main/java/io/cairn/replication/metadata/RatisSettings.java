@@ -56,6 +56,18 @@ final class RatisSettings {
     return properties;
   }
 
+  /**
+   * Ends the short timeouts of a member's first election. Ratis also waits only that long for
+   * votes, and would ask again for ever if the answers take longer.
+   */
+  static void endFirstElection(RaftProperties inUse) {
+    // The maximum comes first, because Ratis may read the two at any time.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        inUse, RaftServerConfigKeys.Rpc.timeoutMax(inUse));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        inUse, RaftServerConfigKeys.Rpc.timeoutMin(inUse));
+  }
+
   private static void server(RaftProperties properties, RatisOptions options) {
     RaftServerConfigKeys.setStorageDir(properties, List.of(options.directory().toFile()));
     RaftServerConfigKeys.setRemovedGroupsDir(

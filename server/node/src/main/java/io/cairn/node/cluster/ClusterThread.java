@@ -38,9 +38,13 @@ final class ClusterThread {
     }
   }
 
+  /**
+   * Does not make up for the runs that a pause has cost. They would all come before the heartbeats
+   * that arrived during the pause, and count as silence.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // a failed task stops the node
   void runEvery(long millis, Runnable task) {
-    timer.scheduleAtFixedRate(() -> guarded(task), 0, millis, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(() -> guarded(task), 0, millis, TimeUnit.MILLISECONDS);
   }
 
   private void guarded(Runnable task) {

@@ -126,7 +126,7 @@ final class Heartbeats {
     suspects.clear();
     PeerMessage message = heartbeat.toMessage();
     for (int listener : listeners) {
-      network.sendWhenReady(listener, message);
+      network.sendHeartbeat(listener, message);
     }
   }
 

@@ -267,7 +267,8 @@ final class Membership {
   }
 
   private void suspect(NodeMetadata node) {
-    if (node.alive()) {
+    // A controller that has announced its stop no longer counts as alive, but needs a successor.
+    if (node.alive() || node.nodeId() == quorum.controllerOrNone()) {
       heartbeats.suspect(node.process());
       sendHeartbeat();
       controllerRole.maybeCampaign();

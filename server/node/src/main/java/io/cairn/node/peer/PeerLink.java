@@ -14,10 +14,12 @@ import java.net.UnknownHostException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +31,11 @@ import org.slf4j.LoggerFactory;
  * <p>An address is only a hint. If nobody or another node answers there, the link tries the next
  * one.
  *
+ * <p>Heartbeats have a second stream on the same connection, so that they do not wait behind large
+ * records. The two streams end together.
+ *
  * <p>The link itself does not limit how much is queued for a slow receiver; the senders do. A
- * leader limits its bytes in flight to each follower, and heartbeats are dropped while the stream
+ * leader limits its bytes in flight to each follower, and heartbeats are dropped while their stream
  * is not ready.
  */
 final class PeerLink implements AutoCloseable {
@@ -55,6 +60,7 @@ final class PeerLink implements AutoCloseable {
   private ManagedChannel channel; // to the address; guarded by this
 
   private @Nullable ClientCallStreamObserver<PeerMessage> stream; // guarded by this
+  private @Nullable ClientCallStreamObserver<PeerMessage> heartbeats; // guarded by this
   private @Nullable ProcessId peer; // guarded by this
   private boolean closed; // guarded by this
   private boolean nobodyThere; // guarded by this
@@ -98,16 +104,13 @@ final class PeerLink implements AutoCloseable {
 
   void connect() {
     Attempt attempt;
-    ManagedChannel current;
     synchronized (this) {
       if (closed) {
         return;
       }
-      attempt = new Attempt(address);
-      current = channel;
+      attempt = new Attempt(address, channel);
     }
-    StreamObserver<PeerMessage> requests = PeerGrpc.newStub(current).stream(attempt);
-    requests.onNext(PeerMessage.newBuilder().setHello(hello).build());
+    attempt.open(attempt);
     later(attempt::expectGreeting, GREETING_MILLIS);
   }
 
@@ -155,12 +158,10 @@ final class PeerLink implements AutoCloseable {
     }
   }
 
-  /** Like {@link #send(PeerMessage)}, but drops the message if the stream is not ready for more. */
-  void sendWhenReady(PeerMessage message) {
-    synchronized (this) {
-      if (stream != null && stream.isReady()) {
-        stream.onNext(message);
-      }
+  /** Drops the heartbeat if earlier ones still wait, or if no process is connected. */
+  synchronized void sendHeartbeat(PeerMessage message) {
+    if (heartbeats != null && heartbeats.isReady()) {
+      heartbeats.onNext(message);
     }
   }
 
@@ -199,17 +200,16 @@ final class PeerLink implements AutoCloseable {
 
   @Override
   public void close() {
-    ClientCallStreamObserver<PeerMessage> open;
+    List<ClientCallStreamObserver<PeerMessage>> open;
     ManagedChannel last;
     synchronized (this) {
       closed = true;
-      open = stream;
+      open = Stream.of(stream, heartbeats).filter(Objects::nonNull).toList();
       stream = null;
+      heartbeats = null;
       last = channel;
     }
-    if (open != null) {
-      open.onCompleted();
-    }
+    open.forEach(StreamObserver::onCompleted);
     // Lets the last messages arrive, such as the notice that this node leaves.
     last.shutdown();
     try {
@@ -222,11 +222,19 @@ final class PeerLink implements AutoCloseable {
 
   private final class Attempt implements ClientResponseObserver<PeerMessage, Hello> {
     private final String at;
+    private final ManagedChannel on;
     private volatile boolean greeted;
     private @Nullable ClientCallStreamObserver<PeerMessage> requests;
 
-    Attempt(String at) {
+    Attempt(String at, ManagedChannel on) {
       this.at = at;
+      this.on = on;
+    }
+
+    ClientCallStreamObserver<PeerMessage> open(StreamObserver<Hello> answers) {
+      StreamObserver<PeerMessage> opened = PeerGrpc.newStub(on).stream(answers);
+      opened.onNext(PeerMessage.newBuilder().setHello(hello).build());
+      return (ClientCallStreamObserver<PeerMessage>) opened;
     }
 
     void expectGreeting() {
@@ -264,6 +272,7 @@ final class PeerLink implements AutoCloseable {
           return;
         }
         stream = requests;
+        heartbeats = open(new HeartbeatAnswers());
         peer = process;
         problems.clear();
         nobodyThere = false;
@@ -293,6 +302,10 @@ final class PeerLink implements AutoCloseable {
         lost = peer;
         peer = null;
         stream = null;
+        if (heartbeats != null) {
+          heartbeats.cancel(reason, null);
+          heartbeats = null;
+        }
         isNew = !reason.equals(problems.put(at, reason));
         if (closed) {
           return;
@@ -311,6 +324,32 @@ final class PeerLink implements AutoCloseable {
       }
       channel().resetConnectBackoff();
       later(PeerLink.this::connect, RECONNECT_MILLIS);
+    }
+
+    /** Ends the attempt when its stream of heartbeats ends. */
+    private final class HeartbeatAnswers implements StreamObserver<Hello> {
+      @Override
+      public void onNext(Hello alreadyKnown) {}
+
+      @Override
+      public void onError(Throwable failed) {
+        abandon(String.valueOf(failed.getMessage()));
+      }
+
+      @Override
+      public void onCompleted() {
+        abandon("it closed the connection");
+      }
+
+      private void abandon(String reason) {
+        synchronized (PeerLink.this) {
+          if (stream != requests) {
+            return;
+          }
+          stream = null; // a send on a cancelled stream would throw
+        }
+        cancel(reason);
+      }
     }
   }
 

@@ -194,10 +194,10 @@ public final class PeerNetwork implements AutoCloseable {
     return link != null && link.send(message);
   }
 
-  public void sendWhenReady(int nodeId, PeerMessage message) {
+  public void sendHeartbeat(int nodeId, PeerMessage message) {
     PeerLink link = links.get(nodeId);
     if (link != null) {
-      link.sendWhenReady(message);
+      link.sendHeartbeat(message);
     }
   }
 

@@ -148,11 +148,11 @@ class ClusterTest {
       int away = cluster.leader() % 3 + 1;
       TestCalls.put(cluster, "first", "1");
       cluster.stop(away);
-      CairnNode leader = cluster.node(cluster.leader());
       String large = "x".repeat(400_000);
       for (int i = 0; i < 40; i++) {
-        TestCalls.put(leader, "large" + i, large + i);
+        TestCalls.put(cluster, "large" + i, large + i);
       }
+      CairnNode leader = cluster.node(cluster.leader());
       await().atMost(PATIENCE).until(() -> cluster.shard(leader).log().startOffset() > 20);
       cluster.start(away);
       cluster.awaitInSync(3);

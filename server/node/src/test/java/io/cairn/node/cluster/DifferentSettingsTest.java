@@ -97,7 +97,7 @@ class DifferentSettingsTest {
 
   /**
    * Puts the key while this node leads, so that its limits apply. On a busy machine another node
-   * may take over meanwhile, because no heartbeat arrives while a large record is on its way.
+   * may take over meanwhile.
    */
   private static void putOn(TestCluster cluster, int nodeId, String key, String value) {
     await()

@@ -1,22 +1,31 @@
 package io.cairn.node.peer;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class PeerLinkTest {
@@ -102,6 +111,74 @@ class PeerLinkTest {
     } finally {
       timer.shutdownNow();
       server.shutdownNow();
+    }
+  }
+
+  /** The receiver reads no record, as if a large one were on its way. */
+  @Test
+  void aHeartbeatDoesNotWaitBehindRecords() throws IOException {
+    String name = InProcessServerBuilder.generateName();
+    BusyNode busy = new BusyNode();
+    Server server = InProcessServerBuilder.forName(name).addService(busy).build().start();
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    PeerMessage heartbeat =
+        PeerMessage.newBuilder().setHeartbeat(Heartbeat.getDefaultInstance()).build();
+    try (PeerLink link =
+        new PeerLink(
+            2,
+            List.of("two:7401"),
+            address -> InProcessChannelBuilder.forName(name).build(),
+            Hello.newBuilder().setNodeId(1).build(),
+            timer,
+            new Listener())) {
+      link.connect();
+      await().until(() -> link.send(PeerMessage.newBuilder().setShard(7).build()));
+      Callable<Boolean> beat =
+          () -> {
+            link.sendHeartbeat(heartbeat);
+            return busy.heard.get() != null;
+          };
+      await().until(beat);
+
+      // The link is whole again after only the stream of the heartbeats has failed.
+      requireNonNull(busy.heard.get()).onError(Status.INTERNAL.asException());
+      await().until(() -> streams.get() == 4);
+      busy.heard.set(null);
+      await().until(beat);
+    } finally {
+      timer.shutdownNow();
+      server.shutdownNow();
+    }
+  }
+
+  /** Reads each stream only up to its first message of a shard. */
+  private final class BusyNode extends PeerGrpc.PeerImplBase {
+    /** The stream on which a heartbeat has arrived. */
+    final AtomicReference<@Nullable StreamObserver<Hello>> heard = new AtomicReference<>();
+
+    @Override
+    public StreamObserver<PeerMessage> stream(StreamObserver<Hello> answers) {
+      streams.incrementAndGet();
+      ServerCallStreamObserver<Hello> call = (ServerCallStreamObserver<Hello>) answers;
+      call.disableAutoRequest();
+      call.request(1);
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(PeerMessage message) {
+          if (message.hasHello()) {
+            call.onNext(PeerCodec.hello("test", new ProcessId(2, new UUID(1, 2), 3)).build());
+            call.request(1);
+          } else if (message.hasHeartbeat()) {
+            heard.set(call);
+          }
+        }
+
+        @Override
+        public void onError(Throwable cancelled) {}
+
+        @Override
+        public void onCompleted() {}
+      };
     }
   }
 
