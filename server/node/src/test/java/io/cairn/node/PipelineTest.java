@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
+import io.cairn.v1.Seen;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Consistency;
@@ -117,6 +118,21 @@ class PipelineTest {
     assertThat(counted("multi_get")).isEqualTo(1);
     assertThat(counted("delete")).isEqualTo(1);
     assertThat(counted("clear")).isEqualTo(1);
+  }
+
+  /** A reader thread refuses it. No other operation follows whose answer would take it along. */
+  @Test
+  void aRefusedMultiGetIsAnsweredOnAQuietStream() throws Exception {
+    MultiGetRequest.Builder ahead =
+        MultiGetRequest.newBuilder()
+            .addKeys(bytes("a"))
+            .setConsistency(Consistency.CONSISTENCY_SESSION)
+            .addSeen(Seen.newBuilder().setEpoch(1_000).setOffset(1_000));
+    // The event loop flushes too, and may be slower than the reader.
+    for (long id = 1; id <= 100; id++) {
+      caller.send(PipelineOperation.newBuilder().setId(id).setMultiGet(ahead));
+      assertThat(caller.nextFailure(id).failure()).isEqualTo(Failure.NOT_LEADER);
+    }
   }
 
   @Test

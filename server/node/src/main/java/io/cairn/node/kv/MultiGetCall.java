@@ -172,13 +172,12 @@ final class MultiGetCall {
   /** Reads all keys. Runs on a reader thread. */
   private void read() {
     try {
-      if (!noteWhoLeads()) {
-        return;
+      if (noteWhoLeads()) {
+        for (Part part : parts.values()) {
+          readFromStore(part.shard, lookInTail(part));
+        }
+        refuseIfMoved();
       }
-      for (Part part : parts.values()) {
-        readFromStore(part.shard, lookInTail(part));
-      }
-      refuseIfMoved();
     } catch (RuntimeException failed) {
       refuse(Answers.of(failed));
     }
