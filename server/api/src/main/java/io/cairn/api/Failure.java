@@ -65,6 +65,7 @@ public enum Failure {
   CHANGE_REFUSED(Status.Code.FAILED_PRECONDITION, WRITE_OUTCOME_NOT_APPLIED),
   /**
    * An operation of a pipelined stream whose request is missing, or of a kind unknown to the node.
+   * Also any request whose bytes are no protobuf message.
    */
   INVALID_OPERATION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** The value to increment is not a whole number, or the result does not fit in 64 bits. */

@@ -1,6 +1,7 @@
 package io.cairn.api;
 
 import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
@@ -36,6 +37,9 @@ public record FailureStatus(
 
   /** {@code ErrorInfo.domain} of every answer of a Cairn node. */
   public static final String DOMAIN = "cairn";
+
+  /** Clients take 8 KiB of headers. Those have the message twice: escaped, and in Base64. */
+  private static final int MAX_MESSAGE_BYTES = 1_400;
 
   public FailureStatus {
     metadata = Map.copyOf(metadata);
@@ -82,7 +86,17 @@ public record FailureStatus(
 
   /** Returns the exception that a service passes to {@code StreamObserver.onError}. */
   public StatusRuntimeException toException() {
-    return StatusProto.toStatusRuntimeException(toStatus());
+    return StatusProto.toStatusRuntimeException(withMessage(shortMessage()).toStatus());
+  }
+
+  /** Leaves out the middle of a long message, which usually quotes the request. */
+  private String shortMessage() {
+    ByteString bytes = ByteString.copyFromUtf8(message);
+    return bytes.size() <= MAX_MESSAGE_BYTES
+        ? message
+        : bytes.substring(0, MAX_MESSAGE_BYTES / 2).toStringUtf8()
+            + " ... "
+            + bytes.substring(bytes.size() - MAX_MESSAGE_BYTES / 2).toStringUtf8();
   }
 
   /** Returns this failure as one answer of a pipelined stream. */

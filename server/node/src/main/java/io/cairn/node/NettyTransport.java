@@ -3,6 +3,7 @@ package io.cairn.node;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.request.Lanes;
+import io.cairn.node.request.Malformed;
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
@@ -70,7 +71,7 @@ final class NettyTransport implements Transport {
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
-    services.forEach(builder::addService);
+    services.forEach(service -> builder.addService(Malformed.refusedBy(service.bindService())));
     server = builder.build().start();
   }
 

@@ -7,6 +7,13 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
+import java.util.ArrayList;
+import java.io.InputStream;
+import java.io.ByteArrayInputStream;
+import io.grpc.MethodDescriptor;
+import io.cairn.v1.SetSetting;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClusterGrpc;
@@ -97,6 +104,57 @@ class RequestChecksTest {
     refused(
         Failure.KEY_EMPTY,
         () -> kv.multiGet(MultiGetRequest.newBuilder().addKeys(ByteString.EMPTY).build()));
+  }
+
+  @Test
+  void bytesThatAreNoMessageAreRefusedOnEveryPath() {
+    List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
+    methods.addAll(KvGrpc.getServiceDescriptor().getMethods());
+    methods.addAll(ChangeFeedGrpc.getServiceDescriptor().getMethods());
+    methods.addAll(ClusterGrpc.getServiceDescriptor().getMethods());
+    kv.put(TestNodes.put("kept", "1"));
+    for (MethodDescriptor<?, ?> method : methods) {
+      FailureStatus failure = TestNodes.failureOf(() -> sendCutOffField(method));
+      assertThat(failure.failure())
+          .as(method.getFullMethodName())
+          .isEqualTo(Failure.INVALID_OPERATION);
+      assertThat(failure.message()).contains("no protobuf message");
+    }
+    assertThat(TestNodes.get(kv, "kept")).isEqualTo("1");
+  }
+
+  private <R> void sendCutOffField(MethodDescriptor<?, R> method) {
+    MethodDescriptor.Marshaller<byte[]> raw =
+        new MethodDescriptor.Marshaller<>() {
+          @Override
+          public InputStream stream(byte[] bytes) {
+            return new ByteArrayInputStream(bytes);
+          }
+
+          @Override
+          public byte[] parse(InputStream stream) {
+            throw new UnsupportedOperationException("only for requests");
+          }
+        };
+    ClientCalls.blockingServerStreamingCall(
+            channel,
+            method.toBuilder(raw, method.getResponseMarshaller()).build(),
+            CallOptions.DEFAULT,
+            new byte[] {10, 5, 1})
+        .forEachRemaining(answer -> {});
+  }
+
+  /** gRPC sends a failure in a header, and clients take headers of 8 KiB at most. */
+  @Test
+  void aFailureThatQuotesALongTextStillArrives() {
+    SetSetting.Builder unknown = SetSetting.newBuilder().setName("€".repeat(1_200));
+    FailureStatus failure =
+        TestNodes.failureOf(
+            () ->
+                ClusterGrpc.newBlockingStub(channel)
+                    .change(ChangeRequest.newBuilder().setSetSetting(unknown).build()));
+    assertThat(failure.failure()).isEqualTo(Failure.CHANGE_REFUSED);
+    assertThat(failure.message()).startsWith("There is no setting €€").endsWith("€€.");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.cairn.node.request;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.TxnKeys;
@@ -48,7 +49,7 @@ public final class Checks {
 
   public @Nullable FailureStatus get(GetRequest request) {
     return first(
-        key(request.getKey()),
+        key(request, request.getKey()),
         readLevel(request.getConsistency(), request.getMaxStalenessMillis()));
   }
 
@@ -72,7 +73,7 @@ public final class Checks {
   public @Nullable FailureStatus put(PutRequest request) {
     FailureStatus problem =
         first(
-            key(request.getKey()),
+            key(request, request.getKey()),
             value(request.getValue()),
             writeConsistency(request.getConsistency()),
             request.hasWriteId() ? writeId(request.getWriteId()) : null,
@@ -252,6 +253,10 @@ public final class Checks {
     return checked == Consistency.CONSISTENCY_EVENTUAL || checked == Consistency.CONSISTENCY_SESSION
         ? io.cairn.replication.core.replica.Consistency.EVENTUAL
         : io.cairn.replication.core.replica.Consistency.STRONG;
+  }
+
+  private @Nullable FailureStatus key(Message request, ByteString key) {
+    return key.isEmpty() ? first(Malformed.problemOrNull(request), key(key)) : key(key);
   }
 
   private @Nullable FailureStatus key(ByteString key) {
