@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
-import io.cairn.v1.Seen;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Consistency;
@@ -20,6 +19,7 @@ import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.Seen;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;

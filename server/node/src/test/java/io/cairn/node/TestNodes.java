@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Small nodes on ports that the system chooses, and a channel to each. */
-final class TestNodes {
+public final class TestNodes {
 
   private TestNodes() {}
 
@@ -46,15 +46,15 @@ final class TestNodes {
     return NodeConfigLoader.load(flags, Map.of(), null).config();
   }
 
-  static CairnNode start(Path directory) {
+  public static CairnNode start(Path directory) {
     return CairnNode.start(config(directory, Map.of()));
   }
 
-  static CairnNode start(Path directory, Map<String, String> others) {
+  public static CairnNode start(Path directory, Map<String, String> others) {
     return CairnNode.start(config(directory, others));
   }
 
-  static ManagedChannel channel(CairnNode node) {
+  public static ManagedChannel channel(CairnNode node) {
     return NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
         .usePlaintext()
         .build();
@@ -104,7 +104,7 @@ final class TestNodes {
         .orElseThrow(() -> new AssertionError(series + " is not on the page:\n" + page));
   }
 
-  static double inFlightBytes(CairnNode node) throws Exception {
+  public static double inFlightBytes(CairnNode node) throws Exception {
     return metric(node, "cairn_in_flight_bytes");
   }
 

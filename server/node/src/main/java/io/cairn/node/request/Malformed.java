@@ -102,7 +102,8 @@ public final class Malformed {
           public void onMessage(Q request) {
             if (!refused && request == standIn) {
               refused = true;
-              StatusRuntimeException failure = FAILURE.withWriteOutcome(FAILURE.failure().writeOutcome()).toException();
+              StatusRuntimeException failure =
+                  FAILURE.withWriteOutcome(FAILURE.failure().writeOutcome()).toException();
               call.close(failure.getStatus(), failure.getTrailers());
             } else if (!refused) {
               super.onMessage(request);

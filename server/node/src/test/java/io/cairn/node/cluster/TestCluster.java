@@ -58,7 +58,7 @@ public final class TestCluster implements AutoCloseable {
   private final Map<String, String> settings;
   private final Map<Integer, CairnNode> nodes = new TreeMap<>();
 
-  TestCluster(Path directory, int size, Map<String, String> settings) {
+  public TestCluster(Path directory, int size, Map<String, String> settings) {
     this.directory = directory;
     this.size = size;
     this.settings = settings;
@@ -78,7 +78,7 @@ public final class TestCluster implements AutoCloseable {
     return start(nodeId, others);
   }
 
-  CairnNode start(int nodeId, Map<String, String> others) {
+  public CairnNode start(int nodeId, Map<String, String> others) {
     Map<String, String> flags = new HashMap<>(settings);
     flags.put("node-id", Integer.toString(nodeId));
     flags.put("cluster.name", "test");
@@ -272,11 +272,11 @@ public final class TestCluster implements AutoCloseable {
     return members.split(",", -1)[nodeId - 1].replaceAll("^\\d+=|/\\d+$", "");
   }
 
-  CairnNode node(int nodeId) {
+  public CairnNode node(int nodeId) {
     return Objects.requireNonNull(nodes.get(nodeId));
   }
 
-  ClusterMetadata metadata() {
+  public ClusterMetadata metadata() {
     return nodes.values().stream()
         .map(node -> node.metadataQuorum().current())
         .max(Comparator.comparingLong(ClusterMetadata::version))
@@ -295,7 +295,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Waits until every shard has a leader and this number of in-sync replicas. */
-  void awaitInSync(int replicas) {
+  public void awaitInSync(int replicas) {
     await()
         .atMost(PATIENCE)
         .until(
@@ -331,7 +331,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Proposes a change. The test fails if it is refused. */
-  void propose(MetadataChange change) {
+  public void propose(MetadataChange change) {
     CairnNode node =
         nodes.containsKey(leader()) ? node(leader()) : nodes.values().iterator().next();
     ChangeResult result = node.metadataQuorum().propose(change).join();
