@@ -1,6 +1,8 @@
 package io.cairn.cli;
 
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,6 +70,18 @@ class LibraryWallsTest {
   @Test
   void onlyTheLoadDriverCallsHdrHistogram() {
     onlyIn("io.cairn.cli.bench..", "org.HdrHistogram..").check(PRODUCT);
+  }
+
+  @Test
+  void theClientUsesOnlyKeysAndPositionsOfTheCore() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.cairn.client..", "io.cairn.api..")
+        .should()
+        .dependOnClassesThat(
+            resideInAPackage("io.cairn.replication..")
+                .and(resideOutsideOfPackages("..core.position..", "..core.record")))
+        .check(PRODUCT);
   }
 
   @Test
