@@ -146,7 +146,10 @@ public final class CairnMember implements EmbeddedNode {
           Map<String, String> settings = Map.of("data-dir", dataDirectory.toString());
           LoadedConfig loaded = NodeConfigLoader.load(defaults(), settings, Map.of(), null);
           return new CairnMember(
-              CairnNode.start(loaded.config(), config -> new NoNetwork(), DiskEngines::new));
+              CairnNode.start(
+                  loaded.config(),
+                  (config, failStop) -> new NoNetwork(failStop),
+                  DiskEngines::new));
         });
   }
 

@@ -22,6 +22,7 @@ import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.log.LogSpace;
@@ -40,7 +41,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,9 +89,9 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private @Nullable MetricsServer metricsServer;
   private volatile @Nullable LocalServer localServer;
 
-  private CairnNode(NodeConfig config, Transport transport) {
+  private CairnNode(NodeConfig config, BiFunction<NodeConfig, FailStop, Transport> transport) {
     this.config = config;
-    this.transport = transport;
+    this.transport = transport.apply(config, failStop);
     admission = new Admission(config.limits().maxInFlightBytes());
     parts = new OpenParts(config.drainTimeoutMillis());
   }
@@ -107,9 +107,9 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   static CairnNode start(
       NodeConfig config,
-      Function<NodeConfig, Transport> transport,
+      BiFunction<NodeConfig, FailStop, Transport> transport,
       BiFunction<DataDirectory, NodeConfig, Engines> engines) {
-    CairnNode node = new CairnNode(config, transport.apply(config));
+    CairnNode node = new CairnNode(config, transport);
     node.parts.add(node.metrics::close);
     node.parts.add(node.transport::close);
     try {
@@ -168,7 +168,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     shards = all;
     parts.add(() -> all.stop(parts.drainMillisLeft()));
     new NodeGauges(metrics).register(this, all, admission);
-    ReadPool pool = new ReadPool(config);
+    ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);
     Surroundings around =
         new Surroundings(
@@ -211,16 +211,17 @@ public final class CairnNode implements NodeView, AutoCloseable {
    * Warms up the code for refusing a call and for describing the cluster. Its first run costs 0.1 s
    * of processor time, which would otherwise delay a failover.
    */
-  private static void prepareForFailover(ClusterService service) {
-    Thread thread =
-        new Thread(
-            () -> {
-              FailureStatus.load();
-              service.describe();
-            },
-            "cairn-prepare");
-    thread.setDaemon(true);
-    thread.start();
+  private void prepareForFailover(ClusterService service) {
+    runAside(
+        "cairn-prepare",
+        () -> {
+          FailureStatus.load();
+          service.describe();
+        });
+  }
+
+  private void runAside(String name, Runnable task) {
+    NodeThread.factory(name, failStop).newThread(task).start();
   }
 
   /** The address of this node for clients, as other nodes report it; empty if it is unknown. */
@@ -246,6 +247,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
       MetricsServer started =
           new MetricsServer(
               config.network().metricsListen(),
+              NodeThread.factory("cairn-metrics", failStop),
               metrics::scrape,
               this::deadBecause,
               this::unreadyBecause);
@@ -275,16 +277,13 @@ public final class CairnNode implements NodeView, AutoCloseable {
     LOG.error("The node stops for good: {}", failure.reason(), failure.cause());
     healthBoard.notServing();
     admission.close();
-    Thread thread =
-        new Thread(
-            () -> {
-              awaitAnswers(FAILED_ANSWERS_MILLIS);
-              stopCalls();
-              terminated.countDown();
-            },
-            "cairn-fail-stop");
-    thread.setDaemon(true);
-    thread.start();
+    runAside(
+        "cairn-fail-stop",
+        () -> {
+          awaitAnswers(FAILED_ANSWERS_MILLIS);
+          stopCalls();
+          terminated.countDown();
+        });
   }
 
   private void stopCalls() {

@@ -4,6 +4,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
+import io.cairn.node.shard.FailStop;
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
@@ -37,7 +38,7 @@ final class NettyTransport implements Transport {
   private final Lanes lanes;
   private volatile @Nullable Server server;
 
-  NettyTransport(NodeConfig config) {
+  NettyTransport(NodeConfig config, FailStop failStop) {
     this.config = config;
     int threads = Runtime.getRuntime().availableProcessors();
     DefaultThreadFactory factory = new DefaultThreadFactory("cairn-io", true);
@@ -48,7 +49,7 @@ final class NettyTransport implements Transport {
       loops = new MultiThreadIoEventLoopGroup(threads, factory, NioIoHandler.newFactory());
       channelType = NioServerSocketChannel.class;
     }
-    lanes = Lanes.ofEventLoops(loops);
+    lanes = new Lanes(loops, failStop);
   }
 
   @Override

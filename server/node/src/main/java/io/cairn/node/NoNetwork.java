@@ -1,12 +1,17 @@
 package io.cairn.node;
 
 import io.cairn.node.request.Lanes;
+import io.cairn.node.shard.FailStop;
 import io.grpc.BindableService;
 import java.util.List;
 
 /** The transport of an embedded node that opens no port: only its own process can call it. */
 final class NoNetwork implements Transport {
-  private final Lanes lanes = Lanes.ofThisProcess();
+  private final Lanes lanes;
+
+  NoNetwork(FailStop failStop) {
+    lanes = new Lanes(List.of(), failStop);
+  }
 
   @Override
   public Lanes lanes() {

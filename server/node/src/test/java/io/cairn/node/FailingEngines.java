@@ -33,6 +33,7 @@ final class FailingEngines implements Engines {
   private volatile Runnable onRefusedApply = () -> {};
   private final AtomicInteger appliesToFail = new AtomicInteger();
   private volatile boolean cursorFails;
+  private volatile Runnable onDeadlines = () -> {};
   private volatile @Nullable LogSpace space;
   private final AtomicInteger openCursors = new AtomicInteger();
   private final AtomicInteger openStores = new AtomicInteger();
@@ -89,6 +90,11 @@ final class FailingEngines implements Engines {
   /** Makes every cursor of a store fail at its first step. */
   void failCursors() {
     cursorFails = true;
+  }
+
+  /** Runs the task whenever the expiry thread lists the deadlines of a store. */
+  void onDeadlines(Runnable task) {
+    onDeadlines = task;
   }
 
   /** The number of store cursors that are open. */
@@ -196,6 +202,7 @@ final class FailingEngines implements Engines {
         }
       }
       case "get", "multiGet" -> readWaits.await();
+      case "deadlines" -> onDeadlines.run();
       case "apply" -> maybeFailApply();
       case "checkUsable" -> {
         if (logFailed) {

@@ -67,6 +67,23 @@ class NodeFailureTest {
     return Objects.requireNonNull(engines.get());
   }
 
+  /** Otherwise the node would serve on, and no key would ever expire again. */
+  @Test
+  void aBugInTheExpiryThreadStopsTheNode() throws Exception {
+    Runnable bug =
+        () -> {
+          throw new IllegalStateException("planted");
+        };
+    try (CairnNode node = start(Map.of())) {
+      ManagedChannel channel = TestNodes.channel(node);
+      KvGrpc.newBlockingStub(channel).put(put("k", "1").toBuilder().setTtlMillis(60_000).build());
+      TestNodes.close(channel);
+      engines().onDeadlines(bug);
+      node.awaitTermination();
+      assertThat(node.failureOrNull()).isEqualTo("cairn-expiry failed: planted");
+    }
+  }
+
   @Test
   void aFailedSyncConfirmsNothingAndStopsTheNode() throws Exception {
     try (CairnNode node = start(Map.of())) {

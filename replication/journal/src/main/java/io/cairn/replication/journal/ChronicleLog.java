@@ -506,7 +506,7 @@ public final class ChronicleLog implements ReplicaLog {
   public void checkUsable() {
     failure.checkNone();
     if (closed) {
-      throw new IllegalStateException("the log in " + directory + " is closed");
+      throw new LogClosedException("the log in " + directory + " is closed");
     }
   }
 }

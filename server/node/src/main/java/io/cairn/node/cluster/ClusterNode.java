@@ -12,6 +12,7 @@ import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
@@ -30,9 +31,6 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +42,7 @@ public final class ClusterNode implements AutoCloseable {
   private final NodeConfig config;
   private final DataDirectory directory;
   private final FailStop failStop;
-  private final ScheduledExecutorService timer;
+  private final NodeThread timer;
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
@@ -65,13 +63,7 @@ public final class ClusterNode implements AutoCloseable {
     this.config = config;
     this.directory = directory;
     this.failStop = failStop;
-    timer =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              Thread thread = new Thread(task, "cairn-cluster");
-              thread.setDaemon(true);
-              return thread;
-            });
+    timer = new NodeThread("cairn-cluster", failStop);
     hello = PeerCodec.hello(directory.identity().clusterId(), directory.process()).build();
     NodeConfig.Cluster cluster = config.cluster();
     try {
@@ -337,11 +329,7 @@ public final class ClusterNode implements AutoCloseable {
       peers.close();
     }
     timer.shutdownNow();
-    try {
-      timer.awaitTermination(5, TimeUnit.SECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    NodeThread.end(timer, 5);
     if (member != null) {
       member.disconnect();
     }

@@ -8,6 +8,7 @@ import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.LevelCheck;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ChangeResult;
@@ -29,7 +30,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -68,7 +68,7 @@ final class Membership {
       @Nullable PeerNetwork network,
       Shards shards,
       FailStop failStop,
-      ScheduledExecutorService timer) {}
+      NodeThread timer) {}
 
   private final DataDirectory directory;
   private final ProcessId self;
@@ -78,7 +78,7 @@ final class Membership {
   private final @Nullable PeerNetwork network;
   private final Shards shards;
   private final FailStop failStop;
-  private final ClusterThread thread;
+  private final NodeThread thread;
   private final ControllerRole controllerRole;
   private final Heartbeats heartbeats;
   private final Registration registration;
@@ -134,7 +134,7 @@ final class Membership {
     network = around.network();
     shards = around.shards();
     failStop = around.failStop();
-    thread = new ClusterThread(around.timer(), failStop);
+    thread = around.timer();
     NodeConfig.Cluster cluster = config.cluster();
     zone = cluster == null ? "" : cluster.zone();
     List<Integer> members =
@@ -154,13 +154,14 @@ final class Membership {
   void start() {
     heartbeats.start();
     quorum.listen(this::hear);
-    thread.run(this::connect);
-    thread.runEvery(TICK_MILLIS, this::onTick);
+    thread.execute(this::connect);
+    thread.execute(this::onTick);
+    thread.every(TICK_MILLIS, this::onTick);
   }
 
   /** Proposes a change for the replica of a shard. Any thread. */
   void propose(int shard, MetadataChange change) {
-    thread.run(
+    thread.execute(
         () ->
             propose(
                 change,
@@ -173,7 +174,7 @@ final class Membership {
 
   /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. Any thread. */
   void proposeIsr(AlterIsr change) {
-    thread.run(
+    thread.execute(
         () -> {
           gathered.put(change.shard(), change);
           if (unansweredBatches == 0) {
@@ -219,7 +220,7 @@ final class Membership {
 
   /** Notes the address that a node reported when it called. */
   void onTold(int nodeId, String address) {
-    thread.run(
+    thread.execute(
         () -> {
           addresses.onTold(nodeId, address);
           connect();
@@ -233,7 +234,7 @@ final class Membership {
   }
 
   void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
-    thread.run(() -> heartbeats.onHeartbeat(from, heartbeat));
+    thread.execute(() -> heartbeats.onHeartbeat(from, heartbeat));
   }
 
   /**
@@ -246,7 +247,7 @@ final class Membership {
 
   /** The connection to a process broke. */
   void onLost(ProcessId process) {
-    thread.run(
+    thread.execute(
         () -> {
           NodeMetadata node = metadata.nodes().get(process.nodeId());
           if (node != null && node.process().equals(process)) {
@@ -257,7 +258,7 @@ final class Membership {
 
   /** No connection to a node could be made. */
   void onUnreachable(int nodeId) {
-    thread.run(
+    thread.execute(
         () -> {
           NodeMetadata node = metadata.nodes().get(nodeId);
           if (node != null) {
@@ -291,7 +292,7 @@ final class Membership {
                     ? known
                     : other);
     if (waiting == null) {
-      thread.run(() -> onMetadata(Objects.requireNonNull(heard.getAndSet(null))));
+      thread.execute(() -> onMetadata(Objects.requireNonNull(heard.getAndSet(null))));
     }
   }
 
@@ -334,7 +335,7 @@ final class Membership {
       return true;
     } catch (IOException failed) {
       LOG.warn("The new feature level cannot be noted in the data directory", failed);
-      thread.runAfter(LEVEL_AGAIN_MILLIS, () -> onMetadata(newer));
+      thread.after(LEVEL_AGAIN_MILLIS, TimeUnit.MILLISECONDS, () -> onMetadata(newer));
       return false;
     }
   }
@@ -344,7 +345,7 @@ final class Membership {
    * cluster may have moved it elsewhere meanwhile.
    */
   void onReopened() {
-    thread.run(this::tellShards);
+    thread.execute(this::tellShards);
   }
 
   /**
@@ -367,8 +368,9 @@ final class Membership {
   }
 
   private void onAdopted(boolean done) {
-    thread.runAfter(
+    thread.after(
         done ? 0 : ADOPT_AGAIN_MILLIS,
+        TimeUnit.MILLISECONDS,
         () -> {
           adopting = null;
           tellShards();
@@ -461,7 +463,7 @@ final class Membership {
               } else if (result instanceof ChangeResult.Applied applied) {
                 hear(applied.metadata()); // queued before the callback below
               }
-              thread.run(() -> then.accept(failed == null ? result : null));
+              thread.execute(() -> then.accept(failed == null ? result : null));
             });
   }
 
@@ -483,7 +485,7 @@ final class Membership {
     HandOver handOver = new HandOver(self.nodeId(), shards, failStop);
     handOver.awaitCommitted(Math.min(COMMIT_MILLIS, timeoutMillis));
     leaving = true;
-    thread.run(this::sendHeartbeat);
+    thread.execute(this::sendHeartbeat);
     handOver.awaitNotNeeded(timeoutMillis);
   }
 }

@@ -2,12 +2,13 @@ package io.cairn.node.kv;
 
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Lanes;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shards;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,45 +25,27 @@ public final class Expiry implements AutoCloseable {
    */
   private static final int REST = 3;
 
-  private final ScheduledThreadPoolExecutor thread;
+  private final NodeThread thread;
 
   /** By shard. Used by the thread alone. */
   private final Map<Integer, ShardExpiry> sweeps = new TreeMap<>();
 
-  private volatile long threadId;
-
-  private Expiry() {
-    thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread made = new Thread(task, "cairn-expiry");
-              made.setDaemon(true);
-              threadId = made.getId();
-              return made;
-            },
-            // Answers that arrive after shutdown are not needed.
-            new ThreadPoolExecutor.DiscardPolicy());
+  private Expiry(NodeThread thread) {
+    this.thread = thread;
   }
 
   /** Starts sweeping the shards that are open now, and each shard that is opened later. */
   public static Expiry start(Shards shards, Lanes lanes, NodeMetrics metrics) {
-    Expiry expiry = new Expiry();
-    ReplyLane lane =
-        lanes.addThread(expiry.thread, () -> Thread.currentThread().getId() == expiry.threadId);
+    Expiry expiry = new Expiry(new NodeThread("cairn-expiry", shards.failStop()));
+    ReplyLane lane = lanes.addThread(expiry.thread, expiry.thread::isCurrent);
     shards.whenHeld(
         shard ->
             expiry.thread.execute(
                 () ->
                     expiry.sweeps.computeIfAbsent(
                         shard.number(), unused -> new ShardExpiry(shard, lane, metrics))));
-    expiry.schedule(PERIOD_NANOS);
+    expiry.thread.after(PERIOD_NANOS, TimeUnit.NANOSECONDS, expiry::turn);
     return expiry;
-  }
-
-  private void schedule(long nanos) {
-    // The future is not needed, because the task throws nothing.
-    var unused = thread.schedule(this::turn, nanos, TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -81,16 +64,16 @@ public final class Expiry implements AutoCloseable {
       }
       pause = Math.min(pause, sweep.dueNanos() - now);
     }
-    schedule(pause);
+    thread.after(pause, TimeUnit.NANOSECONDS, this::turn);
   }
 
   private static void sweep(ShardExpiry sweep) {
     int shard = sweep.shard().number();
     try {
       sweep.turn();
-    } catch (IllegalStateException closed) {
+    } catch (StoreClosedException closed) {
       LOG.debug("Shard {} is being closed or replaced", shard);
-    } catch (RuntimeException failed) {
+    } catch (StoreException failed) {
       // Only logged: if this error endangers the data, other code meets it too and stops the node.
       LOG.warn("Shard {}: expired keys cannot be deleted now: {}", shard, failed.getMessage());
     }
@@ -99,11 +82,6 @@ public final class Expiry implements AutoCloseable {
   /** Stops the expiry thread, and waits until it no longer reads any store. */
   @Override
   public void close() {
-    thread.shutdownNow();
-    try {
-      thread.awaitTermination(1, TimeUnit.MINUTES);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    thread.close();
   }
 }

@@ -1,12 +1,14 @@
 package io.cairn.node.kv;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Threads for reads that may wait for the disk. Reads of single keys, reads of several keys, and
@@ -21,25 +23,22 @@ public final class ReadPool implements AutoCloseable {
   private final ThreadPoolExecutor scanners;
   private final DiskReads diskReads;
 
-  public ReadPool(NodeConfig config) {
+  public ReadPool(NodeConfig config, FailStop failStop) {
     int threads = config.storage().readThreads();
     int waitingReads = threads * WAITING_READS_PER_THREAD;
-    readers = pool("cairn-read-", threads, threads);
+    readers = pool(NodeThread.factory("cairn-read-%d", failStop), threads, threads);
     diskReads = new DiskReads(readers, threads, waitingReads);
-    multiReaders = pool("cairn-multi-read-", threads, waitingReads);
+    multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, waitingReads);
     // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
     // one for the scan that lost it.
-    scanners = pool("cairn-scan-", threads, 2 * config.limits().maxScans() + 1);
+    scanners =
+        pool(
+            NodeThread.factory("cairn-scan-%d", failStop),
+            threads,
+            2 * config.limits().maxScans() + 1);
   }
 
-  private static ThreadPoolExecutor pool(String name, int threads, int queue) {
-    AtomicInteger next = new AtomicInteger();
-    ThreadFactory factory =
-        task -> {
-          Thread thread = new Thread(task, name + next.getAndIncrement());
-          thread.setDaemon(true);
-          return thread;
-        };
+  private static ThreadPoolExecutor pool(ThreadFactory factory, int threads, int queue) {
     return new ThreadPoolExecutor(
         threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(queue), factory);
   }
@@ -61,15 +60,6 @@ public final class ReadPool implements AutoCloseable {
   /** Waits until all reads have ended. Afterwards, no reader uses a store. */
   @Override
   public void close() {
-    readers.shutdown();
-    multiReaders.shutdown();
-    scanners.shutdown();
-    try {
-      readers.awaitTermination(1, TimeUnit.MINUTES);
-      multiReaders.awaitTermination(1, TimeUnit.MINUTES);
-      scanners.awaitTermination(1, TimeUnit.MINUTES);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    List.of(readers, multiReaders, scanners).forEach(pool -> NodeThread.end(pool, 60));
   }
 }

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 
 /**
@@ -23,14 +24,7 @@ public final class MetricsServer implements AutoCloseable {
   private static final int THREADS = 4;
 
   private final HttpServer server;
-  private final ExecutorService executor =
-      Executors.newFixedThreadPool(
-          THREADS,
-          task -> {
-            Thread thread = new Thread(task, "cairn-metrics");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ExecutorService executor;
 
   /**
    * @param dead reasons why the process needs a restart; empty if it needs none
@@ -38,13 +32,13 @@ public final class MetricsServer implements AutoCloseable {
    */
   public MetricsServer(
       Address address,
+      ThreadFactory threads,
       Supplier<String> metrics,
       Supplier<List<String>> dead,
       Supplier<List<String>> unready) {
     try {
       server = HttpServer.create(address.resolve(), 16);
     } catch (IOException | RuntimeException failed) {
-      executor.shutdown();
       throw new NodeStartException(
           "The address metrics-listen ("
               + address
@@ -56,6 +50,7 @@ public final class MetricsServer implements AutoCloseable {
     server.createContext("/metrics", exchange -> answer(exchange, 200, PROMETHEUS, metrics.get()));
     server.createContext("/livez", exchange -> answer(exchange, dead.get()));
     server.createContext("/readyz", exchange -> answer(exchange, unready.get()));
+    executor = Executors.newFixedThreadPool(THREADS, threads);
     server.setExecutor(executor);
     server.start();
   }

@@ -1,14 +1,14 @@
 package io.cairn.node.request;
 
+import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplyLane;
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -19,32 +19,19 @@ import java.util.function.BooleanSupplier;
 public final class Lanes implements AutoCloseable {
   private final List<EventExecutor> loops = new ArrayList<>();
   private final List<ReplyLane> lanes = new ArrayList<>();
-  private final ExecutorService replies =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "cairn-reply");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ExecutorService replies;
   private final ThreadLocal<ReplyLane> current = ThreadLocal.withInitial(this::find);
 
-  private Lanes(Iterable<EventExecutor> loops) {
+  /**
+   * @param loops none if the node is called only from this process
+   */
+  public Lanes(Iterable<EventExecutor> loops, FailStop failStop) {
+    replies = Executors.newSingleThreadExecutor(NodeThread.factory("cairn-reply", failStop));
     for (EventExecutor loop : loops) {
       lanes.add(new ReplyLane(lanes.size(), loop, loop::inEventLoop));
       this.loops.add(loop);
     }
     lanes.add(new ReplyLane(lanes.size(), replies, () -> false));
-  }
-
-  public static Lanes ofEventLoops(EventLoopGroup group) {
-    return new Lanes(group);
-  }
-
-  /**
-   * Returns the {@linkplain ReplyLane reply lanes} of a node that is called only from this process.
-   */
-  public static Lanes ofThisProcess() {
-    return new Lanes(List.of());
   }
 
   /** Adds a {@link ReplyLane} for a single thread of this node that makes requests of its own. */
@@ -74,11 +61,6 @@ public final class Lanes implements AutoCloseable {
 
   @Override
   public void close() {
-    replies.shutdown();
-    try {
-      replies.awaitTermination(5, TimeUnit.SECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    NodeThread.end(replies, 5);
   }
 }

@@ -316,10 +316,14 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
    * call is answered.
    */
   private void answer(List<PendingCall> calls, long sinceNanos) {
-    for (PendingCall call : calls) {
-      call.answer(failStop.hasFailed());
+    try {
+      for (PendingCall call : calls) {
+        call.answer(failStop.hasFailed());
+      }
+      calls.forEach(PendingCall::flush);
+    } catch (Error failed) { // an event loop would only log it
+      failStop.fail("Answering a call of shard " + shard + " failed", failed);
     }
-    calls.forEach(PendingCall::flush);
     metrics.replied(System.nanoTime() - sinceNanos);
   }
 

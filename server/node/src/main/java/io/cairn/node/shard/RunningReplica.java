@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -104,8 +103,8 @@ final class RunningReplica {
             replica,
             logThread,
             applier,
-            read -> later(() -> readLog(read, APPEND_PATIENCE)),
-            read -> later(() -> readKeys(read)));
+            read -> around.catchUp().execute(() -> readLog(read, APPEND_PATIENCE)),
+            read -> around.catchUp().execute(() -> readKeys(read)));
   }
 
   void start() {
@@ -149,14 +148,6 @@ final class RunningReplica {
   void reportNow(Input input) {
     replicaThread.put(input);
     replicaThread.workOrWake();
-  }
-
-  private void later(Runnable reading) {
-    try {
-      around.catchUp().execute(reading);
-    } catch (RejectedExecutionException stopping) {
-      LOG.debug("Shard {}: the node is stopping, log and store are no longer read", around.shard());
-    }
   }
 
   /** Reads keys for the neighbour that this shard is merged into. */
@@ -203,7 +194,7 @@ final class RunningReplica {
   private void readLog(Effect.ReadLog read, int patience) {
     if (read.fromOffset() >= log.endOffset() && patience > 0) {
       LockSupport.parkNanos(this, APPEND_CHECK_NANOS);
-      later(() -> readLog(read, patience - 1));
+      around.catchUp().execute(() -> readLog(read, patience - 1));
       return;
     }
     List<LogRecord> records = new ArrayList<>();
@@ -220,7 +211,7 @@ final class RunningReplica {
     } catch (ReplicaLog.LogFailedException failed) {
       around.failStop().fail("Reading the log of shard " + around.shard() + " failed", failed);
       return;
-    } catch (IllegalStateException closed) {
+    } catch (ReplicaLog.LogClosedException closed) {
       return; // the shard is being closed, and nobody waits for the records
     }
     report(new Input.LogRead(read.to(), read.fromOffset(), records));

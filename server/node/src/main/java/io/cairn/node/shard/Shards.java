@@ -24,8 +24,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -65,12 +63,12 @@ public final class Shards {
   private final NodeMetrics metrics;
   private final Engines engines;
   private final FailStop failStop;
-  private final ExecutorService catchUp;
+  private final NodeThread catchUp;
 
   /** Numbers of the shards whose last flush failed. Used only by the flusher. */
   private final Set<Integer> unflushable = new HashSet<>();
 
-  private final List<Ticker> tickers;
+  private final List<NodeThread> tickers = new ArrayList<>();
   private final LogGroup logs;
 
   private final Adoption adoption;
@@ -120,35 +118,9 @@ public final class Shards {
     this.engines = engines;
     this.failStop = failStop;
     logs = new LogGroup(config.log().syncTogether(), engines, failStop);
-    catchUp =
-        Executors.newSingleThreadExecutor(
-            task -> {
-              Thread thread = new Thread(task, "cairn-catch-up");
-              thread.setDaemon(true);
-              return thread;
-            });
-    Ticker flusher = new Ticker("cairn-flush", FLUSH_CHECK_MILLIS, this::maybeFlush, failStop);
-    long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
-    Ticker watchdog =
-        new Ticker("cairn-watchdog", watchMillis, new DiskWatch(open.values())::check, failStop);
-    Ticker clock =
-        new Ticker(
-            "cairn-tick",
-            TICK_MILLIS,
-            () -> {
-              open.values().forEach(Shard::onTick);
-              onTick.forEach(Runnable::run);
-            },
-            failStop);
+    catchUp = new NodeThread("cairn-catch-up", failStop);
     adoption = new Adoption(this, engines, metrics, self, this::isEnding);
     meter = new UsageMeter(engines);
-    Ticker measure =
-        new Ticker(
-            "cairn-usage",
-            MEASURE_MILLIS,
-            () -> meter.measure(held(), table().metadata()),
-            failStop);
-    tickers = List.of(flusher, watchdog, clock, measure);
   }
 
   /**
@@ -177,8 +149,28 @@ public final class Shards {
     shards.held().forEach(Shard::start);
     shards.shard(0); // refuses requests if this node holds nothing
     shards.table = ShardTable.unknown(shards.open.values());
-    shards.tickers.forEach(Ticker::start);
+    shards.startTickers(config);
     return shards;
+  }
+
+  private void startTickers(NodeConfig config) {
+    every("cairn-flush", FLUSH_CHECK_MILLIS, this::maybeFlush);
+    long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
+    every("cairn-watchdog", watchMillis, new DiskWatch(open.values())::check);
+    every(
+        "cairn-tick",
+        TICK_MILLIS,
+        () -> {
+          open.values().forEach(Shard::onTick);
+          onTick.forEach(Runnable::run);
+        });
+    every("cairn-usage", MEASURE_MILLIS, () -> meter.measure(held(), table().metadata()));
+  }
+
+  private void every(String name, long pauseMillis, Runnable task) {
+    NodeThread thread = new NodeThread(name, failStop);
+    tickers.add(thread);
+    thread.every(pauseMillis, task);
   }
 
   /** Opens the shards in parallel, because most of the time is spent waiting for the disk. */
@@ -324,6 +316,10 @@ public final class Shards {
     onTick.add(task);
   }
 
+  public FailStop failStop() {
+    return failStop;
+  }
+
   private LogGroup logs() {
     return logs;
   }
@@ -451,7 +447,7 @@ public final class Shards {
   public void stop(long timeoutMillis) {
     awaitApplied(timeoutMillis);
     stopping = true;
-    tickers.forEach(Ticker::stop);
+    tickers.forEach(NodeThread::close);
     catchUp.shutdown();
     synchronized (flushing) {
       open.values().forEach(Shard::stop);

@@ -3,6 +3,7 @@ package io.cairn.node.snapshot;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
@@ -18,9 +19,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
@@ -62,13 +60,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final long silenceMillis;
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final ExecutorService receiver =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "cairn-snapshot-fetch");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final NodeThread receiver;
 
   /**
    * @param channels the channel to a node, or null if there is none
@@ -98,14 +90,11 @@ public final class SnapshotFetcher implements AutoCloseable {
     this.failStop = failStop;
     this.hello = hello;
     this.silenceMillis = silenceMillis;
+    receiver = new NodeThread("cairn-snapshot-fetch", failStop);
   }
 
   public void fetch(int shard) {
-    try {
-      receiver.execute(() -> fetchUntilDone(shard));
-    } catch (RejectedExecutionException stopping) {
-      LOG.debug("The node is stopping: no shard is copied");
-    }
+    receiver.execute(() -> fetchUntilDone(shard));
   }
 
   private void fetchUntilDone(int shard) {
@@ -259,11 +248,6 @@ public final class SnapshotFetcher implements AutoCloseable {
   public void close() {
     closed.countDown();
     context.cancel(null);
-    receiver.shutdown();
-    try {
-      receiver.awaitTermination(5, TimeUnit.SECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    NodeThread.end(receiver, 5);
   }
 }

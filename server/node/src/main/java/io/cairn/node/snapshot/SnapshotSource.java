@@ -1,6 +1,7 @@
 package io.cairn.node.snapshot;
 
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.peer.v1.FetchSnapshotRequest;
@@ -13,8 +14,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -42,15 +41,7 @@ public final class SnapshotSource implements AutoCloseable {
   private final Shards shards;
   private final Path directory;
   private final long bytesPerSecond;
-  private final FailStop failStop;
-  private final ScheduledThreadPoolExecutor sender =
-      new ScheduledThreadPoolExecutor(
-          1,
-          task -> {
-            Thread thread = new Thread(task, "cairn-snapshot-send");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final NodeThread sender;
 
   /** Copies whose call ended early. Used only by the sender's thread. */
   private final Set<SnapshotCopy> kept = new HashSet<>();
@@ -64,25 +55,17 @@ public final class SnapshotSource implements AutoCloseable {
     this.shards = shards;
     this.directory = directory;
     this.bytesPerSecond = bytesPerSecond;
-    this.failStop = failStop;
-    sender.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    sender = new NodeThread("cairn-snapshot-send", failStop);
     delete(directory);
   }
 
   public void send(FetchSnapshotRequest request, ServerCallStreamObserver<SnapshotPart> receiver) {
     receiver.setOnCancelHandler(() -> {});
-    try {
-      sender.execute(
-          () -> {
-            try {
-              sendNow(request, receiver);
-            } catch (Error failed) { // the executor would hide it, and the call would never end
-              failStop.fail("Shard " + request.getShard() + " cannot be copied", failed);
-            }
-          });
-    } catch (RejectedExecutionException stopping) {
+    if (closed) {
       receiver.onError(
           Status.UNAVAILABLE.withDescription("the node is stopping").asRuntimeException());
+    } else {
+      sender.execute(() -> sendNow(request, receiver));
     }
   }
 
@@ -152,21 +135,16 @@ public final class SnapshotSource implements AutoCloseable {
     return null;
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // deleting logs its own failure
   private void keepForAWhile(SnapshotCopy copy) {
     kept.add(copy);
-    try {
-      sender.schedule(
-          () -> {
-            if (kept.remove(copy)) {
-              copy.close();
-            }
-          },
-          KEEP_SECONDS,
-          TimeUnit.SECONDS);
-    } catch (RejectedExecutionException stopping) {
-      LOG.debug("The node is stopping: the copy is not kept");
-    }
+    sender.after(
+        KEEP_SECONDS,
+        TimeUnit.SECONDS,
+        () -> {
+          if (kept.remove(copy)) {
+            copy.close();
+          }
+        });
   }
 
   private void send(SnapshotChunks chunks, ServerCallStreamObserver<SnapshotPart> receiver)
@@ -226,11 +204,6 @@ public final class SnapshotSource implements AutoCloseable {
   public void close() {
     closed = true;
     sender.execute(() -> kept.forEach(SnapshotCopy::close));
-    sender.shutdown();
-    try {
-      sender.awaitTermination(5, TimeUnit.SECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    NodeThread.end(sender, 5);
   }
 }

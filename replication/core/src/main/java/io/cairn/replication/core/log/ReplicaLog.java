@@ -201,6 +201,15 @@ public interface ReplicaLog extends AutoCloseable {
     }
   }
 
+  /** The log was closed, because its replica is replaced or its node stops. */
+  final class LogClosedException extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    public LogClosedException(String message) {
+      super(message);
+    }
+  }
+
   /** The log no longer has the offset, or does not have it yet. */
   final class OffsetOutOfRangeException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -1,0 +1,96 @@
+package io.cairn.node.shard;
+
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One thread of the node, for tasks that run now, later or regularly. A task that throws stops the
+ * node: otherwise its work would end in silence. Tasks that arrive after {@link #close} are
+ * dropped.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // afterExecute looks at each future
+public final class NodeThread extends ScheduledThreadPoolExecutor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeThread.class);
+  private static final long CLOSE_SECONDS = 60;
+
+  private final FailStop failStop;
+  private volatile @Nullable Thread own;
+
+  public NodeThread(String name, FailStop failStop) {
+    super(1, factory(name, failStop), new DiscardPolicy());
+    this.failStop = failStop;
+    setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  /**
+   * Returns a factory of daemon threads that stop the node if they end with an exception.
+   *
+   * @param name may contain {@code %d} for the number of the thread
+   */
+  public static ThreadFactory factory(String name, FailStop failStop) {
+    return new ThreadFactoryBuilder()
+        .setNameFormat(name)
+        .setDaemon(true)
+        .setUncaughtExceptionHandler(
+            (thread, failed) -> failStop.fail(thread.getName() + " failed", failed))
+        .build();
+  }
+
+  /** Lets the threads finish their queued tasks, and waits at most this long for that. */
+  public static void end(ExecutorService threads, long seconds) {
+    threads.shutdown();
+    if (!Uninterruptibles.awaitTerminationUninterruptibly(threads, seconds, TimeUnit.SECONDS)) {
+      LOG.warn("A thread still works {} s after it was told to end", seconds);
+    }
+  }
+
+  public void after(long delay, TimeUnit unit, Runnable task) {
+    schedule(task, delay, unit);
+  }
+
+  /**
+   * Runs the task again and again, with this pause before each run. Runs that a stall has cost are
+   * not made up for: they would all come before the heartbeats that arrived meanwhile.
+   */
+  public void every(long pauseMillis, Runnable task) {
+    scheduleWithFixedDelay(task, pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);
+  }
+
+  public boolean isCurrent() {
+    return Thread.currentThread() == own;
+  }
+
+  @Override
+  protected void beforeExecute(Thread thread, Runnable task) {
+    own = thread;
+  }
+
+  @Override
+  protected void afterExecute(Runnable task, Throwable unused) {
+    if (task instanceof Future<?> future && future.isDone() && !future.isCancelled()) {
+      try {
+        Uninterruptibles.getUninterruptibly(future);
+      } catch (ExecutionException failed) {
+        Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+        if (!isShutdown() || cause instanceof Error) { // else it has met a part that is closed
+          failStop.fail(Thread.currentThread().getName() + " failed", cause);
+        }
+      }
+    }
+  }
+
+  /** Drops the delayed tasks, and waits until the others have ended. */
+  @Override
+  public void close() {
+    end(this, CLOSE_SECONDS);
+  }
+}
