@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>For threads, see {@link ReplicaLog}. The log thread must never be interrupted, because an
  * interrupt closes the file that is being forced. Every failure is final: the log refuses all later
- * calls and never repeats a force. A full disk is not a failure: an append, a cut (truncation) or a
- * trim first reserves its space, and is refused if there is none.
+ * calls and never repeats a force. A full disk is not a failure: an append, a cut (truncation), a
+ * reset or a trim first reserves its space, and is refused if there is none.
  *
  * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
  * process that created it. See docs/log-format.md.
@@ -344,6 +344,7 @@ public final class ChronicleLog implements ReplicaLog {
     failure.guard(
         () -> {
           sealActive();
+          reserveManifest();
           goOnWith(LogContents.RESET, contents.segments().reset(start));
         });
   }

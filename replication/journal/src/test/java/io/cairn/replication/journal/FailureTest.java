@@ -77,6 +77,7 @@ final class FailureTest {
       log.trim(2);
       log.rest();
       assertThatThrownBy(() -> log.truncate(1)).isInstanceOf(LogFullException.class);
+      assertThatThrownBy(() -> log.reset(9, 0, 1)).isInstanceOf(LogFullException.class);
       assertThatThrownBy(() -> TestLogs.append(log, 3, 100)).isInstanceOf(LogFullException.class);
       assertThat(TestLogs.read(log, 0)).hasSize(3);
     }

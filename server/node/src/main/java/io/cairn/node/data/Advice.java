@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.replication.core.log.ReplicaLog;
 import java.nio.file.AccessDeniedException;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,8 @@ public final class Advice {
   /** True if the disk is full. The operation may succeed later. */
   public static boolean isWantOfSpace(Throwable failed) {
     for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-      if (String.valueOf(cause.getMessage()).contains("No space left on device")) {
+      if (cause instanceof ReplicaLog.LogFullException
+          || String.valueOf(cause.getMessage()).contains("No space left on device")) {
         return true;
       }
     }

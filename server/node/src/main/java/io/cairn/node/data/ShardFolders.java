@@ -44,6 +44,9 @@ public final class ShardFolders {
   private final Map<Integer, Long> committedEnds = new TreeMap<>();
   private final boolean isNew;
 
+  /** True if the last write of the file has failed, for example on a full disk. */
+  private boolean isUnwritten;
+
   /** Folders that still have files to delete. */
   private final Deque<Path> deleted = new ArrayDeque<>();
 
@@ -164,16 +167,18 @@ public final class ShardFolders {
   /** Notes that everything below the offset is committed and in the folder. */
   public synchronized void note(int shard, long committedEndOffset) throws IOException {
     Long before = committedEnds.put(shard, committedEndOffset);
-    if (before == null || before != committedEndOffset) {
+    if (isUnwritten || before == null || before != committedEndOffset) {
       write();
     }
   }
 
   private void write() throws IOException {
+    isUnwritten = true;
     StringBuilder text =
         new StringBuilder("# What the folders in shards/ held. Written by Cairn; do not change.\n");
     committedEnds.forEach((each, end) -> text.append(each).append('=').append(end).append('\n'));
     DurableFiles.write(directory.resolve(FILE), text.toString());
+    isUnwritten = false;
   }
 
   private void forget(int shard) throws IOException {

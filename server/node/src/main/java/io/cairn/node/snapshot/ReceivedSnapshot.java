@@ -174,7 +174,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   /**
    * Replaces a shard's log and store by its snapshot, if one was received completely. Neither may
-   * be open. After a crash, the next call continues.
+   * be open. After a crash, or if the disk is full, the next call continues.
    */
   public static void install(DataDirectory directory, int shard, Supplier<ReplicaLog> openLog)
       throws IOException {
@@ -183,17 +183,23 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (position == null) {
       return;
     }
-    try (ReplicaLog log = openLog.get()) {
-      boolean isReset =
-          log.startOffset() == position.appliedOffset()
-              && log.endOffset() == position.appliedOffset();
-      if (!isReset) {
-        // The saved committed offset may decrease here, if an operator has forced another leader.
-        directory.shards().note(shard, position.appliedOffset());
-        log.reset(position.appliedOffset(), position.previousCrc(), position.previousEpoch());
-      }
+    Path received = snapshot.resolve("store");
+    if (Files.exists(received)) { // first, because the old store may take the space for the rest
+      Path store = directory.store(shard);
+      delete(store);
+      Files.move(received, store);
+      DurableFiles.forceDirectory(store.resolveSibling(""));
     }
-    moveStore(snapshot, directory.store(shard));
+    try (ReplicaLog log = openLog.get()) {
+      // The saved committed offset may decrease here, if an operator has forced another leader.
+      directory.shards().note(shard, position.appliedOffset());
+      log.reset(position.appliedOffset(), position.previousCrc(), position.previousEpoch());
+    } catch (ReplicaLog.LogFullException full) {
+      throw new IOException(full.getMessage(), full);
+    }
+    Files.delete(snapshot.resolve(COMPLETE));
+    DurableFiles.forceDirectory(snapshot); // else a later start would reset the log again
+    delete(snapshot);
   }
 
   /** The position of the complete copy in this directory, or null. */
@@ -212,18 +218,6 @@ public final class ReceivedSnapshot implements AutoCloseable {
     } catch (NumberFormatException malformed) {
       throw new IOException(file + " cannot be read: " + malformed.getMessage(), malformed);
     }
-  }
-
-  /** Replaces the store with the snapshot's files, then deletes the snapshot. */
-  private static void moveStore(Path directory, Path store) throws IOException {
-    Path received = directory.resolve("store");
-    if (Files.exists(received)) {
-      delete(store);
-      Files.move(received, store);
-      DurableFiles.forceDirectory(store.resolveSibling(""));
-    }
-    Files.deleteIfExists(directory.resolve(COMPLETE));
-    delete(directory);
   }
 
   static void delete(Path path) throws IOException {

@@ -94,6 +94,7 @@ public interface ReplicaLog extends AutoCloseable {
    *
    * @param previousCrc the CRC of the record before the offset; 0 if the offset is 0
    * @param previousEpoch the epoch of the record before the offset; 0 if the offset is 0
+   * @throws LogFullException if the disk has no space to record the reset
    */
   void reset(long startOffset, int previousCrc, long previousEpoch);
 
