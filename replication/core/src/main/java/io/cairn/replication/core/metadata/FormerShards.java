@@ -35,6 +35,11 @@ public record FormerShards(int numbers, List<MergedShard> merged) {
     return merged.stream().anyMatch(each -> each.into() == shard && each.sinceEpoch() > sinceEpoch);
   }
 
+  /** True if there may have been more merges than {@link #merged} shows. */
+  public boolean mayHaveForgotten() {
+    return merged.size() >= REMEMBERED;
+  }
+
   FormerShards with(MergedShard shard, int newNumbers) {
     List<MergedShard> more = new ArrayList<>(merged);
     more.add(shard);

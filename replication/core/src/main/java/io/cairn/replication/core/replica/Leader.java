@@ -50,7 +50,7 @@ final class Leader {
     isr = new InSyncReplicas(context, followers, agreed, epochStartOffset, metadata.patience());
     waiting = new WaitingRequests(status);
     reads = new LeaderReads(context, isr, followers, waiting);
-    MergedKeys mergedKeys = new MergedKeys(context, metadata, metadata.keysOf(agreed));
+    MergedKeys mergedKeys = new MergedKeys(context, metadata, agreed);
     incomingOffer = new IncomingOffer(context, mergedKeys);
     writes =
         new LeaderWrites(context, metadata, agreed, followers, waiting, incomingOffer, mergedKeys);

@@ -356,7 +356,8 @@ final class LeaderWrites {
     }
     if (identified
         && (proposal.seenOffset() < log.retryWindow.startOffset()
-            || proposal.seenOffset() > log.retryWindow.endOffset())) {
+            || proposal.seenOffset() > log.retryWindow.endOffset()
+            || mergedKeys.lackedAnyOf(proposal, proposal.seenOffset()))) {
       return WriteResult.Refusal.SEEN_OFFSET_TOO_OLD;
     }
     if (proposal.consistency() == Consistency.STRONG && status.lacksInSync()) {

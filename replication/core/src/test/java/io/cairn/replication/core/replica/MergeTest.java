@@ -3,6 +3,7 @@ package io.cairn.replication.core.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -14,6 +15,7 @@ import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
@@ -26,8 +28,13 @@ class MergeTest {
   private static final ProcessId ONE = TestMetadata.process(1);
   private static final ProcessId TWO = TestMetadata.process(2);
   private static final long TICK_NANOS = 50_000_000;
+  private static final WriteResult UNKNOWN =
+      new WriteResult.Unknown(WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW);
+  private static final WriteResult TOO_OLD =
+      new WriteResult.Refused(WriteResult.Refusal.SEEN_OFFSET_TOO_OLD);
 
   private final List<Effect> effects = new ArrayList<>();
+  private final List<LogRecord> log = new ArrayList<>();
   private Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
   private ClusterMetadata metadata = TestMetadata.of(1, 1, 1, List.of(ONE, TWO), List.of(ONE));
   private long nowNanos;
@@ -36,6 +43,11 @@ class MergeTest {
   private void step(Input input) {
     effects.clear();
     replica.step(input, effects::add);
+    for (Effect effect : effects) {
+      if (effect instanceof Effect.Append append) {
+        log.add(append.record());
+      }
+    }
   }
 
   private void apply(MetadataChange change) {
@@ -60,9 +72,22 @@ class MergeTest {
 
   private void divide() {
     apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 1));
-    apply(new SplitChange.PlanSplit(0, Key.of("m".getBytes(UTF_8))));
-    ShardMetadata shard = shard(0);
-    apply(new SplitChange.Split(0, 1, shard.epoch(), shard.version(), shard.epoch(), 0, 0));
+    split(0, "m");
+  }
+
+  /** Returns the number of the new shard. */
+  private int split(int number, String at) {
+    apply(new SplitChange.PlanSplit(number, Key.of(at.getBytes(UTF_8))));
+    ShardMetadata shard = shard(number);
+    long end = replica.status().logEndOffset();
+    apply(new SplitChange.Split(number, 1, shard.epoch(), shard.version(), shard.epoch(), end, 0));
+    return metadata.nextNumber() - 1;
+  }
+
+  private void merge(int number, int into) {
+    apply(new MergeChange.PlanMerge(number, MergePlan.of(shard(number), shard(into), 1_000)));
+    ShardMetadata shard = shard(number);
+    apply(new MergeChange.Merge(number, 1, shard.epoch(), shard.version(), 1, 2));
   }
 
   private MetadataChange proposalAfterTicks() {
@@ -132,6 +157,10 @@ class MergeTest {
 
   /** Returns the result of a write; nothing if it waits. */
   private List<WriteResult> put(String key, long sequence, boolean firstAttempt) {
+    return put(key, sequence, firstAttempt, 0);
+  }
+
+  private List<WriteResult> put(String key, long sequence, boolean firstAttempt, long seen) {
     long client = 7;
     byte[] operation =
         Operation.put(
@@ -140,7 +169,7 @@ class MergeTest {
         new Input.Propose(
             List.of(
                 new Proposal(
-                    operation, Consistency.EVENTUAL, client, sequence, 0, firstAttempt, "w")),
+                    operation, Consistency.EVENTUAL, client, sequence, seen, firstAttempt, "w")),
             0,
             nowNanos));
     return results();
@@ -156,9 +185,7 @@ class MergeTest {
   private void mergeBack() {
     divide();
     agree();
-    apply(new MergeChange.PlanMerge(1, MergePlan.of(shard(1), shard(0), 1_000)));
-    ShardMetadata shard = shard(1);
-    apply(new MergeChange.Merge(1, 1, shard.epoch(), shard.version(), 1, 2));
+    merge(1, 0);
     agree();
   }
 
@@ -166,22 +193,73 @@ class MergeTest {
   @Test
   void aWriteThatIsSentAgainMayHaveGoneToTheOtherShard() {
     mergeBack();
-    assertThat(put("x", 1, false))
-        .containsExactly(new WriteResult.Unknown(WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW));
-    assertThat(put("x", 2, true)).isEmpty();
+    assertThat(put("x", 1, false)).containsExactly(UNKNOWN);
+    assertThat(put("x", 2, false, replica.status().highWatermark())).isEmpty();
     assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
     assertThat(put("a", 3, false)).isEmpty();
     assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
   }
 
+  /** It may have been held up for so long that its retry was applied in the other shard. */
   @Test
-  void soItMayAfterAFurtherDivision() {
+  void aFirstAttemptFromBeforeTheMergeNeedsANewerOffset() {
     mergeBack();
+    assertThat(put("x", 1, true)).containsExactly(TOO_OLD);
+    assertThat(put("x", 1, true, replica.status().highWatermark())).isEmpty();
+    assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
+    assertThat(put("a", 2, true)).isEmpty();
+    assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
+  }
+
+  @Test
+  void soItMayAfterAFurtherSplit() {
+    mergeBack();
+    becomeTheNewShard();
+    assertThat(put("x", 1, false)).containsExactly(UNKNOWN);
+    assertThat(put("x", 1, true)).containsExactly(TOO_OLD);
+  }
+
+  /** Splits shard 0 again. The replica is then that of the new shard, with the same log. */
+  private void becomeTheNewShard() {
     divide();
-    replica = new Replica(ONE, 2, ReplicaOptions.defaults(), Start.empty());
+    long end = replica.status().logEndOffset();
+    LogRecord last = log.get(log.size() - 1);
+    List<EpochStart> history = List.of(new EpochStart(last.epoch(), 0));
+    Start start = new Start(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE);
+    replica = new Replica(ONE, metadata.nextNumber() - 1, ReplicaOptions.defaults(), start);
+    List.copyOf(log).forEach(record -> step(new Input.Recovered(record)));
     agree();
-    assertThat(put("x", 1, false))
-        .containsExactly(new WriteResult.Unknown(WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW));
+  }
+
+  @Test
+  void aMergeThatTheMetadataHasForgottenStillCounts() {
+    mergeBack();
+    forgetTheMerges();
+    assertThat(put("x", 1, false)).containsExactly(UNKNOWN);
+    assertThat(put("x", 1, true)).containsExactly(TOO_OLD);
+    assertThat(put("x", 2, false, replica.status().highWatermark())).isEmpty();
+
+    becomeTheNewShard();
+    assertThat(put("x", 1, false)).containsExactly(UNKNOWN);
+  }
+
+  /** Splits off the keys from "y" on, and lets them be split and merged many times. */
+  private void forgetTheMerges() {
+    int busy = split(0, "y");
+    while (metadata.former().mergedOrNull(1) != null) {
+      merge(split(busy, "z"), busy);
+    }
+    agree();
+  }
+
+  /** Otherwise nobody could write these keys until the log has grown as far as it once was. */
+  @Test
+  void aLogThatHasLostTheMergeTakesWrites() {
+    mergeBack();
+    replica = new Replica(ONE, split(0, "m"), ReplicaOptions.defaults(), Start.empty());
+    agree();
+    assertThat(put("x", 1, true)).isEmpty();
+    assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);
   }
 
   @Test
