@@ -192,16 +192,6 @@ final class ShardMap {
     return heir;
   }
 
-  /** Returns the first key of a shard. The shard must be in this map. */
-  byte[] startOf(int shard) {
-    for (int i = 0; i < byKey.size(); i++) {
-      if (byKey.get(i).number == shard) {
-        return ranges.start(i);
-      }
-    }
-    throw new IllegalArgumentException("the map has no shard " + shard);
-  }
-
   /** Returns the shard from which this one was divided, or {@link Route#NONE}. */
   int dividedFrom(int shard) {
     Shard known = shardOrNull(shard);

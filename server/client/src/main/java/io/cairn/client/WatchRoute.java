@@ -17,7 +17,7 @@ final class WatchRoute {
   private final ClientState client;
   private final WatchOptions options;
 
-  /** The nodes that failed recently. Cleared when a stream starts or a retry pause begins. */
+  /** The nodes that failed recently. Cleared when all keys are served, or a pause begins. */
   private final Set<Node> avoided = new HashSet<>();
 
   /** By shard, the nodes that cannot continue the watch, although others may. */
@@ -34,9 +34,8 @@ final class WatchRoute {
     retryNanos = client.timer().nanoTime();
   }
 
-  /** Returns the best node for the shard {@code place}; null if all candidates have failed. */
-  @Nullable Node nodeOrNull(ShardMap map, int place) {
-    int shard = map.heirOf(place);
+  /** Returns the best node for the shard; null if all candidates have failed. */
+  @Nullable Node nodeOrNull(ShardMap map, int shard) {
     Node preferred = client.nodes().preferred();
     List<Node> candidates = new ArrayList<>();
     ConsistencyLevel level = options.levelOrNull();
@@ -47,7 +46,7 @@ final class WatchRoute {
     }
     candidates.add(map.replica(shard, preferred, 0));
     candidates.addAll(map.replicas(shard));
-    Set<Node> excluded = unable.getOrDefault(place, Set.of());
+    Set<Node> excluded = unable.getOrDefault(shard, Set.of());
     for (Node node : candidates) {
       if (!avoided.contains(node) && !excluded.contains(node)) {
         return node;
@@ -63,23 +62,25 @@ final class WatchRoute {
    */
   void onBegun(Set<Integer> shards, boolean isLast) {
     shards.forEach(unable::remove);
-    avoided.clear();
-    pauses = 0;
     if (isLast) {
+      avoided.clear();
+      pauses = 0;
       lastFailure = null;
     }
   }
 
-  /** Notes that a stream has ended. Returns false if no other node can help. */
-  boolean onEnd(Node node, Set<Integer> shards, FailureStatus failure) {
+  /**
+   * Notes that a stream has ended. Returns false if no other node can help.
+   *
+   * @param concerned the one of its shards that the failure names, if any
+   */
+  boolean onEnd(
+      Node node, Set<Integer> shards, @Nullable Integer concerned, FailureStatus failure) {
     onFailure(failure, 0);
     switch (failure.failure()) {
       case FEED_TRIMMED, UNIMPLEMENTED -> {
-        String named = failure.metadata().get("shard");
-        for (int shard : shards) {
-          if (named == null || named.equals(Integer.toString(shard))) {
-            unable.computeIfAbsent(shard, unused -> new HashSet<>()).add(node);
-          }
+        for (int shard : concerned == null ? shards : Set.of(concerned)) {
+          unable.computeIfAbsent(shard, unused -> new HashSet<>()).add(node);
         }
       }
       default -> {
@@ -129,7 +130,7 @@ final class WatchRoute {
         client.timer().nanoTime() - lostSinceNanos >= client.options().deadline().toNanos();
     if (failure != null
         && !excluded.isEmpty()
-        && (excluded.containsAll(map.replicas(map.heirOf(shard))) || waitedLong)) {
+        && (excluded.containsAll(map.replicas(shard)) || waitedLong)) {
       return failure.failure().isRetryable()
           ? FailureStatus.ofRead(
               Failure.FEED_TRIMMED, "No node that can be reached has the changes after the cursor.")

@@ -2,11 +2,12 @@ package io.cairn.client;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.FeedCursors;
+import io.cairn.replication.core.position.Cursor;
+import io.cairn.replication.core.position.WatchPlan;
 import io.cairn.v1.ChangeFeedGrpc;
-import io.cairn.v1.FeedCursor;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.CallOptions;
@@ -15,15 +16,11 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,9 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The streams of one watch. Usually there is one stream; with several leaders, each sends the
- * changes of its shards. If a stream breaks, another node continues where it was. The watch knows
- * its place in each shard, after the last message that its reader has taken. So nothing is lost or
- * repeated.
+ * changes of its shards. {@link WatchPlan} has the rules; this class has the calls. If a stream
+ * breaks, another node continues after the last message that the reader has taken.
  *
  * <p>No method blocks. The reader polls after {@code onNews} has run. Thread-safe.
  */
@@ -44,6 +40,14 @@ final class WatchStreams implements AutoCloseable {
   private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long SILENCE_NANOS = 3 * HEARTBEAT_NANOS;
+
+  private static final FailureStatus LACKS_KEYS =
+      FailureStatus.ofRead(
+          Failure.INVALID_CURSOR,
+          "The cursor lacks a part of the keys: give the keys that it was made for.");
+
+  private static final FailureStatus OTHER_SHARDS =
+      FailureStatus.ofRead(Failure.NOT_SERVING, "The nodes do not agree yet about the shards.");
 
   /** A message from a stream, or the end of a stream. */
   private sealed interface Event {
@@ -60,22 +64,19 @@ final class WatchStreams implements AutoCloseable {
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
 
   // Guarded by this
-  private final WatchPlaces places = new WatchPlaces();
+  private WatchPlan<Node> plan;
+  private ByteString clusterId = ByteString.EMPTY;
   private final WatchRoute route;
+
+  /** The calls of the plan's streams. */
   private final List<Stream> open = new ArrayList<>();
 
-  /** Messages that came before all streams had begun. */
-  private final Deque<Message> early = new ArrayDeque<>();
+  /** The events of streams that have begun, while other streams have not. */
+  private final Deque<Event> early = new ArrayDeque<>();
 
-  /** The shards that are in the watch's cursor but have no open stream. */
-  private final TreeSet<Integer> missing = new TreeSet<>();
+  /** True if the map was fetched since a stream last ended. */
+  private boolean hasLearned;
 
-  /**
-   * The key ranges that still need their first stream: none has begun, and none is being opened.
-   */
-  private final List<KeyRange> fresh = new ArrayList<>();
-
-  private boolean planned;
   private boolean learning;
   private boolean closed;
   private @Nullable CairnException failed;
@@ -88,18 +89,13 @@ final class WatchStreams implements AutoCloseable {
     this.options = options;
     this.onNews = onNews;
     route = new WatchRoute(client, options);
+    plan = WatchPlan.begin(FeedCursors.watched(options.request()));
   }
 
   /** The stream from one node. */
   private final class Stream extends ClientCall.Listener<WatchResponse> {
+    private final WatchPlan.Stream<Node> planned;
     private final Node node;
-
-    /** The key ranges of a new stream; empty if the stream resumes from a cursor. */
-    private final List<KeyRange> ranges;
-
-    /** The shards that the stream's newest message names. */
-    private Set<Integer> shards;
-
     private final ClientCall<WatchRequest, WatchResponse> call;
 
     /**
@@ -109,22 +105,31 @@ final class WatchStreams implements AutoCloseable {
     private final AtomicInteger unread = new AtomicInteger();
 
     private volatile long heardNanos = client.timer().nanoTime();
-    private boolean begun;
 
-    Stream(Node node, List<KeyRange> ranges, Set<Integer> shards) {
-      this.node = node;
-      this.ranges = ranges;
-      this.shards = shards;
+    Stream(WatchPlan.Stream<Node> planned) {
+      this.planned = planned;
+      node = planned.node();
       call =
           node.newCall(
               ChangeFeedGrpc.getWatchMethod(),
               CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()));
     }
 
-    void start(WatchRequest request) {
+    void start() {
+      WatchRequest.Builder request =
+          options.request().toBuilder().addAllShards(planned.namedShards());
+      Cursor from = planned.fromOrNull();
+      if (from != null) {
+        request.setCursor(FeedCursors.write(clusterId, from));
+      } else if (options.copies()) {
+        request.setSnapshot(true);
+      } else {
+        request.setNow(true);
+      }
+      node.reconnect();
       call.start(this, new Metadata());
       call.request(MESSAGES_AHEAD);
-      call.sendMessage(request);
+      call.sendMessage(request.build());
       call.halfClose();
     }
 
@@ -139,12 +144,6 @@ final class WatchStreams implements AutoCloseable {
     public void onClose(Status status, Metadata trailers) {
       events.add(new End(this, Failures.read(status, trailers, node.name())));
       onNews.run();
-    }
-
-    /** True if this shard and one of the stream's shards have been merged into the same shard. */
-    boolean sharesKeys(ShardMap map, int shard) {
-      int heir = map.heirOf(shard);
-      return shards.stream().anyMatch(each -> map.heirOf(each) == heir);
     }
 
     void onTaken() {
@@ -169,7 +168,13 @@ final class WatchStreams implements AutoCloseable {
     byte[] cursor = options.cursorOrNull();
     if (cursor != null) {
       synchronized (this) {
-        places.take(cursorOf(ByteString.copyFrom(cursor)));
+        Cursor saved = read(ByteString.copyFrom(cursor));
+        WatchPlan<Node> resumed =
+            WatchPlan.resumeOrNull(FeedCursors.watched(options.request()), saved);
+        if (resumed == null) {
+          throw fail(LACKS_KEYS);
+        }
+        plan = resumed;
       }
     }
     watchForSilence();
@@ -183,22 +188,16 @@ final class WatchStreams implements AutoCloseable {
    */
   synchronized boolean hasBegun() {
     requireNotFailed();
-    for (Event event = events.poll(); event != null; event = events.poll()) {
-      if (event instanceof Message message && message.stream.begun) {
-        early.add(message);
+    while (!plan.hasBegun() && !events.isEmpty()) {
+      Event event = events.remove();
+      if (event.stream().planned.hasBegun()) {
+        early.add(event);
       } else {
         handle(event);
       }
     }
     maybeOpen();
-    return allHaveBegun();
-  }
-
-  private boolean allHaveBegun() {
-    return planned
-        && fresh.isEmpty()
-        && missing.isEmpty()
-        && open.stream().allMatch(stream -> stream.begun);
+    return plan.hasBegun();
   }
 
   /**
@@ -224,7 +223,7 @@ final class WatchStreams implements AutoCloseable {
 
   /** Returns the cursor just after the last change that was polled. */
   synchronized byte[] cursor() {
-    return places.cursor().toByteArray();
+    return FeedCursors.write(clusterId, plan.cursor()).toByteArray();
   }
 
   /**
@@ -287,15 +286,26 @@ final class WatchStreams implements AutoCloseable {
       onEnd(stream, client.cluster().foreign());
       return null;
     }
-    FeedCursor cursor = cursorOf(response.getCursor());
-    boolean first = !stream.begun;
-    if (first) {
-      stream.begun = true;
-      route.onBegun(stream.shards, allHaveBegun());
+    boolean first = !stream.planned.hasBegun();
+    Cursor cursor = read(response.getCursor());
+    switch (plan.onMessage(stream.planned, cursor, map())) {
+      case TAKEN -> {}
+      case OTHER_SHARDS -> {
+        onEnd(stream, OTHER_SHARDS);
+        return null;
+      }
+      case INVALID_CURSOR -> throw fail(LACKS_KEYS);
+      case LOST ->
+          throw fail(
+              FailureStatus.ofRead(
+                  Failure.FEED_TRIMMED,
+                  "The watch has lost its place in a merge of shards: begin again with a snapshot."));
     }
-    places.remove(stream.shards);
-    stream.shards = places.take(cursor);
+    if (first) {
+      route.onBegun(map().heirsOf(stream.planned.shards()), plan.isServed());
+    }
     stream.onTaken();
+    map().onSeen(response, cursor);
     List<Change> changes = new ArrayList<>(response.getChangesCount());
     for (io.cairn.v1.Change change : response.getChangesList()) {
       Change.Type type = Change.Type.ofOrNull(change.getType());
@@ -303,75 +313,88 @@ final class WatchStreams implements AutoCloseable {
         changes.add(new Change(type, change));
       }
     }
-    return first && changes.isEmpty()
-        ? null
-        : new ChangeBatch(List.copyOf(changes), cursor(response), places.isCopying());
-  }
-
-  private FeedCursor cursorOf(ByteString bytes) {
-    try {
-      return FeedCursor.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException damaged) {
-      throw fail(invalidCursor("These bytes are not a cursor."));
+    if (first && changes.isEmpty()) {
+      return null;
     }
+    return open.size() == 1 && !plan.lacksStreams()
+        ? new ChangeBatch(
+            List.copyOf(changes), response.getCursor().toByteArray(), response.getCopying())
+        : new ChangeBatch(List.copyOf(changes), cursor(), plan.cursor().isCopying());
   }
 
-  private static FailureStatus invalidCursor(String message) {
-    return FailureStatus.ofRead(Failure.INVALID_CURSOR, message);
-  }
-
-  private byte[] cursor(WatchResponse response) {
-    return open.size() == 1 && missing.isEmpty() && fresh.isEmpty()
-        ? response.getCursor().toByteArray()
-        : cursor();
+  private Cursor read(ByteString cursor) {
+    FeedCursors.Saved saved = FeedCursors.readOrNull(cursor);
+    if (saved == null) {
+      throw fail(FailureStatus.ofRead(Failure.INVALID_CURSOR, FeedCursors.UNREADABLE));
+    }
+    clusterId = saved.clusterId();
+    return saved.cursor();
   }
 
   private void onEnd(Stream stream, FailureStatus failure) {
-    open.remove(stream);
-    stream.call.cancel("The watch continues at another node.", null); // the call may still be open
-    early.removeIf(message -> message.stream == stream); // they will come again
-    if (stream.begun || stream.ranges.isEmpty()) {
-      missing.addAll(stream.shards);
+    WatchShards map = map();
+    if (failure.failure() == Failure.INVALID_CURSOR && plan.onInvalidCursor(stream.planned, map)) {
+      route.onBegun(Set.of(), plan.isServed());
     } else {
-      fresh.addAll(stream.ranges);
+      Set<Integer> shards = map.heirsOf(stream.planned.shards());
+      FailureStatus cause = stream.planned.namedShards().isEmpty() ? failure : ofNamed(failure);
+      if (!route.onEnd(stream.node, shards, map.namedOrNull(failure, shards), cause)) {
+        throw fail(failure);
+      }
+      plan.onEnd(stream.planned);
     }
-    if (!route.onEnd(stream.node, stream.shards, failure)) {
-      throw fail(failure);
-    }
+    followPlan();
+    hasLearned = false;
     client.cluster().refresh();
+  }
+
+  /** A node finds no watched key in the named shards if it or the client has a stale map. */
+  private static FailureStatus ofNamed(FailureStatus failure) {
+    boolean findsNoKeys =
+        failure.failure() == Failure.INVALID_RANGE && failure.message().startsWith("No shard");
+    return findsNoKeys ? OTHER_SHARDS : failure;
   }
 
   // Nodes
 
+  private WatchShards map() {
+    return new WatchShards(Objects.requireNonNull(client.cluster().mapOrNull()));
+  }
+
   private void maybeOpen() {
-    if (closed || learning || (planned && missing.isEmpty() && fresh.isEmpty())) {
+    if (closed || learning || !plan.lacksStreams()) {
       return;
     }
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile());
     }
     ShardMap map = client.cluster().mapOrNull();
-    if (map == null) {
+    if (map == null || (!hasLearned && map.keyChanges() < plan.cursor().keyChanges())) {
       learn();
-    } else if (!planned && places.areNewerThan(map)) {
-      onOldMap();
     } else if (!route.isPaused()) {
-      plan(map);
-      open(map);
+      Set<Integer> withoutNode =
+          plan.assign(new WatchShards(map), shard -> route.nodeOrNull(map, shard));
+      followPlan();
+      if (!withoutNode.isEmpty()) {
+        onNoNode(map, withoutNode);
+      }
     }
   }
 
-  /**
-   * Fetches a newer shard map. While the map lacks a shard of the cursor, the client cannot know
-   * which places of the cursor it needs.
-   */
-  private void onOldMap() {
-    route.onFailure(
-        FailureStatus.ofRead(
-            Failure.NOT_SERVING,
-            "No node that was asked knows all shards of the cursor. Does it belong to this cluster?"),
-        0);
-    learn();
+  /** Cancels the calls of streams that the plan has dropped, and starts those that it has added. */
+  private void followPlan() {
+    List<WatchPlan.Stream<Node>> added = new ArrayList<>(plan.streams());
+    for (Stream stream : List.copyOf(open)) {
+      if (!added.remove(stream.planned)) {
+        open.remove(stream);
+        stream.call.cancel("The watch continues in another stream.", null);
+      }
+    }
+    for (WatchPlan.Stream<Node> planned : added) {
+      Stream stream = new Stream(planned);
+      open.add(stream);
+      stream.start();
+    }
   }
 
   private void learn() {
@@ -384,6 +407,7 @@ final class WatchStreams implements AutoCloseable {
   private void onLearned(@Nullable FailureStatus failure) {
     synchronized (this) {
       learning = false;
+      hasLearned = true;
       if (failure != null) {
         route.onFailure(failure, client.options().deadline().toNanos());
       }
@@ -391,96 +415,13 @@ final class WatchStreams implements AutoCloseable {
     onNews.run();
   }
 
-  private void plan(ShardMap map) {
-    if (planned) {
-      return;
-    }
-    planned = true;
-    if (options.cursorOrNull() == null) {
-      fresh.addAll(options.ranges());
-      return;
-    }
-    Set<Integer> needed = places.narrowOrNull(map, options.ranges());
-    if (needed == null) {
-      throw fail(
-          invalidCursor(
-              "The cursor lacks a part of the keys: give the keys that it was made for."));
-    }
-    missing.addAll(needed);
-  }
-
-  private void open(ShardMap map) {
-    Map<Node, Set<Integer>> continued = new LinkedHashMap<>();
-    for (int shard : missing) {
-      if (open.stream().anyMatch(stream -> stream.sharesKeys(map, shard))) {
-        return; // that stream ends where the two were merged, and then both continue together
+  /** Tries all nodes again after a pause, or fails the watch if no node can continue a shard. */
+  private void onNoNode(ShardMap map, Set<Integer> shards) {
+    for (int shard : shards) {
+      FailureStatus failure = route.finalFailureOrNull(map, shard);
+      if (failure != null) {
+        throw fail(failure);
       }
-      Node node = route.nodeOrNull(map, shard);
-      if (node == null) {
-        onNoNode(map, shard);
-        return;
-      }
-      continued.computeIfAbsent(node, unused -> new TreeSet<>()).add(shard);
-    }
-    Map<Node, List<KeyRange>> begun = new LinkedHashMap<>();
-    Map<Node, Set<Integer>> shards = new HashMap<>();
-    for (KeyRange range : fresh) {
-      byte[] start = range.start();
-      Node last = null;
-      for (int shard : map.shardsOf(range)) { // in the order of their keys
-        Node node = route.nodeOrNull(map, shard);
-        if (node == null) {
-          onNoNode(map, shard);
-          return;
-        }
-        if (last != null && !last.equals(node)) {
-          byte[] end = map.startOf(shard);
-          begun.computeIfAbsent(last, n -> new ArrayList<>()).add(KeyRange.between(start, end));
-          start = end;
-        }
-        shards.computeIfAbsent(node, unused -> new TreeSet<>()).add(shard);
-        last = node;
-      }
-      if (last != null) {
-        boolean isWhole = Arrays.equals(start, range.start());
-        begun
-            .computeIfAbsent(last, n -> new ArrayList<>())
-            .add(isWhole ? range : KeyRange.between(start, range.end()));
-      }
-    }
-    missing.clear();
-    fresh.clear();
-    continued.forEach(
-        (node, its) ->
-            open(
-                new Stream(node, List.of(), its),
-                options.request().toBuilder().addAllShards(its).setCursor(places.cursor(its))));
-    begun.forEach(
-        (node, ranges) ->
-            open(
-                new Stream(node, ranges, shards.getOrDefault(node, Set.of())),
-                beginning(ranges.stream().map(KeyRange::toWire).toList())));
-  }
-
-  private void open(Stream stream, WatchRequest.Builder request) {
-    stream.node.reconnect();
-    open.add(stream);
-    stream.start(request.build());
-  }
-
-  private WatchRequest.Builder beginning(List<io.cairn.v1.KeyRange> ranges) {
-    WatchRequest.Builder request = options.request().toBuilder().clearRanges().addAllRanges(ranges);
-    return options.copies() ? request.setSnapshot(true) : request.setNow(true);
-  }
-
-  /**
-   * Tries all nodes again after a pause, or fails the watch if no node can continue it in this
-   * shard.
-   */
-  private void onNoNode(ShardMap map, int shard) {
-    FailureStatus failure = route.finalFailureOrNull(map, shard);
-    if (failure != null) {
-      throw fail(failure);
     }
     client.timer().schedule(onNews, route.pause());
   }

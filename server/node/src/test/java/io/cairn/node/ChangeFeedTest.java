@@ -22,7 +22,9 @@ import io.cairn.v1.WatchResponse;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,9 +35,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Change feeds of a real node, mostly through the Java client. */
 @Timeout(120)
@@ -147,6 +152,44 @@ class ChangeFeedTest {
         Changes changes = client.watch(WatchOptions.all().from(cursor))) {
       client.put(bytes("c"), bytes("3"));
       assertThat(read(changes, 2)).containsExactly("PUT b=2", "PUT c=3");
+    }
+  }
+
+  /** A node on a backup gives out the same epochs and offsets again, for other changes. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 10, 15})
+  void aCursorFromAfterABackupDivergesOnThatBackup(int otherWrites) throws IOException {
+    Path original = directory.resolve("original");
+    Path backup = directory.resolve("backup");
+    TestNodes.start(original).close();
+    try (Stream<Path> files = Files.walk(original)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, backup.resolve(original.relativize(file)));
+      }
+    }
+    byte[] cursor = {};
+    try (CairnNode node = TestNodes.start(original);
+        CairnClient client = client(node);
+        Changes changes = client.watch(WatchOptions.all())) {
+      for (int i = 0; i < 10; i++) {
+        client.put(bytes("lost" + i), bytes("1"));
+      }
+      for (int read = 0; read < 10; ) {
+        ChangeBatch batch = changes.next();
+        read += batch.changes().size();
+        cursor = batch.cursor();
+      }
+    }
+    WatchOptions from = WatchOptions.all().from(cursor);
+    try (CairnNode node = TestNodes.start(backup);
+        CairnClient client = client(node)) {
+      for (int i = 0; i < otherWrites; i++) {
+        client.put(bytes("other" + i), bytes("1"));
+      }
+      assertThatThrownBy(() -> client.watch(from))
+          .isInstanceOfSatisfying(
+              CairnException.class,
+              thrown -> assertThat(thrown.reason()).isEqualTo(Failure.FEED_DIVERGED));
     }
   }
 
@@ -266,7 +309,8 @@ class ChangeFeedTest {
   void whatANodeCannotDoIsRefused() {
     Map<String, String> few = Map.of("feed.max-subscriptions", "1", "feed.max-ranges", "2");
     try (CairnNode node = TestNodes.start(directory, few);
-        CairnClient client =
+        CairnClient client = client(node);
+        CairnClient impatient =
             CairnClient.builder()
                 .endpoints("127.0.0.1:" + node.ports().client())
                 .deadline(Duration.ofMillis(300))
@@ -274,8 +318,11 @@ class ChangeFeedTest {
       byte[] cursor;
       try (Changes first = client.watch(WatchOptions.all())) {
         cursor = first.next().cursor();
-        assertThatThrownBy(() -> client.watch(WatchOptions.all()))
-            .hasMessageContaining("feed.max-subscriptions");
+        await() // its first attempts may run out of time before the node answers
+            .untilAsserted(
+                () ->
+                    assertThatThrownBy(() -> impatient.watch(WatchOptions.all()))
+                        .hasMessageContaining("feed.max-subscriptions"));
       }
       assertThatThrownBy(() -> client.watch(WatchOptions.key("a", "c", "e")))
           .isInstanceOf(InvalidRequestException.class)

@@ -1,10 +1,10 @@
 package io.cairn.replication.simulator;
 
-import io.cairn.replication.core.feed.FeedPosition;
-import io.cairn.replication.core.feed.FeedPosition.Obstacle;
 import io.cairn.replication.core.feed.FeedSource;
+import io.cairn.replication.core.feed.Obstacle;
 import io.cairn.replication.core.feed.ParkedFeeds;
 import io.cairn.replication.core.feed.ShardFeed;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.simulator.SimulatedStore.Versioned;
 import java.util.ArrayList;
@@ -29,8 +29,7 @@ final class FeedHost {
    * @param version of the metadata that the node knows
    * @param obstacle why the feed has ended; null if it has not
    */
-  record Message(
-      List<Item> changes, FeedPosition place, long version, @Nullable Obstacle obstacle) {}
+  record Message(List<Item> changes, Place place, long version, @Nullable Obstacle obstacle) {}
 
   /** One change of the subscriber's copy. */
   interface Item {
@@ -229,13 +228,13 @@ final class FeedHost {
     }
 
     private void wakeIfBehind() {
-      if (source.highWatermark() > feed.position().offset()) {
+      if (source.highWatermark() > feed.place().bound().offset()) {
         FeedHost.this.wake();
       }
     }
 
     private void send(@Nullable Obstacle obstacle) {
-      FeedPosition place = process.parts().feedPlace(parked.position(feed), source);
+      Place place = process.parts().feedPlace(parked.place(feed), source);
       Message message =
           new Message(List.copyOf(changes), place, process.agent().known().version(), obstacle);
       changes = new ArrayList<>();

@@ -1,12 +1,12 @@
 package io.cairn.replication.simulator;
 
 import io.cairn.replication.core.commit.CommitNode;
-import io.cairn.replication.core.feed.FeedPosition;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.replica.FolderCheck;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
@@ -67,14 +67,14 @@ public class Parts {
   /**
    * Returns the position from which a node resumes a feed, given the subscriber's saved position.
    */
-  FeedPosition feedStart(FeedPosition saved, FeedSource source) {
+  Place feedStart(Place saved, FeedSource source) {
     return saved;
   }
 
   /**
    * Returns the feed position that a node reports in a message, given the true position after it.
    */
-  FeedPosition feedPlace(FeedPosition position, FeedSource source) {
+  Place feedPlace(Place position, FeedSource source) {
     return position;
   }
 

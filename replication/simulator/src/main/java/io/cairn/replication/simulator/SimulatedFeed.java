@@ -2,9 +2,12 @@ package io.cairn.replication.simulator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.cairn.replication.core.feed.FeedPosition;
-import io.cairn.replication.core.feed.FeedPosition.Obstacle;
+import io.cairn.replication.core.feed.Lineage;
+import io.cairn.replication.core.feed.Obstacle;
 import io.cairn.replication.core.feed.ShardFeed;
+import io.cairn.replication.core.log.EpochHistory;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -27,17 +30,21 @@ final class SimulatedFeed {
 
   /** The subscriber's data on disk, with which it continues after a crash. */
   private record Saved(
-      FeedPosition place, long version, NavigableMap<String, Versioned> copy, long lastChange) {}
+      Place place, long version, NavigableMap<String, Versioned> copy, long lastChange) {}
 
   /** The position of a subscriber that has nothing yet and must copy the store first. */
-  private static final FeedPosition NOWHERE = new FeedPosition(0, 0, Key.EMPTY);
+  private static final Place NOWHERE = at(0, 0, Key.EMPTY);
+
+  static Place at(long epoch, long offset, @Nullable Key copyFrom) {
+    return new Place(Place.UNNAMED, new Bound(Simulation.SHARD, epoch, offset), 0, copyFrom, false);
+  }
 
   private final Simulation simulation;
   private final Chance chance;
   private final int number;
   private final KeySelection keys;
   private NavigableMap<String, Versioned> copy = FeedHost.noEntries();
-  private FeedPosition place = NOWHERE;
+  private Place place = NOWHERE;
 
   /**
    * The metadata version that came with the feed's position. A node needs at least this version to
@@ -113,18 +120,19 @@ final class SimulatedFeed {
               && process.agent().known().version() >= version) {
             FeedHost found = process.replica().feeds();
             host = found;
-            FeedPosition from =
+            long now = found.source().highWatermark();
+            Place from =
                 place.equals(NOWHERE)
-                    ? ShardFeed.copy(found.source())
+                    ? at(
+                        EpochHistory.epochBefore(found.source().epochHistory(), now),
+                        now,
+                        Key.EMPTY)
                     : process.parts().feedStart(place, found.source());
             simulation.log(() -> this + " continues at n" + nodeId + " from " + from);
-            KeySelection here =
-                process
-                    .agent()
-                    .known()
-                    .keysAt(Simulation.SHARD, from.epoch(), from.offset(), from.isBehindDivision())
-                    .and(keys);
-            found.subscribe(this, mine, new ShardFeed(keys, here, from));
+            KeySelection.Range here =
+                new Lineage(process.agent().known())
+                    .keysAt(Simulation.SHARD, from.bound().epoch(), from.isBehindSplit());
+            found.subscribe(this, mine, new ShardFeed(keys, from.withKeys(here)));
           }
         });
   }
@@ -177,15 +185,15 @@ final class SimulatedFeed {
    */
   private void onEnd(Obstacle obstacle) {
     simulation.log(() -> this + " ends: " + obstacle);
-    if (obstacle == Obstacle.DIVIDED) {
-      place = place.behindDivision();
+    if (obstacle == Obstacle.SPLIT) {
+      place = new Place(place.keys(), place.bound(), place.crc(), place.copyFrom(), true);
     } else if (obstacle == Obstacle.MERGED) {
       // The merged shard was empty. So the feed misses nothing, and continues after the merge.
-      LogRecord first = simulation.truth.committed().at(place.offset());
-      place = new FeedPosition(first.epoch(), first.endOffset(), place.copyFrom());
+      LogRecord first = simulation.truth.committed().at(place.bound().offset());
+      place = at(first.epoch(), first.endOffset(), place.copyFrom());
     } else if (obstacle == Obstacle.DIVERGED) {
       Failure.require(
-          simulation.counts.forced > 0, "a feed diverged without a reason", place.offset());
+          simulation.counts.forced > 0, "a feed diverged without a reason", place.bound().offset());
       beginAgain();
     } else if (chance.perMille(300)) {
       simulation.counts.feedsTrimmed++;
@@ -205,19 +213,21 @@ final class SimulatedFeed {
   /** Fails if the copy is not the committed state at the feed's position. */
   private void check() {
     Records committed = simulation.truth.committed();
-    boolean known = place.offset() <= committed.endOffset();
+    boolean known = place.bound().offset() <= committed.endOffset();
     boolean agrees =
-        known && (place.offset() == 0 || committed.at(place.offset() - 1).epoch() == place.epoch());
+        known
+            && (place.bound().offset() == 0
+                || committed.at(place.bound().offset() - 1).epoch() == place.bound().epoch());
     if (!agrees) {
       // The changes that the subscriber has received were discarded by a forced leader change.
       Failure.require(
           simulation.counts.forced > 0,
           "a feed has what is not committed",
-          place.offset(),
+          place.bound().offset(),
           committed.endOffset());
       return;
     }
-    NavigableMap<String, Versioned> expected = stateAt(committed, place.offset());
+    NavigableMap<String, Versioned> expected = stateAt(committed, place.bound().offset());
     expected.keySet().removeIf(key -> !has(key));
     if (!copy.equals(expected)) {
       throw new Failure(
@@ -258,7 +268,7 @@ final class SimulatedFeed {
 
   /** Returns what the subscriber still lacks, or null if it has everything below the offset. */
   @Nullable String whatIsMissingOrNull(long endOffset) {
-    return place.offset() == endOffset && place.copyFrom() == null
+    return place.bound().offset() == endOffset && place.copyFrom() == null
         ? null
         : this + " is at " + place + " instead of " + endOffset;
   }

@@ -1,9 +1,9 @@
 package io.cairn.replication.simulator;
 
-import io.cairn.replication.core.feed.FeedPosition;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
@@ -15,7 +15,7 @@ enum FeedBug implements PlantedBug {
       "the copy of feed",
       new Parts() {
         @Override
-        FeedPosition feedPlace(FeedPosition position, FeedSource source) {
+        Place feedPlace(Place position, FeedSource source) {
           return position.copyFrom() == null ? now(source) : position;
         }
       }),
@@ -25,11 +25,11 @@ enum FeedBug implements PlantedBug {
       "the copy of feed",
       new Parts() {
         @Override
-        FeedPosition feedStart(FeedPosition saved, FeedSource source) {
+        Place feedStart(Place saved, FeedSource source) {
           List<EpochStart> history = source.epochHistory();
           return saved.copyFrom() == null
                   && !history.isEmpty()
-                  && saved.offset() < history.get(0).startOffset()
+                  && saved.bound().offset() < history.get(0).startOffset()
               ? at(source, history.get(0).startOffset())
               : saved;
         }
@@ -77,9 +77,9 @@ enum FeedBug implements PlantedBug {
       "the copy of feed",
       new Parts() {
         @Override
-        FeedPosition feedStart(FeedPosition saved, FeedSource source) {
-          return saved.copyFrom() == null && saved.offset() <= source.highWatermark()
-              ? at(source, saved.offset())
+        Place feedStart(Place saved, FeedSource source) {
+          return saved.copyFrom() == null && saved.bound().offset() <= source.highWatermark()
+              ? at(source, saved.bound().offset())
               : saved;
         }
       });
@@ -91,12 +91,12 @@ enum FeedBug implements PlantedBug {
     }
   }
 
-  private static FeedPosition now(FeedSource source) {
+  private static Place now(FeedSource source) {
     return at(source, source.highWatermark());
   }
 
-  private static FeedPosition at(FeedSource source, long offset) {
-    return new FeedPosition(EpochHistory.epochBefore(source.epochHistory(), offset), offset, null);
+  private static Place at(FeedSource source, long offset) {
+    return SimulatedFeed.at(EpochHistory.epochBefore(source.epochHistory(), offset), offset, null);
   }
 
   private final int seeds;

@@ -28,7 +28,7 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
       NodeMetrics metrics,
       FailStop failStop) {
     gate = new Gate(around.admission(), around.answers());
-    feeds = new Feeds(around, config.feed(), new Cursors(identity.clusterId()), metrics, failStop);
+    feeds = new Feeds(around, config.feed(), identity.clusterId(), metrics, failStop);
     watch =
         new Call<>(
             metrics.call(NodeMetrics.Call.WATCH),

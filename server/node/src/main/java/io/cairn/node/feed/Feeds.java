@@ -1,32 +1,16 @@
 package io.cairn.node.feed;
 
-import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.api.KeyRanges;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.Shard;
-import io.cairn.node.shard.ShardTable;
-import io.cairn.replication.core.feed.FeedPosition;
-import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.record.KeySelection;
-import io.cairn.replication.core.replica.WriteResult;
-import io.cairn.storage.StoreClosedException;
-import io.cairn.v1.FeedCursor;
-import io.cairn.v1.FeedPlace;
-import io.cairn.v1.KeyRange;
 import io.cairn.v1.WatchRequest;
 import io.micrometer.core.instrument.Counter;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,11 +21,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All change feeds of the node: opens them, limits their memory and open files, and ends them. Any
+ * All change feeds of the node: admits them, limits their memory and open files, and ends them. Any
  * thread.
  */
 final class Feeds implements AutoCloseable {
-  private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
 
   /**
    * The most feeds that may keep a log file open while they are not running on a feed thread. Each
@@ -55,7 +38,7 @@ final class Feeds implements AutoCloseable {
   private final Surroundings around;
   private final NodeConfig.Feed limits;
   private final FeedThreads threads;
-  private final Cursors cursors;
+  private final FeedOpener opener;
   private final Counter changes;
   private final NodeMetrics metrics;
   private final Map<Integer, ShardFeeds> byShard = new ConcurrentHashMap<>();
@@ -67,12 +50,12 @@ final class Feeds implements AutoCloseable {
   Feeds(
       Surroundings around,
       NodeConfig.Feed limits,
-      Cursors cursors,
+      String clusterId,
       NodeMetrics metrics,
       FailStop failStop) {
     this.around = around;
     this.limits = limits;
-    this.cursors = cursors;
+    opener = new FeedOpener(around.shards(), clusterId);
     this.metrics = metrics;
     threads = new FeedThreads(Math.max(2, Runtime.getRuntime().availableProcessors()), failStop);
     changes =
@@ -92,8 +75,6 @@ final class Feeds implements AutoCloseable {
         all -> all.stream().mapToLong(Subscription::lag).max().orElse(0));
   }
 
-  // Opening
-
   /** Begins a subscription whose request has been checked. */
   void begin(WatchRequest request, WatchCaller caller) {
     Answers answers = around.answers();
@@ -101,28 +82,11 @@ final class Feeds implements AutoCloseable {
         closed
             ? answers.notAdmitted(Failure.SHUTTING_DOWN)
             : open.size() >= limits.maxSubscriptions() ? tooMany() : null;
-    Beginning beginning = new Beginning(new ArrayList<>(), new ArrayList<>());
-    if (refused == null) {
-      try {
-        refused = addParts(request, beginning);
-      } catch (StoreClosedException closed) {
-        refused = Answers.of(closed);
-      }
-    }
     if (refused != null) {
       answers.refuseRead(caller, refused);
       return;
     }
-    int heartbeat = request.getHeartbeatMillis();
-    Subscription subscription =
-        new Subscription(
-            beginning.parts,
-            beginning.waiting,
-            new FeedMessage.Wishes(Set.copyOf(request.getOnlyList()), request.getKeysOnly()),
-            TimeUnit.MILLISECONDS.toNanos(heartbeat == 0 ? DEFAULT_HEARTBEAT_MILLIS : heartbeat),
-            caller,
-            this,
-            answers);
+    Subscription subscription = new Subscription(request, caller, this, answers);
     open.add(subscription);
     subscription.begin();
     if (closed) {
@@ -138,165 +102,22 @@ final class Feeds implements AutoCloseable {
             + " node.");
   }
 
-  /**
-   * @param waiting the cursor's positions in shards that were merged away, see {@link Continuation}
-   */
-  private record Beginning(List<Subscription.Part> parts, List<FeedPlace> waiting) {}
-
-  /** Returns why the feed cannot begin, or null. */
-  private @Nullable FailureStatus addParts(WatchRequest request, Beginning beginning) {
-    KeySelection wanted = selection(request.getRangesList());
-    ShardTable table = around.shards().table();
-    if (table.metadata().shards().isEmpty()) {
-      return around.answers().of(WriteResult.Refusal.NOT_SERVING, table.all().get(0));
-    }
-    FailureStatus refused =
-        request.hasCursor()
-            ? addContinued(request, wanted, table.metadata(), beginning)
-            : addNew(request, wanted, table.metadata(), beginning.parts);
-    if (refused == null && table != around.shards().table()) {
-      beginning.parts.clear(); // a shard may have been divided meanwhile
-      beginning.waiting.clear();
-      return addParts(request, beginning);
-    }
-    return refused;
-  }
-
-  /** True if the request lists this shard, or lists no shards at all. */
-  private static boolean isWanted(WatchRequest request, Shard shard) {
-    return request.getShardsCount() == 0 || request.getShardsList().contains(shard.number());
-  }
-
-  private @Nullable FailureStatus addNew(
-      WatchRequest request,
-      KeySelection wanted,
-      ClusterMetadata metadata,
-      List<Subscription.Part> parts) {
-    for (ShardMetadata agreed : metadata.shards().values()) {
-      KeySelection keys = metadata.keysOf(agreed).and(wanted);
-      Shard shard = around.shards().openOrNull(agreed.shard());
-      if (shard == null || keys.isEmpty() || !isWanted(request, shard)) {
-        continue;
-      }
-      FailureStatus problem = problemOrNull(shard);
-      if (problem != null) {
-        return problem;
-      }
-      parts.add(part(shard, wanted, keys, beginning(metadata, shard, request.getSnapshot())));
-    }
-    return parts.isEmpty()
-        ? FailureStatus.ofRead(
-            Failure.INVALID_RANGE, "No shard that the feed names has keys of its ranges.")
-        : null;
-  }
-
-  private static FeedPosition beginning(
-      ClusterMetadata metadata, Shard shard, boolean withSnapshot) {
-    FeedPosition now =
-        withSnapshot ? ShardFeed.copy(shard.feedSource()) : ShardFeed.now(shard.feedSource());
-    return metadata.isDividedAt(shard.number(), now.offset()) ? now.behindDivision() : now;
-  }
-
-  private @Nullable FailureStatus addContinued(
-      WatchRequest request, KeySelection wanted, ClusterMetadata metadata, Beginning beginning) {
-    Cursors.Saved saved = cursors.readOrNull(request.getCursor());
-    if (saved == null || !saved.isOwn()) {
-      return invalidCursor(
-          saved == null
-              ? "These bytes are not a cursor."
-              : "The cursor belongs to another cluster.");
-    }
-    if (saved.keyChanges() > metadata.keyChanges()) {
-      return FailureStatus.ofRead(
-          Failure.NOT_SERVING,
-          "This node does not know yet how the cluster's keys are divided now: try again, or ask"
-              + " another node.");
-    }
-    Continuation continuation =
-        new Continuation(around.shards(), metadata, request, wanted, saved.places());
-    FailureStatus problem = continuation.problemOrNull();
-    for (Continuation.Place place : continuation.places()) {
-      problem = problem == null ? problemOrNull(place.shard()) : problem;
-      beginning.parts.add(part(place.shard(), wanted, place.keys(), place.from()));
-    }
-    beginning.waiting.addAll(continuation.waiting());
-    return problem;
-  }
-
-  private Subscription.Part part(
-      Shard shard, KeySelection wanted, KeySelection keys, FeedPosition from) {
-    ShardFeeds feeds =
-        byShard.computeIfAbsent(shard.number(), unused -> new ShardFeeds(shard, threads));
-    return new Subscription.Part(shard, feeds, new ShardFeed(wanted, keys, from));
-  }
-
-  private static FailureStatus invalidCursor(String message) {
-    return FailureStatus.ofRead(Failure.INVALID_CURSOR, message);
-  }
-
-  private static KeySelection selection(List<KeyRange> ranges) {
-    return ranges.isEmpty()
-        ? KeySelection.ALL
-        : KeySelection.of(ranges.stream().map(Feeds::range).toList());
-  }
-
-  private static KeySelection.Range range(KeyRange range) {
-    ByteString prefix = range.getPrefix();
-    return prefix.isEmpty()
-        ? new KeySelection.Range(
-            Key.of(range.getStart().toByteArray()), Key.of(range.getEnd().toByteArray()))
-        : new KeySelection.Range(
-            Key.of(prefix.toByteArray()), Key.of(KeyRanges.endOfPrefix(prefix.toByteArray())));
-  }
-
-  /** Returns why the replica here cannot serve change feeds, or null. */
-  @Nullable FailureStatus problemOrNull(Shard shard) {
-    WriteResult.Refusal refusal = shard.status().feedRefusalOrNull(shard.nodeId());
-    if (refusal == null) {
-      return null;
-    }
-    return refusal == WriteResult.Refusal.NOT_SERVING
-        ? FailureStatus.ofRead(
-            Failure.NOT_SERVING,
-            "The replica of shard "
-                + shard.number()
-                + " on this node is not in sync, so it serves no change feeds: ask another node.")
-        : around.answers().of(refusal, shard);
-  }
-
   // What the subscriptions share
 
   Executor threads() {
     return threads;
   }
 
-  /** Begins a cursor for the shards that this node knows. */
-  FeedCursor.Builder beginCursor() {
-    return cursors.begin(around.shards().table().metadata().keyChanges());
+  FeedOpener opener() {
+    return opener;
   }
 
-  /** True if other shards have been merged into this one after the given epoch. */
-  boolean hasMergedSince(int shard, long epoch) {
-    return around.shards().table().metadata().former().hasMergedInto(shard, epoch);
-  }
-
-  /**
-   * Returns where a feed continues if its shard was divided at the feed's position. There is one
-   * entry for each resulting shard, old or new, that has keys of the feed.
-   */
-  List<FeedPlace> behindDivision(int shard, KeySelection keys, FeedPosition position) {
-    ClusterMetadata metadata = around.shards().table().metadata();
-    List<FeedPlace> places = new ArrayList<>();
-    long epoch = position.epoch();
-    if (!metadata.keysAt(shard, epoch, position.offset(), true).and(keys).isEmpty()) {
-      places.add(Cursors.place(shard, position.behindDivision()));
-    }
-    for (int part : metadata.dividedAt(shard, position.offset())) {
-      if (!metadata.keysAt(part, epoch, position.offset(), true).and(keys).isEmpty()) {
-        places.add(Cursors.place(part, position)); // both logs are the same up to here
-      }
-    }
-    return places;
+  /** Returns the feeds of a shard; null if the shard is gone. */
+  @Nullable ShardFeeds ofShardOrNull(int number) {
+    Shard shard = around.shards().openOrNull(number);
+    return shard == null
+        ? null
+        : byShard.computeIfAbsent(number, unused -> new ShardFeeds(shard, threads));
   }
 
   Semaphore files() {

@@ -1,10 +1,10 @@
 package io.cairn.node.feed;
 
 import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.feed.FeedPosition;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.ParkedFeeds;
 import io.cairn.replication.core.feed.ShardFeed;
+import io.cairn.replication.core.position.Place;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -32,6 +32,10 @@ final class ShardFeeds {
     this.threads = threads;
   }
 
+  Shard shard() {
+    return shard;
+  }
+
   /**
    * Adds a feed that is not parked.
    *
@@ -47,8 +51,8 @@ final class ShardFeeds {
     wakeUps.remove(feed);
   }
 
-  synchronized FeedPosition position(ShardFeed feed) {
-    return feeds.position(feed);
+  synchronized Place place(ShardFeed feed) {
+    return feeds.place(feed);
   }
 
   /**
@@ -58,7 +62,7 @@ final class ShardFeeds {
    * @return false if there are already more changes for the feed
    */
   boolean park(ShardFeed feed) {
-    long offset = feed.position().offset();
+    long offset = feed.place().bound().offset();
     List<Runnable> woken = new ArrayList<>();
     boolean parked;
     synchronized (this) {
@@ -94,11 +98,7 @@ final class ShardFeeds {
     }
     List<Runnable> woken = new ArrayList<>();
     synchronized (this) {
-      try {
-        feeds.advance(source, each -> woken.add(wakeUpOf(each)));
-      } catch (RuntimeException closed) {
-        lastSource = null; // the replica is being replaced or has failed: the next tick looks again
-      }
+      feeds.advance(source, each -> woken.add(wakeUpOf(each)));
       if (!feeds.hasParked()) {
         shard.commits().onCommitted(null);
       }

@@ -4,13 +4,17 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Answers;
 import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.feed.FeedPosition;
+import io.cairn.replication.core.feed.FeedRefusal;
+import io.cairn.replication.core.feed.Obstacle;
+import io.cairn.replication.core.feed.Opening;
 import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.v1.FeedCursor;
-import io.cairn.v1.FeedPlace;
+import io.cairn.replication.core.position.Place;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class Subscription {
 
   /** The feed of one shard. */
-  static final class Part {
-    private final Shard shard;
+  private static final class Part {
     private final ShardFeeds feeds;
     private final ShardFeed feed;
 
@@ -41,27 +44,15 @@ final class Subscription {
 
     private volatile long sentEndOffset;
 
-    Part(Shard shard, ShardFeeds feeds, ShardFeed feed) {
-      this.shard = shard;
+    private Part(ShardFeeds feeds, ShardFeed feed) {
       this.feeds = feeds;
       this.feed = feed;
-      sentEndOffset = feed.position().offset();
-    }
-
-    /**
-     * The positions at which the feed continues: one in its shard or, if the shard was divided, one
-     * in each resulting shard with keys of the feed.
-     */
-    private List<FeedPlace> places(Feeds all) {
-      FeedPosition position = feeds.position(feed);
-      return feed.obstacleOrNull() == FeedPosition.Obstacle.DIVIDED
-          ? all.behindDivision(shard.number(), feed.keys(), position)
-          : List.of(Cursors.place(shard.number(), position));
+      sentEndOffset = feed.place().bound().offset();
     }
 
     /** The number of operations that the feed has yet to read in this shard. Any thread. */
     private long lag() {
-      return parked ? 0 : Math.max(0, shard.status().highWatermark() - sentEndOffset);
+      return parked ? 0 : Math.max(0, feeds.shard().status().highWatermark() - sentEndOffset);
     }
   }
 
@@ -73,8 +64,11 @@ final class Subscription {
    */
   static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final List<Part> parts;
-  private final List<FeedPlace> waiting;
+  /** The time that a replica gets to learn that the changes before a cursor are committed. */
+  private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
+
   private final FeedMessage.Wishes wishes;
   private final long heartbeatNanos;
   private final WatchCaller caller;
@@ -90,6 +84,7 @@ final class Subscription {
   /** True if the next tick must run this subscription, because no other event will. */
   private volatile boolean wantsTick;
 
+  private volatile List<Part> parts = List.of();
   private volatile boolean stalled;
   private volatile boolean keepsFiles;
   private volatile boolean evicted;
@@ -97,28 +92,19 @@ final class Subscription {
   private volatile long stalledSinceNanos;
 
   // Used only in turns
+  private @Nullable WatchRequest unanswered;
+  private List<Place> waiting = List.of();
   private int nextPart;
   private long unsentBytes;
-  private boolean accepted;
   private boolean toldCopying;
   private boolean ended;
 
-  /**
-   * @param waiting positions in merged shards, which are added to every cursor, see {@link
-   *     Continuation}
-   */
-  Subscription(
-      List<Part> parts,
-      List<FeedPlace> waiting,
-      FeedMessage.Wishes wishes,
-      long heartbeatNanos,
-      WatchCaller caller,
-      Feeds all,
-      Answers answers) {
-    this.parts = parts;
-    this.waiting = List.copyOf(waiting);
-    this.wishes = wishes;
-    this.heartbeatNanos = heartbeatNanos;
+  Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
+    unanswered = request;
+    wishes = new FeedMessage.Wishes(Set.copyOf(request.getOnlyList()), request.getKeysOnly());
+    int heartbeat = request.getHeartbeatMillis();
+    heartbeatNanos =
+        TimeUnit.MILLISECONDS.toNanos(heartbeat == 0 ? DEFAULT_HEARTBEAT_MILLIS : heartbeat);
     this.caller = caller;
     this.all = all;
     this.answers = answers;
@@ -132,14 +118,6 @@ final class Subscription {
   void begin() {
     caller.observer().setOnReadyHandler(this::askForTurn);
     caller.observer().setOnCancelHandler(this::askForTurn);
-    for (Part part : parts) {
-      part.feeds.add(
-          part.feed,
-          () -> {
-            part.parked = false;
-            askForTurn();
-          });
-    }
     askForTurn();
   }
 
@@ -199,7 +177,11 @@ final class Subscription {
       more = step();
     } catch (RuntimeException failed) {
       end();
-      answers.refuseRead(caller, Answers.of(failed));
+      answers.refuseRead(
+          caller,
+          failed instanceof IllegalStateException // a replica that goes has closed its log
+              ? FailureStatus.ofRead(Failure.NOT_SERVING, "Ask another node: " + failed)
+              : Answers.of(failed));
     }
     if (ended) {
       return; // the count stays above 0, so no turn follows
@@ -218,23 +200,25 @@ final class Subscription {
       return false;
     }
     FailureStatus refused = refusal.get();
-    if (refused == null) {
-      refused = problemOrNull();
-      if (refused != null && accepted && isTaken()) {
-        send(noChanges(), null); // the newest place: the replica may be gone for good
-      }
-    }
     if (refused != null) {
       endWith(refused);
+      return false;
+    }
+    if (unanswered != null) {
+      return isTaken() && open(unanswered);
+    }
+    FeedRefusal gone = goneOrNull();
+    if (gone != null) {
+      if (isTaken()) {
+        sendCursor(places()); // the newest one: the replica may be gone for good
+      }
+      endWith(all.opener().status(gone));
       return false;
     }
     parts.forEach(part -> part.waits = false);
     for (int message = 0; message < MESSAGES_PER_TURN; message++) {
       if (!isTaken()) {
         return false;
-      }
-      if (!accepted) {
-        accept();
       }
       Part part = nextOrNull();
       if (part == null) {
@@ -253,72 +237,51 @@ final class Subscription {
     return true;
   }
 
-  /** Returns why this node cannot serve the feed now, or null if it can. */
-  private @Nullable FailureStatus problemOrNull() {
-    for (Part part : parts) {
-      FailureStatus problem = all.problemOrNull(part.shard);
-      if (problem == null && !accepted) {
-        FeedPosition.Obstacle obstacle = part.feed.obstacleOrNull(part.shard.feedSource());
-        problem = obstacle == null ? null : problemOrNull(part, obstacle);
+  /** Answers the request: with a first cursor, or with a refusal. Returns true if it has begun. */
+  private boolean open(WatchRequest request) {
+    FeedOpener.Result result = all.opener().open(request);
+    if (result.opening() instanceof FeedRefusal refused) {
+      if (refused.reason() == FeedRefusal.Reason.BEHIND
+          && System.nanoTime() - lastSentNanos < BEHIND_NANOS) {
+        wantsTick = true;
+      } else {
+        endWith(all.opener().status(refused));
       }
-      if (problem != null) {
-        return problem;
+      return false;
+    }
+    Opening.Accepted accepted = (Opening.Accepted) result.opening();
+    List<Part> opened = new ArrayList<>();
+    for (ShardFeed feed : accepted.feeds()) {
+      ShardFeeds feeds = all.ofShardOrNull(feed.shard());
+      if (feeds == null) {
+        return true; // it was merged just now: the next turn begins again
+      }
+      opened.add(new Part(feeds, feed));
+    }
+    for (Part part : opened) {
+      part.feeds.add(part.feed, () -> wake(part));
+    }
+    parts = opened;
+    waiting = accepted.waiting();
+    unanswered = null;
+    caller.onAccepted();
+    send(WatchResponse.newBuilder().setHeader(header()), result.keyChanges(), places());
+    return true;
+  }
+
+  private void wake(Part part) {
+    part.parked = false;
+    askForTurn();
+  }
+
+  /** Returns a refusal if one of the feed's replicas no longer serves. */
+  private @Nullable FeedRefusal goneOrNull() {
+    for (Part part : parts) {
+      if (all.opener().servingOrNull(part.feed.shard()) == null) {
+        return FeedRefusal.noReplica(part.feed.shard());
       }
     }
     return null;
-  }
-
-  private @Nullable FailureStatus problemOrNull(Part part, FeedPosition.Obstacle obstacle) {
-    int shard = part.shard.number();
-    return switch (obstacle) {
-      case AHEAD -> null;
-      case DIVIDED ->
-          FailureStatus.ofRead(
-              Failure.NOT_SERVING,
-              "Shard " + shard + " was divided: continue at the cursor of the last message.");
-      case MERGED ->
-          all.hasMergedSince(shard, part.feed.position().epoch())
-              ? FailureStatus.ofRead(
-                  Failure.NOT_SERVING,
-                  "Another shard was merged into shard "
-                      + shard
-                      + ": continue at the newest cursor of both.")
-              : failure(
-                  Failure.FEED_TRIMMED,
-                  part,
-                  "It is no longer known which keys shard "
-                      + shard
-                      + " had at the feed's position: begin again with a snapshot.");
-      case TRIMMED ->
-          failure(
-              Failure.FEED_TRIMMED,
-              part,
-              "The log of shard "
-                  + shard
-                  + " on this node begins at offset "
-                  + part.shard.log().startOffset()
-                  + ", and the feed has only what is below "
-                  + part.feed.position().offset()
-                  + ": begin again with a snapshot.");
-      case DIVERGED ->
-          failure(
-              Failure.FEED_DIVERGED,
-              part,
-              "The feed has changes of shard "
-                  + shard
-                  + " that the cluster has given up, because an operator forced a leader: begin"
-                  + " again with a snapshot.");
-    };
-  }
-
-  private static FailureStatus failure(Failure failure, Part part, String message) {
-    return FailureStatus.ofRead(failure, message)
-        .withMetadata(
-            Map.of(
-                "shard",
-                Integer.toString(part.shard.number()),
-                "log-start",
-                Long.toString(part.shard.log().startOffset())));
   }
 
   /** True if the client has taken what was sent, so that more may be sent. */
@@ -350,19 +313,14 @@ final class Subscription {
 
   /** Sends the next message of one shard. Returns false if the subscription has ended. */
   private boolean advance(Part part) {
-    FeedMessage message = new FeedMessage(wishes, part.shard.clock());
-    ShardFeed.Progress progress;
-    try {
-      progress = part.feed.advance(part.shard.feedSource(), message);
-    } catch (IllegalStateException closed) {
-      // The replica is being replaced. The feed's position still matches the changes in the
-      // message.
-      progress = ShardFeed.Progress.STOPPED;
-    }
-    FeedPosition position = part.feed.position();
-    part.sentEndOffset = position.offset();
-    if (message.changes() > 0 || (toldCopying && position.copyFrom() == null && !isCopying())) {
-      send(message, part.shard);
+    Shard shard = part.feeds.shard();
+    FeedMessage message = new FeedMessage(wishes, shard.clock());
+    ShardFeed.Progress progress = part.feed.advance(shard.feedSource(), message);
+    Place place = part.feed.place();
+    part.sentEndOffset = place.bound().offset();
+    if (message.changes() > 0
+        || (toldCopying && place.copyFrom() == null && !isCopying(places()))) {
+      send(message.message().setHeader(answers.header(shard)), places());
     }
     switch (progress) {
       case MORE -> {}
@@ -373,14 +331,15 @@ final class Subscription {
         }
       }
       case STOPPED -> {
-        FeedPosition.Obstacle obstacle = part.feed.obstacleOrNull();
-        FailureStatus problem = obstacle == null ? null : problemOrNull(part, obstacle);
-        if (problem != null) {
-          if (obstacle == FeedPosition.Obstacle.DIVIDED
-              || obstacle == FeedPosition.Obstacle.MERGED) {
-            send(noChanges(), null); // with the places where the keys are now
+        Obstacle obstacle = part.feed.obstacleOrNull();
+        if (obstacle != null && obstacle != Obstacle.AHEAD) {
+          if (obstacle == Obstacle.SPLIT || obstacle == Obstacle.MERGED) {
+            List<Place> last = places();
+            last.remove(place);
+            last.addAll(part.feed.lastPlaces(all.opener().metadata()));
+            sendCursor(last);
           }
-          endWith(problem);
+          endWith(all.opener().status(FeedRefusal.of(obstacle, place.bound())));
           return false;
         }
         part.waits = true;
@@ -392,53 +351,45 @@ final class Subscription {
 
   // Messages
 
-  /** Sends the first message, which confirms the subscription and contains its first cursor. */
-  private void accept() {
-    accepted = true;
-    caller.onAccepted();
-    send(noChanges(), null);
-  }
-
   /**
    * Sends the cursor now and then even if no key changes, so that the client's cursor does not fall
    * behind the trimmed log.
    */
   private void maybeShowLife() {
     if (System.nanoTime() - lastSentNanos >= heartbeatNanos) {
-      send(noChanges(), null);
+      sendCursor(places());
     }
   }
 
-  private FeedMessage noChanges() {
-    return new FeedMessage(wishes, parts.get(0).shard.clock());
+  private List<Place> places() {
+    List<Place> places = new ArrayList<>(waiting);
+    parts.forEach(part -> places.add(part.feeds.place(part.feed)));
+    return places;
   }
 
-  private boolean isCopying() {
-    return parts.stream().anyMatch(part -> part.feeds.position(part.feed).copyFrom() != null);
+  private static boolean isCopying(List<Place> places) {
+    return places.stream().anyMatch(place -> place.copyFrom() != null);
   }
 
-  /**
-   * @param shard the shard of the changes; null if there are none
-   */
-  private void send(FeedMessage message, @Nullable Shard shard) {
-    FeedCursor.Builder cursor = all.beginCursor();
-    parts.forEach(part -> cursor.addAllPlaces(part.places(all)));
-    cursor.addAllPlaces(waiting);
-    boolean copying = cursor.getPlacesList().stream().anyMatch(FeedPlace::hasCopyFrom);
+  private ResponseHeader header() {
+    return answers.header(parts.stream().map(part -> part.feeds.shard()).toList());
+  }
+
+  private void sendCursor(List<Place> places) {
+    send(WatchResponse.newBuilder().setHeader(header()), places);
+  }
+
+  private void send(WatchResponse.Builder message, List<Place> places) {
+    send(message, all.opener().metadata().keyChanges(), places); // never older than the places
+  }
+
+  private void send(WatchResponse.Builder message, int keyChanges, List<Place> places) {
+    toldCopying = isCopying(places);
     WatchResponse response =
-        message
-            .message()
-            .setHeader(
-                shard == null
-                    ? answers.header(parts.stream().map(part -> part.shard).toList())
-                    : answers.header(shard))
-            .setCursor(cursor.build().toByteString())
-            .setCopying(copying)
-            .build();
-    toldCopying = copying;
+        message.setCursor(all.opener().cursor(keyChanges, places)).setCopying(toldCopying).build();
     int bytes = response.getSerializedSize();
     unsentBytes += bytes;
-    all.onSent(message.changes(), bytes);
+    all.onSent(response.getChangesCount(), bytes);
     lastSentNanos = System.nanoTime();
     caller.observer().onNext(response);
   }

@@ -17,6 +17,12 @@ public interface FeedSource {
   /** See {@link ReplicaLog#epochHistory}. */
   List<EpochStart> epochHistory();
 
+  /** Returns the first offset that the log still has. */
+  default long startOffset() {
+    List<EpochStart> history = epochHistory();
+    return history.isEmpty() ? 0 : history.get(0).startOffset();
+  }
+
   /** See {@link ReplicaLog#read}. */
   ReplicaLog.Reader read(long fromOffset);
 

@@ -2,6 +2,7 @@ package io.cairn.replication.core.feed;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -40,6 +41,7 @@ public final class ParkedFeeds {
   // Records up to this epoch and offset have been matched against the parked feeds' keys
   private long epoch;
   private long offset;
+  private int crc;
 
   private @Nullable FeedSource source;
   private ReplicaLog.@Nullable Reader reader;
@@ -132,6 +134,7 @@ public final class ParkedFeeds {
       release();
       epoch = feed.epoch();
       offset = feed.offset();
+      crc = feed.crc();
     } else if (feed.offset() < offset) {
       return false; // it has not seen the last records that the others were compared with
     }
@@ -140,12 +143,12 @@ public final class ParkedFeeds {
     return true;
   }
 
-  /** Returns the position after all changes that the feed has sent or skipped. */
-  public FeedPosition position(ShardFeed feed) {
+  /** Returns the place after all changes that the feed has sent or skipped. */
+  public Place place(ShardFeed feed) {
     if (feed.parked) {
-      feed.skipTo(epoch, offset);
+      feed.skipTo(epoch, offset, crc);
     }
-    return feed.position();
+    return feed.place();
   }
 
   /**
@@ -165,9 +168,10 @@ public final class ParkedFeeds {
         compare(record, woken);
         epoch = record.epoch();
         offset = record.endOffset();
+        crc = record.crc();
       }
-    } catch (ReplicaLog.OffsetOutOfRangeException gone) {
-      wakeAll(woken); // each feed finds the cause when it advances
+    } catch (RuntimeException unreadable) {
+      wakeAll(woken); // each feed meets the cause when it advances, and tells its client
     }
     if (parked == 0) {
       release();
@@ -199,8 +203,8 @@ public final class ParkedFeeds {
                 new Key(operation.array(), operation.keyPosition(), operation.keyLength()), woken);
         case DELETE_RANGE -> wake(all, feed -> feed.keys().isChangedBy(operation), woken);
         case KEEP_RANGE -> {
-          KeySelection kept = KeySelection.keptOrNull(record);
-          wake(all, feed -> kept != null && !feed.fits(kept), woken);
+          KeySelection.Range kept = KeySelection.keptOrNull(record);
+          wake(all, feed -> kept != null && !feed.isUntouchedBy(kept), woken);
         }
         case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, IMPORT -> {}
       }
@@ -240,7 +244,7 @@ public final class ParkedFeeds {
    * Unparks a feed. It continues with the record that {@link #advance} is reading or reads next.
    */
   private void unpark(ShardFeed feed) {
-    feed.skipTo(epoch, offset);
+    feed.skipTo(epoch, offset, crc);
     feed.parked = false;
     parked--;
   }

@@ -1,14 +1,16 @@
 package io.cairn.replication.core.feed;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.feed.FeedPosition.Obstacle;
-import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.OperationCursor;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,12 +62,17 @@ public final class ShardFeed {
   /** The most bytes of the log that one call reads, if it finds little to send. */
   private static final long READ_BYTES = 4 << 20;
 
-  private final KeySelection wanted;
+  private final KeySelection watched;
   private final KeySelection keys;
+
+  // The parts of the place
+  private final int shard;
+  private KeySelection.Range range;
   private long epoch;
   private long offset;
+  private int crc;
   private @Nullable Key copyFrom;
-  private boolean isBehindDivision;
+  private boolean isBehindSplit;
 
   /** Set by {@link ParkedFeeds} only. */
   boolean parked;
@@ -74,6 +81,10 @@ public final class ShardFeed {
   private @Nullable FeedSource source;
 
   private @Nullable Obstacle obstacle;
+
+  /** The shard's keys after the split or merge at which the feed has stopped. */
+  private KeySelection.@Nullable Range kept;
+
   private ReplicaLog.@Nullable Reader reader;
 
   /** The record that is being sent; null between two records. */
@@ -85,40 +96,47 @@ public final class ShardFeed {
   private boolean isAtOperation;
 
   /**
-   * @param wanted all keys of the subscription
-   * @param keys the subset of {@code wanted} that the shard owns at {@code position}
+   * @param watched all keys of the subscription, also those in other shards
    */
-  public ShardFeed(KeySelection wanted, KeySelection keys, FeedPosition position) {
-    this.wanted = wanted;
-    this.keys = keys;
-    epoch = position.epoch();
-    offset = position.offset();
-    copyFrom = position.copyFrom();
-    isBehindDivision = position.isBehindDivision();
+  public ShardFeed(KeySelection watched, Place from) {
+    this.watched = watched;
+    keys = from.keysOf(watched);
+    shard = from.shard();
+    range = from.keys();
+    epoch = from.bound().epoch();
+    offset = from.bound().offset();
+    crc = from.crc();
+    copyFrom = from.copyFrom();
+    isBehindSplit = from.isBehindSplit();
   }
 
-  /** Returns the start position for a feed that sends only changes committed from now on. */
-  public static FeedPosition now(FeedSource source) {
-    long highWatermark = source.highWatermark();
-    return new FeedPosition(
-        EpochHistory.epochBefore(source.epochHistory(), highWatermark), highWatermark, null);
+  public int shard() {
+    return shard;
   }
 
-  /**
-   * Returns the position of a feed that copies the store first. The copy has what is committed now.
-   */
-  public static FeedPosition copy(FeedSource source) {
-    FeedPosition now = now(source);
-    return new FeedPosition(now.epoch(), now.offset(), Key.EMPTY);
-  }
-
+  /** Returns the keys whose changes this feed sends. */
   public KeySelection keys() {
     return keys;
   }
 
-  /** Returns the position after everything that was sent. */
-  public FeedPosition position() {
-    return new FeedPosition(epoch, offset, copyFrom, isBehindDivision);
+  /** Returns the place after everything that was sent. */
+  public Place place() {
+    return new Place(range, new Bound(shard, epoch, offset), crc, copyFrom, isBehindSplit);
+  }
+
+  /**
+   * Returns the places of a feed that has stopped, for the last cursor of its stream. At a split
+   * there is one for each part that has watched keys.
+   */
+  public List<Place> lastPlaces(ClusterMetadata metadata) {
+    return kept == null || obstacle != Obstacle.SPLIT
+        ? List.of(place())
+        : new Lineage(metadata)
+            .split(place(), kept).stream().filter(part -> !part.keysOf(keys).isEmpty()).toList();
+  }
+
+  int crc() {
+    return crc;
   }
 
   long epoch() {
@@ -138,10 +156,40 @@ public final class ShardFeed {
     return obstacle;
   }
 
-  /** Returns why a replica cannot continue this feed; null if it can. */
-  public @Nullable Obstacle obstacleOrNull(FeedSource replica) {
+  /** Returns why the feed must stop where its shard gets this range; null if it need not. */
+  @Nullable Obstacle obstacleOrNull(KeySelection.Range newRange) {
+    KeySelection then = watched.and(KeySelection.of(List.of(newRange)));
+    return then.isSameAs(keys) ? null : then.containsAll(keys) ? Obstacle.MERGED : Obstacle.SPLIT;
+  }
+
+  /** True if the feed's place stays as it is when the shard gets this range. */
+  boolean isUntouchedBy(KeySelection.Range newRange) {
+    return range.and(newRange).equals(range) && obstacleOrNull(newRange) == null;
+  }
+
+  /** Checks that the replica's log is the one that the feed has read. Returns null if it is. */
+  @Nullable Obstacle attachOrNull(FeedSource replica) {
+    release();
+    source = null;
     long highWatermark = replica.highWatermark();
-    return position().obstacleOrNull(replica.epochHistory(), highWatermark);
+    Obstacle found = Obstacle.atOrNull(place().bound(), replica.epochHistory(), highWatermark);
+    if (found != null) {
+      return found;
+    }
+    try (ReplicaLog.Reader check = replica.read(Math.max(replica.startOffset(), offset - 1))) {
+      LogRecord near = check.nextOrNull(); // null only if the log is empty
+      if (near != null) {
+        int logged = near.baseOffset() < offset ? near.crc() : near.previousCrc();
+        if (crc != 0 && crc != logged) {
+          return Obstacle.DIVERGED;
+        }
+        crc = logged;
+      }
+    } catch (ReplicaLog.OffsetOutOfRangeException trimmedMeanwhile) {
+      return Obstacle.AHEAD; // the next attempt sees where the log begins now
+    }
+    source = replica;
+    return null;
   }
 
   /**
@@ -151,15 +199,9 @@ public final class ShardFeed {
    *     sink received before the exception.
    */
   public Progress advance(FeedSource replica, Sink sink) {
-    obstacle = null;
-    if (replica != source) {
-      release();
-      source = null;
-      obstacle = obstacleOrNull(replica);
-      if (obstacle != null) {
-        return Progress.STOPPED;
-      }
-      source = replica;
+    obstacle = replica == source ? null : attachOrNull(replica);
+    if (obstacle != null) {
+      return Progress.STOPPED;
     }
     try {
       return copyFrom == null
@@ -200,9 +242,8 @@ public final class ShardFeed {
         }
         current = nextRecord(replica);
         bytes += current.lengthBytes();
-        KeySelection kept = KeySelection.keptOrNull(current);
-        if (kept != null && !fits(kept)) {
-          obstacle = kept.containsAll(keys) ? Obstacle.MERGED : Obstacle.DIVIDED;
+        KeySelection.Range newRange = KeySelection.keptOrNull(current);
+        if (newRange != null && !passes(newRange)) {
           release();
           return Progress.STOPPED;
         }
@@ -221,9 +262,18 @@ public final class ShardFeed {
     return Progress.CAUGHT_UP;
   }
 
-  /** True if the shard's new range neither adds nor removes keys of this feed. */
-  boolean fits(KeySelection kept) {
-    return kept.and(wanted).isSameAs(keys);
+  /**
+   * Takes the shard's new range, unless that adds or removes watched keys. The place does not grow:
+   * another stream may have the position of the keys that came.
+   */
+  private boolean passes(KeySelection.Range newRange) {
+    obstacle = obstacleOrNull(newRange);
+    if (obstacle == null) {
+      range = range.and(newRange);
+    } else {
+      kept = newRange;
+    }
+    return obstacle == null;
   }
 
   private LogRecord nextRecord(FeedSource replica) {
@@ -237,8 +287,8 @@ public final class ShardFeed {
     Invariant.check(
         next.baseOffset() <= offset && offset < next.endOffset() && epoch <= next.epoch(),
         "F2: a feed continues where it was; position, next record",
-        position(),
-        next);
+        offset,
+        next.baseOffset());
     record = next;
     operation.wrap(next);
     isAtOperation = false;
@@ -260,9 +310,7 @@ public final class ShardFeed {
           }
           sink.change(operation, current.timestampMillis());
         }
-        epoch = current.epoch();
-        offset = operation.offset() + 1;
-        isBehindDivision = false;
+        skipTo(current.epoch(), operation.offset() + 1, current.crc());
       }
       inTransaction = operation.isJoined();
       isAtOperation = false;
@@ -289,11 +337,12 @@ public final class ShardFeed {
    * Moves the position forward. The caller has checked that no skipped operation changes the feed's
    * keys.
    */
-  void skipTo(long newEpoch, long newOffset) {
+  void skipTo(long newEpoch, long newOffset, int newCrc) {
     if (newOffset > offset) {
       epoch = newEpoch;
       offset = newOffset;
-      isBehindDivision = false;
+      crc = newCrc;
+      isBehindSplit = false;
     }
   }
 

@@ -6,7 +6,6 @@ import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import io.cairn.replication.core.metadata.ChangeResult.Refused;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -171,86 +170,6 @@ public record ClusterMetadata(
     int first = inOrder.indexOf(one);
     int second = inOrder.indexOf(other);
     return first >= 0 && second >= 0 && Math.abs(first - second) == 1;
-  }
-
-  /**
-   * Returns the keys that a shard owned at this offset of its log.
-   *
-   * @param epoch the epoch of the record before the offset
-   * @param isBehindDivision true for the keys after a division at exactly this offset, false for
-   *     the keys before it
-   */
-  public KeySelection keysAt(int shard, long epoch, long offset, boolean isBehindDivision) {
-    return keysAt(shard, epoch, isBehindDivision ? offset + 1 : offset);
-  }
-
-  /** True if the shard was divided at this offset of its log. */
-  public boolean isDividedAt(int shard, long offset) {
-    return !dividedAt(shard, offset).isEmpty();
-  }
-
-  /**
-   * Returns the shards that were divided from the given shard at this offset, including those that
-   * were merged since.
-   */
-  public List<Integer> dividedAt(int shard, long offset) {
-    SortedMap<Integer, ShardKeys.@Nullable Origin> origins = new TreeMap<>();
-    shards.forEach((number, part) -> origins.put(number, part.keys().origin()));
-    former.merged().forEach(gone -> origins.put(gone.shard(), gone.origin()));
-    origins
-        .values()
-        .removeIf(
-            origin -> origin == null || origin.shard() != shard || origin.endOffset() != offset);
-    return List.copyOf(origins.keySet());
-  }
-
-  /**
-   * A change of a shard's key range: it gained keys, or gave some away.
-   *
-   * @param time sort key that orders the changes of a shard, derived from the epoch
-   */
-  private record KeyChange(long time, boolean got, KeySelection keys) {}
-
-  /**
-   * Starts with the shard's latest keys, and undoes the divisions and merges since the position,
-   * newest first.
-   */
-  private KeySelection keysAt(int shard, long epoch, long offset) {
-    List<KeyChange> since = new ArrayList<>();
-    for (ShardMetadata part : shards.values()) {
-      addDivision(part.shard(), part.keys().origin(), shard, offset, since);
-    }
-    for (MergedShard gone : former.merged()) {
-      addDivision(gone.shard(), gone.origin(), shard, offset, since);
-      if (gone.into() == shard && gone.sinceEpoch() > epoch) {
-        since.add(
-            new KeyChange(2 * gone.sinceEpoch(), true, KeySelection.of(List.of(gone.keys()))));
-      }
-    }
-    since.sort(Comparator.comparing(KeyChange::time).reversed());
-    ShardMetadata known = shards.get(shard);
-    MergedShard gone = former.mergedOrNull(shard);
-    KeySelection keys =
-        known != null
-            ? keysOf(known)
-            : KeySelection.of(gone == null ? List.of() : List.of(gone.keys()));
-    for (KeyChange change : since) {
-      keys = change.got ? keys.without(change.keys) : keys.or(change.keys);
-    }
-    return keys;
-  }
-
-  /**
-   * Adds a division to the list. Within an epoch, a division is ordered after the last record, and
-   * a merge at the first record.
-   */
-  private void addDivision(
-      int part, ShardKeys.@Nullable Origin origin, int from, long offset, List<KeyChange> since) {
-    if (origin != null && origin.shard() == from && origin.endOffset() >= offset) {
-      since.add(
-          new KeyChange(
-              2 * origin.epoch() + 1, false, keysAt(part, origin.epoch(), origin.endOffset())));
-    }
   }
 
   /** Returns the shards that were divided from this one. */

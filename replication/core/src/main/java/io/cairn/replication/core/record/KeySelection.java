@@ -198,16 +198,14 @@ public final class KeySelection {
    * Returns the keys that the shard has from this record on, or null if the record does not set the
    * shard's range.
    */
-  public static @Nullable KeySelection keptOrNull(LogRecord record) {
+  public static @Nullable Range keptOrNull(LogRecord record) {
     if (record.type() == LogRecord.Type.EPOCH_START) {
       OperationCursor cursor = new OperationCursor().wrap(record);
       while (cursor.next()) {
         if (cursor.kind() == Operation.Kind.KEEP_RANGE) {
-          return of(
-              List.of(
-                  new Range(
-                      new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength()),
-                      new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength()))));
+          return new Range(
+              new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength()),
+              new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength()));
         }
       }
     }

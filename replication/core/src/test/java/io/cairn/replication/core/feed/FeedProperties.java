@@ -1,8 +1,10 @@
 package io.cairn.replication.core.feed;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.replication.core.feed.FeedPosition.Obstacle;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
@@ -14,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -94,8 +97,8 @@ class FeedProperties {
     private long lastChange = -1;
     private int room;
 
-    Subscriber(KeySelection keys, FeedPosition position, NavigableMap<Key, Long> before) {
-      feed = new ShardFeed(keys, keys, position);
+    Subscriber(KeySelection keys, Place position, NavigableMap<Key, Long> before) {
+      feed = new ShardFeed(keys, position);
       copy.putAll(before);
       copy.keySet().removeIf(key -> !keys.contains(key));
     }
@@ -124,9 +127,9 @@ class FeedProperties {
      * Fails if the subscriber's copy of the data differs from the replica's state at the feed's
      * position.
      */
-    void check(MemoryReplica replica, FeedPosition position) {
-      assertThat(position.offset()).isLessThanOrEqualTo(replica.highWatermark());
-      NavigableMap<Key, Long> expected = replica.stateAt(position.offset());
+    void check(MemoryReplica replica, Place position) {
+      assertThat(position.bound().offset()).isLessThanOrEqualTo(replica.highWatermark());
+      NavigableMap<Key, Long> expected = replica.stateAt(position.bound().offset());
       Key copyFrom = position.copyFrom();
       expected
           .keySet()
@@ -181,7 +184,7 @@ class FeedProperties {
           }
         }
       }
-      subscribers.forEach(each -> each.check(replica, parked.position(each.feed)));
+      subscribers.forEach(each -> each.check(replica, parked.place(each.feed)));
     }
     for (int i = 0; i < 1_000; i++) {
       replica.maybeCommit();
@@ -195,7 +198,7 @@ class FeedProperties {
           break;
         }
       }
-      subscriber.check(replica, parked.position(subscriber.feed));
+      subscriber.check(replica, parked.place(subscriber.feed));
       assertThat(ready).as("every feed catches up").doesNotContain(subscriber.feed);
     }
   }
@@ -212,7 +215,7 @@ class FeedProperties {
     if (progress == ShardFeed.Progress.STOPPED) {
       Obstacle obstacle = subscriber.feed.obstacleOrNull();
       if (obstacle == Obstacle.TRIMMED) {
-        assertThat(subscriber.feed.position().offset()).isLessThan(replica.startOffset());
+        assertThat(subscriber.feed.place().bound().offset()).isLessThan(replica.startOffset());
         return false;
       }
       assertThat(obstacle).isEqualTo(Obstacle.AHEAD);
@@ -265,9 +268,9 @@ class FeedProperties {
       assertThat(progress).isNotEqualTo(ShardFeed.Progress.STOPPED);
     } else {
       assertThat(progress).isEqualTo(ShardFeed.Progress.STOPPED);
-      assertThat(subscriber.feed.obstacleOrNull()).isEqualTo(Obstacle.DIVIDED);
-      assertThat(subscriber.feed.position().offset()).isEqualTo(dividedAt);
-      subscriber.check(replica, subscriber.feed.position());
+      assertThat(subscriber.feed.obstacleOrNull()).isEqualTo(Obstacle.SPLIT);
+      assertThat(subscriber.feed.place().bound().offset()).isEqualTo(dividedAt);
+      subscriber.check(replica, subscriber.feed.place());
     }
   }
 
@@ -284,11 +287,11 @@ class FeedProperties {
     replica.maybeCommit();
     KeySelection wanted = selection(random);
     KeySelection had = wanted.and(KeySelection.of(List.of(few)));
-    ShardFeed feed = new ShardFeed(wanted, had, ShardFeed.now(replica));
+    ShardFeed feed = new ShardFeed(wanted, replica.now(null).withKeys(few));
     ParkedFeeds parked = new ParkedFeeds();
     parked.add(feed);
     List<ShardFeed> woken = new ArrayList<>();
-    Subscriber sink = new Subscriber(had, ShardFeed.now(replica), new TreeMap<>());
+    Subscriber sink = new Subscriber(had, replica.now(null), new TreeMap<>());
     sink.room = Integer.MAX_VALUE;
     if (random.nextBoolean()) {
       assertThat(feed.advance(replica, sink)).isEqualTo(ShardFeed.Progress.CAUGHT_UP);
@@ -307,17 +310,37 @@ class FeedProperties {
       assertThat(woken).containsExactly(feed);
       assertThat(feed.advance(replica, sink)).isEqualTo(ShardFeed.Progress.STOPPED);
       assertThat(feed.obstacleOrNull()).isEqualTo(Obstacle.MERGED);
-      assertThat(feed.position().offset()).isEqualTo(mergedAt);
+      assertThat(feed.place().bound().offset()).isEqualTo(mergedAt);
     }
+  }
+
+  /** A feed that stayed parked would look caught up, and send heartbeats for ever. */
+  @Example
+  void aLogThatCannotBeReadWakesTheParkedFeeds() {
+    MemoryReplica replica = new MemoryReplica();
+    Subscriber subscriber = new Subscriber(KeySelection.ALL, replica.now(null), new TreeMap<>());
+    ParkedFeeds parked = new ParkedFeeds();
+    parked.add(subscriber.feed);
+    List<ShardFeed> woken = new ArrayList<>();
+    advance(subscriber, 1, replica, parked, woken);
+    replica.append(1, List.of(Operation.noOp()));
+    replica.maybeCommit();
+    replica.isDamaged = true;
+
+    parked.advance(replica, woken::add);
+
+    assertThat(woken).containsExactly(subscriber.feed);
+    assertThatThrownBy(() -> subscriber.feed.advance(replica, subscriber))
+        .isInstanceOf(ReplicaLog.LogFailedException.class);
   }
 
   private static Subscriber subscribe(Random random, MemoryReplica replica) {
     KeySelection keys = selection(random);
     if (random.nextBoolean()) {
-      return new Subscriber(keys, ShardFeed.copy(replica), new TreeMap<>());
+      return new Subscriber(keys, replica.now(Key.EMPTY), new TreeMap<>());
     }
-    FeedPosition now = ShardFeed.now(replica);
-    return new Subscriber(keys, now, replica.stateAt(now.offset()));
+    Place now = replica.now(null);
+    return new Subscriber(keys, now, replica.stateAt(now.bound().offset()));
   }
 
   private static List<byte[]> operations(Random random) {

@@ -3,6 +3,8 @@ package io.cairn.replication.core.feed;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -29,14 +31,14 @@ final class MemoryReplica implements FeedSource {
    */
   private final Map<Long, NavigableMap<Key, Long>> states = new HashMap<>();
 
+  boolean isDamaged;
   private int committed;
   private int applied;
   private int trimmed;
   final NavigableMap<Key, Long> store = new TreeMap<>();
 
   void append(long epoch, List<byte[]> operations) {
-    records.add(
-        LogRecord.of(LogRecord.Type.DATA, epoch, endOffset(records.size()), 0, 5, operations));
+    records.add(LogRecord.of(LogRecord.Type.DATA, epoch, endOffset(), lastCrc(), 5, operations));
   }
 
   /** Appends a record after which the shard has only these keys. */
@@ -46,9 +48,20 @@ final class MemoryReplica implements FeedSource {
             LogRecord.Type.EPOCH_START,
             epoch,
             endOffset(),
-            0,
+            lastCrc(),
             5,
             List.of(Operation.epochStart(0), Operation.keepRange(kept.start(), kept.end()))));
+  }
+
+  private int lastCrc() {
+    return records.isEmpty() ? 0 : records.get(records.size() - 1).crc();
+  }
+
+  /** Returns the place of all keys at the high watermark. */
+  Place now(@Nullable Key copyFrom) {
+    long epoch = EpochHistory.epochBefore(epochHistory(), highWatermark());
+    Bound bound = new Bound(0, epoch, highWatermark());
+    return new Place(KeySelection.ALL.ranges().get(0), bound, 0, copyFrom, false);
   }
 
   long endOffset() {
@@ -74,7 +87,8 @@ final class MemoryReplica implements FeedSource {
     trimmed = Math.min(trimmed + 1, applied);
   }
 
-  long startOffset() {
+  @Override
+  public long startOffset() {
     return endOffset(trimmed);
   }
 
@@ -137,6 +151,9 @@ final class MemoryReplica implements FeedSource {
 
   @Override
   public ReplicaLog.Reader read(long fromOffset) {
+    if (isDamaged) {
+      throw new ReplicaLog.LogFailedException("damaged");
+    }
     if (fromOffset < startOffset()) {
       throw new ReplicaLog.OffsetOutOfRangeException("trimmed");
     }

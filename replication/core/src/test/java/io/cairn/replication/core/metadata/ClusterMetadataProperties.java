@@ -2,6 +2,7 @@ package io.cairn.replication.core.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.feed.Lineage;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refused;
 import io.cairn.replication.core.record.Key;
@@ -109,6 +110,7 @@ class ClusterMetadataProperties {
       return;
     }
     assertThat(change).isInstanceOf(SplitChange.Split.class);
+    Lineage lineage = new Lineage(after);
     for (int first = 0; first < 256; first++) {
       Key key = Key.of(new byte[] {(byte) first});
       ShardMetadata owner = ownerOf(after, key);
@@ -117,11 +119,10 @@ class ClusterMetadataProperties {
         assertThat(before.shards()).doesNotContainKey(owner.shard());
         assertThat(owner.keys().originOrThrow().shard()).isEqualTo(old.shard());
         assertThat(owner.isr()).isEqualTo(old.isr());
-        long end = owner.keys().originOrThrow().endOffset();
-        assertThat(after.isDividedAt(old.shard(), end)).isTrue();
-        assertThat(after.keysAt(old.shard(), old.epoch(), end, false).contains(key)).isTrue();
-        assertThat(after.keysAt(old.shard(), old.epoch(), end, true).contains(key)).isFalse();
-        assertThat(after.keysAt(old.shard(), old.epoch(), end + 1, false).contains(key)).isFalse();
+        long epoch = owner.keys().originOrThrow().epoch();
+        assertThat(lineage.keysAt(old.shard(), epoch, false).contains(key)).isTrue();
+        assertThat(lineage.keysAt(old.shard(), epoch, true).contains(key)).isFalse();
+        assertThat(lineage.keysAt(old.shard(), epoch + 1, false).contains(key)).isFalse();
       }
     }
   }
@@ -136,6 +137,7 @@ class ClusterMetadataProperties {
     ShardMetadata heir = before.shards().get(gone.into());
     assertThat(heir).isNotNull();
     assertThat(gone.sinceEpoch()).isEqualTo(heir.epoch() + 1);
+    Lineage lineage = new Lineage(after);
     boolean waits = // the heir still waits for a leader after an earlier merge
         before.former().merged().stream()
             .anyMatch(each -> each.into() == heir.shard() && each.sinceEpoch() > heir.epoch());
@@ -144,10 +146,10 @@ class ClusterMetadataProperties {
       int old = ownerOf(before, key).shard();
       assertThat(ownerOf(after, key).shard()).isEqualTo(old == gone.shard() ? gone.into() : old);
       if (!waits) {
-        assertThat(after.keysAt(gone.into(), heir.epoch(), 100_000, false).contains(key))
+        assertThat(lineage.keysAt(gone.into(), heir.epoch(), false).contains(key))
             .isEqualTo(old == gone.into());
       }
-      assertThat(after.keysAt(gone.into(), gone.sinceEpoch(), 100_000, false).contains(key))
+      assertThat(lineage.keysAt(gone.into(), gone.sinceEpoch(), false).contains(key))
           .isEqualTo(old == gone.into() || old == gone.shard());
     }
   }

@@ -3,6 +3,7 @@ package io.cairn.replication.core.metadata;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.feed.Lineage;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.record.Key;
@@ -56,7 +57,7 @@ class MergeChangeTest {
     assertThat(cluster.metadata.shards()).doesNotContainKey(1);
     assertThat(ownerOf("k")).isZero();
     assertThat(cluster.shard(0).epoch()).isEqualTo(epoch + 1);
-    assertThat(cluster.metadata.keysAt(0, epoch, 50, false).contains(key("k"))).isFalse();
+    assertThat(new Lineage(cluster.metadata).keysAt(0, epoch, false).contains(key("k"))).isFalse();
   }
 
   @Test
@@ -166,17 +167,16 @@ class MergeChangeTest {
           new SplitChange.Split(0, old.leader(), old.epoch(), old.version(), old.epoch(), end, 0));
       plan(number, 0);
       cluster.apply(merge(number, end + 5));
-      assertThat(cluster.metadata.dividedAt(0, end)).containsExactly(number);
       epochs[turn + 1] = cluster.shard(0).epoch();
     }
-    assertThat(hasD(epochs[0], 9)).isTrue();
-    assertThat(hasD(epochs[0] + 1, 12)).isFalse();
-    assertThat(hasD(epochs[1], 20)).isTrue();
-    assertThat(hasD(epochs[1] + 1, 32)).isFalse();
-    assertThat(hasD(epochs[2], 40)).isTrue();
+    assertThat(hasD(epochs[0])).isTrue();
+    assertThat(hasD(epochs[0] + 1)).isFalse();
+    assertThat(hasD(epochs[1])).isTrue();
+    assertThat(hasD(epochs[1] + 1)).isFalse();
+    assertThat(hasD(epochs[2])).isTrue();
   }
 
-  private boolean hasD(long epoch, long offset) {
-    return cluster.metadata.keysAt(0, epoch, offset, false).contains(key("d"));
+  private boolean hasD(long epoch) {
+    return new Lineage(cluster.metadata).keysAt(0, epoch, false).contains(key("d"));
   }
 }

@@ -2,20 +2,20 @@ package io.cairn.replication.core.feed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.replication.core.feed.FeedPosition.Obstacle;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
+import io.cairn.replication.core.position.Bound;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class FeedPositionTest {
+class ObstacleTest {
 
   /** The log begins at offset 50, after a record of epoch 2. Epoch 4 has begun at 80. */
   private static final List<EpochStart> HISTORY =
       List.of(new EpochStart(2, 50), new EpochStart(3, 50), new EpochStart(4, 80));
 
   private static @Nullable Obstacle obstacle(long epoch, long offset, long highWatermark) {
-    return new FeedPosition(epoch, offset, null).obstacleOrNull(HISTORY, highWatermark);
+    return Obstacle.atOrNull(new Bound(0, epoch, offset), HISTORY, highWatermark);
   }
 
   @Test

@@ -1,0 +1,111 @@
+package io.cairn.node.feed;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.api.FeedCursors;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.feed.Continuation;
+import io.cairn.replication.core.feed.FeedRefusal;
+import io.cairn.replication.core.feed.FeedSource;
+import io.cairn.replication.core.feed.Opening;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.position.Cursor;
+import io.cairn.replication.core.position.Place;
+import io.cairn.v1.WatchRequest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs {@link Continuation} on this node's shards, and puts its answers on the wire. Any thread.
+ */
+final class FeedOpener {
+
+  /** An answer, and the count of splits and merges for which it holds. */
+  record Result(Opening opening, int keyChanges) {}
+
+  private final Shards shards;
+  private final ByteString clusterId;
+
+  /**
+   * @param clusterId as hex digits
+   */
+  FeedOpener(Shards shards, String clusterId) {
+    this.shards = shards;
+    this.clusterId = ByteString.copyFrom(HexFormat.of().parseHex(clusterId));
+  }
+
+  ClusterMetadata metadata() {
+    return shards.table().metadata();
+  }
+
+  /** Reads logs, so it must not run on an event loop. */
+  Result open(WatchRequest request) {
+    while (true) {
+      ClusterMetadata metadata = metadata();
+      Opening opening = open(request, metadata);
+      if (metadata.keyChanges() == metadata().keyChanges()) { // or a log may have known more
+        return new Result(opening, metadata.keyChanges());
+      }
+    }
+  }
+
+  private Opening open(WatchRequest request, ClusterMetadata metadata) {
+    if (metadata.shards().isEmpty()) {
+      return FeedRefusal.noReplica(0);
+    }
+    Continuation continuation =
+        new Continuation(
+            metadata,
+            shards.table().all().get(0).nodeId(),
+            this::servingOrNull,
+            FeedCursors.watched(request),
+            request.getShardsList());
+    if (!request.hasCursor()) {
+      return continuation.begin(request.getSnapshot());
+    }
+    FeedCursors.Saved saved = FeedCursors.readOrNull(request.getCursor());
+    if (saved == null) {
+      return FeedRefusal.invalid(FeedCursors.UNREADABLE);
+    }
+    return saved.clusterId().equals(clusterId)
+        ? continuation.resume(saved.cursor())
+        : FeedRefusal.invalid("The cursor belongs to another cluster.");
+  }
+
+  /** Returns the replica of a shard; null unless it serves change feeds now. */
+  @Nullable FeedSource servingOrNull(int number) {
+    Shard shard = shards.openOrNull(number);
+    return shard == null || shard.status().feedRefusalOrNull(shard.nodeId()) != null
+        ? null
+        : shard.feedSourceOrNull();
+  }
+
+  ByteString cursor(int keyChanges, List<Place> places) {
+    return FeedCursors.write(clusterId, new Cursor(keyChanges, places));
+  }
+
+  FailureStatus status(FeedRefusal refusal) {
+    Failure failure =
+        switch (refusal.reason()) {
+          case BEHIND, NOT_SERVING -> Failure.NOT_SERVING;
+          case TRIMMED -> Failure.FEED_TRIMMED;
+          case DIVERGED -> Failure.FEED_DIVERGED;
+          case INVALID_CURSOR -> Failure.INVALID_CURSOR;
+          case NO_KEYS -> Failure.INVALID_RANGE;
+        };
+    FailureStatus status = FailureStatus.ofRead(failure, refusal.message());
+    if (failure == Failure.NOT_SERVING || refusal.shard() == FeedRefusal.NO_SHARD) {
+      return status;
+    }
+    String shard = Integer.toString(refusal.shard());
+    FeedSource source = servingOrNull(refusal.shard());
+    return status.withMetadata(
+        source == null
+            ? Map.of("shard", shard)
+            : Map.of("shard", shard, "log-start", Long.toString(source.startOffset())));
+  }
+}
