@@ -272,7 +272,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     return level == ConsistencyLevel.STRONG;
   }
 
-  private ShardMap map() {
+  ShardMap map() {
     ShardMap known = client.cluster().mapOrNull();
     if (known != null) {
       return known;

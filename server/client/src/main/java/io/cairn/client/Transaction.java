@@ -7,7 +7,6 @@ import io.cairn.api.FailureStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -40,11 +39,7 @@ public final class Transaction {
   private final NavigableMap<byte[], Pending> writes = new TreeMap<>(Arrays::compareUnsigned);
   private final List<KeyRange> cleared = new ArrayList<>();
   private final List<Lock> locks = new ArrayList<>();
-
-  /** A scanned range, with the log offset up to which the scan saw each shard. */
-  private record Scanned(KeyRange range, Map<Integer, Long> readOffsets) {}
-
-  private final List<Scanned> scanned = new ArrayList<>();
+  private final ScannedRanges scanned = new ScannedRanges();
   private boolean ended;
 
   /**
@@ -116,15 +111,14 @@ public final class Transaction {
     SortedMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
     ScanOptions all = ScanOptions.in(range).at(ConsistencyLevel.STRONG);
     try (ResumingScan<?, ?, KeyValue> scan = client.openScan(all)) {
+      ShardMap before = scan.map();
       scan.forEachRemaining(
           entry -> {
             if (!isCleared(entry.key())) {
               entries.put(entry.key(), entry.value().value());
             }
           });
-      if (!scan.readOffsets().isEmpty()) { // a range without any key cannot change
-        scanned.add(new Scanned(range, scan.readOffsets()));
-      }
+      scanned.add(range, before, scan.read(), scan.readOffsets());
     }
     writes.forEach(
         (key, own) -> {
@@ -239,7 +233,7 @@ public final class Transaction {
             txn.ifVersion(key, found.value.version());
           }
         });
-    scanned.forEach(each -> txn.ifUnchanged(each.range, each.readOffsets));
+    txn.ifUnchanged(scanned);
     if (withWrites) {
       cleared.forEach(txn::clear);
       writes.forEach(

@@ -1,14 +1,11 @@
 package io.cairn.client;
 
 import com.google.protobuf.ByteString;
-import io.cairn.v1.Seen;
 import io.cairn.v1.TxnCheck;
 import io.cairn.v1.TxnIncrement;
 import io.cairn.v1.TxnPut;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnWrite;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * A transaction in one request: checks, writes that happen together if all checks hold, and gets
@@ -31,9 +28,6 @@ public final class Txn {
   private int longestKey;
   private boolean hasEmptyKey;
   private int longestValue;
-
-  /** For each shard, the offset from which the log is searched for changes of scanned ranges. */
-  private final Map<Integer, Long> unchangedSince = new TreeMap<>();
 
   /** Writes only if this holds for the key. */
   public Txn check(byte[] key, Condition condition) {
@@ -176,15 +170,9 @@ public final class Txn {
     return get(Text.encode("key", key));
   }
 
-  /**
-   * Writes only if nothing in a range has changed.
-   *
-   * @param readOffsets by shard, the offset below which the scan of the range has seen everything
-   */
-  Txn ifUnchanged(KeyRange range, Map<Integer, Long> readOffsets) {
-    request.addUnchanged(range.toWire());
-    readOffsets.forEach((shard, offset) -> unchangedSince.merge(shard, offset, Math::min));
-    return this;
+  /** Writes only if nothing in the ranges has changed. */
+  void ifUnchanged(ScannedRanges ranges) {
+    ranges.addTo(request);
   }
 
   private ByteString key(byte[] key) {
@@ -194,10 +182,6 @@ public final class Txn {
   }
 
   TxnRequest toWire() {
-    request.clearUnchangedSinceShards();
-    unchangedSince.forEach(
-        (shard, offset) ->
-            request.addUnchangedSinceShards(Seen.newBuilder().setShard(shard).setOffset(offset)));
     return request.build();
   }
 

@@ -45,6 +45,10 @@ final class Answers {
           proposal.operations().stream().map(byte[]::clone).map(DiskTruth::operation).toList();
     }
 
+    boolean isBareEnd() {
+      return operations.size() == 1 && Operation.isSystemDelete(operations.get(0).array());
+    }
+
     /**
      * Returns the bytes that count against the replica's memory limit. The commit or abort of a
      * prepared transaction counts as 0, because it is never refused.
@@ -73,6 +77,12 @@ final class Answers {
    * appended.
    */
   private final Map<Key, ArrayDeque<Attempt>> notAppended = new HashMap<>();
+
+  /**
+   * The appended operations that end a transaction without writes, by offset. Their attempts can be
+   * equal although only some are repetitions, so only the answers show which one was appended.
+   */
+  private final Map<Long, Key> bareEnds = new HashMap<>();
 
   private int notAppendedCount;
   private long notAppendedBytes;
@@ -118,7 +128,11 @@ final class Answers {
       ArrayDeque<Attempt> attempts = notAppended.get(appended.get(i));
       if (attempts != null) {
         Attempt attempt = wholeOf(attempts, appended.subList(i, appended.size()), offset);
-        attempt.offset = offset;
+        if (attempt.isBareEnd()) {
+          bareEnds.put(offset, appended.get(i));
+        } else {
+          attempt.offset = offset;
+        }
         removeNotAppended(attempt);
         i += attempt.operations.size() - 1;
         if (attempt.write != null && attempt.write.isJudged()) {
@@ -181,7 +195,9 @@ final class Answers {
             attempt.offset);
       } else {
         Failure.require(
-            attempt.offset == done.offset(),
+            attempt.isBareEnd()
+                ? bareEnds.remove(done.offset(), attempt.operations.get(0))
+                : attempt.offset == done.offset(),
             "a write was confirmed as the first attempt, at offset {}, but this attempt is at {} (-1: not"
                 + " in the log)",
             done.offset(),

@@ -3,6 +3,8 @@ package io.cairn.replication.simulator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.Consistency;
@@ -158,7 +160,9 @@ final class RequestHandler {
     }
     Request.Terms terms = write.terms();
     if (terms.unchanged() != null) {
-      look.compare(terms.unchanged(), terms.scannedTo(), process.replicaLog());
+      Frontier read =
+          Frontier.of(KeySelection.ALL.ranges().get(0), new Bound(0, 0, terms.scannedTo()));
+      look.compare(terms.unchanged(), read, 0, process.replicaLog());
     }
     later(request, () -> propose(write.proposal(look)));
   }

@@ -1,6 +1,8 @@
 package io.cairn.replication.simulator;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
 import io.cairn.replication.core.commit.Coordinator.Vote;
@@ -48,7 +50,7 @@ final class TransactionHost implements CommitNode {
     shard = shards.numberOf(process.simulation);
     CommitNode node = process.parts().commitNode(this);
     coordinator = new Coordinator(shard, node);
-    participant = new Participant(node);
+    participant = new Participant(shard, node);
   }
 
   void onTick() {
@@ -85,8 +87,13 @@ final class TransactionHost implements CommitNode {
   }
 
   @Override
-  public void propose(Guard guard, Consumer<WriteResult> answer) {
-    propose(guard, Operation.NO_CLIENT, 0, 0, true, answer);
+  public void propose(Guard guard, WriteId id, Consumer<WriteResult> answer) {
+    propose(guard, id.clientId(), id.sequence(), 0, true, answer);
+  }
+
+  @Override
+  public void recall(long offset, Consumer<Written> answer) {
+    answer.accept(Written.UNKNOWN);
   }
 
   private void propose(
@@ -102,9 +109,12 @@ final class TransactionHost implements CommitNode {
   }
 
   @Override
-  public void end(int other, TransactionId id, boolean commit, Runnable done) {
+  public void end(int other, TransactionId id, boolean commit, Consumer<Written> done) {
     shards.toLeader(
-        other, host -> host.participant.end(id, commit, () -> shards.answer(process, done)));
+        other,
+        host ->
+            host.participant.end(
+                id, commit, written -> shards.answer(process, () -> done.accept(written))));
   }
 
   @Override
@@ -193,6 +203,7 @@ final class TransactionHost implements CommitNode {
                       found.putAll(values(newest));
                       return terms.holdFor(found) ? operations : null;
                     }),
+                WriteId.NONE,
                 result -> {
                   if (result instanceof WriteResult.LookAgain) {
                     prepare(id, terms, answer);

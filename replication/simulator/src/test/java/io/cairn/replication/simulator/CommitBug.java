@@ -1,5 +1,7 @@
 package io.cairn.replication.simulator;
 
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -51,9 +53,9 @@ enum CommitBug implements PlantedBug {
         CommitNode commitNode(CommitNode node) {
           return new MutantNode(node) {
             @Override
-            public void end(int shard, TransactionId id, boolean commit, Runnable done) {
-              super.end(shard, id, commit, () -> {});
-              done.run();
+            public void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
+              super.end(shard, id, commit, written -> {});
+              done.accept(Written.UNKNOWN);
             }
           };
         }
@@ -109,12 +111,17 @@ enum CommitBug implements PlantedBug {
     }
 
     @Override
-    public void propose(Guard guard, Consumer<WriteResult> answer) {
-      real.propose(guard, answer);
+    public void propose(Guard guard, WriteId id, Consumer<WriteResult> answer) {
+      real.propose(guard, id, answer);
     }
 
     @Override
-    public void end(int shard, TransactionId id, boolean commit, Runnable done) {
+    public void recall(long offset, Consumer<Written> answer) {
+      real.recall(offset, answer);
+    }
+
+    @Override
+    public void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
       real.end(shard, id, commit, done);
     }
 

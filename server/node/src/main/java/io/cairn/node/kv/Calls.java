@@ -10,7 +10,6 @@ import io.cairn.node.request.Checks;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.Shard;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
 import io.cairn.v1.DeleteRequest;
@@ -58,6 +57,7 @@ final class Calls {
     NodeConfig.Limits limits = config.limits();
     Checks checks = new Checks(limits);
     DiskReads diskReads = pool.diskReads();
+    CommandCalls commands = new CommandCalls(around, diskReads, commits, config);
     Scans scans = new Scans(around, pool.scanners(), metrics, limits.maxScans());
     long scanBytes = Admission.CALL_BYTES + 2L * limits.scanChunkBytes();
 
@@ -111,7 +111,7 @@ final class Calls {
                         + request.getCondition().getValue().size(),
                 (request, bytes, caller) -> {
                   if (request.hasCondition() || request.getReturnFound()) {
-                    new ConditionalCall.Put(around, diskReads, request, bytes, caller).begin();
+                    commands.put(request, bytes, caller);
                   } else {
                     WriteCall.put(around, request, bytes, caller);
                   }
@@ -127,7 +127,7 @@ final class Calls {
                 request -> bytes(request.getKey()) + request.getCondition().getValue().size(),
                 (request, bytes, caller) -> {
                   if (request.hasCondition() || request.getReturnFound()) {
-                    new ConditionalCall.Delete(around, diskReads, request, bytes, caller).begin();
+                    commands.delete(request, bytes, caller);
                   } else {
                     WriteCall.delete(around, request, bytes, caller);
                   }
@@ -141,9 +141,7 @@ final class Calls {
                 Access.WRITE,
                 checks::increment,
                 request -> bytes(request.getKey()),
-                (request, bytes, caller) ->
-                    new ConditionalCall.Increment(around, diskReads, request, bytes, caller)
-                        .begin()),
+                commands::increment),
             PipelineOperation::getIncrement,
             PipelineAnswer.Builder::setIncrement);
     txn =
@@ -159,24 +157,7 @@ final class Calls {
                             * (request.getChecksCount()
                                 + request.getGetsCount()
                                 + request.getWritesCount()),
-                (request, bytes, caller) -> {
-                  Shard only = DistributedTxn.onlyShardOrNull(around.shards().table(), request);
-                  if (only == null) {
-                    commits.begin(request, bytes, caller);
-                  } else {
-                    TxnCall.of(
-                            around,
-                            diskReads,
-                            only,
-                            request,
-                            bytes,
-                            caller,
-                            limits.maxMessageBytes(),
-                            config.maxTransactionBytes(),
-                            null)
-                        .begin();
-                  }
-                }),
+                commands::txn),
             PipelineOperation::getTxn,
             PipelineAnswer.Builder::setTxn);
     clear =

@@ -1,27 +1,38 @@
 package io.cairn.node.kv;
 
+import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.request.Caller;
+import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.ShardTable;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitAnswer;
 import io.cairn.peer.v1.CommitRequest;
-import io.cairn.replication.core.commit.Coordinator;
+import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.CommandRun;
+import io.cairn.replication.core.command.CommandRun.Limits;
+import io.cairn.replication.core.command.Layout;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.Reply.Problem;
+import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.commit.DistributedCommand;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.replica.WriteResult.Refusal;
 import io.cairn.replication.core.transaction.TransactionId;
-import io.cairn.v1.TxnRequest;
-import io.cairn.v1.TxnResponse;
+import io.cairn.v1.ResponseHeader;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,18 +45,22 @@ import org.slf4j.LoggerFactory;
 public final class Commits implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
 
-  private final ThreadPoolExecutor thread;
-  private volatile long threadId;
+  private final NodeThread thread;
   private final Surroundings around;
   private final DiskReads diskReads;
   private final CommitLinks links;
   private final CommitCalls calls;
   private final Checks checks;
   private final int maxTransactionBytes;
-  private final int maxMessageBytes;
+  private final Limits limits;
   private final ReplyLane lane;
   private final Map<Integer, ShardCommit> shards = new ConcurrentHashMap<>();
   private int nodeId;
+
+  /** The layout of a table of shards. */
+  private record KnownLayout(ShardTable table, Layout layout) {}
+
+  private volatile @Nullable KnownLayout known;
 
   private Commits(Surroundings around, ReadPool pool, NodeConfig config, CommitLinks links) {
     this.around = around;
@@ -53,24 +68,13 @@ public final class Commits implements AutoCloseable {
     diskReads = pool.diskReads();
     checks = new Checks(config.limits());
     maxTransactionBytes = config.maxTransactionBytes();
-    maxMessageBytes = config.limits().maxMessageBytes();
-    thread =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(), // requests hold a share of the bytes in flight
-            task -> {
-              Thread made = new Thread(task, "cairn-commit");
-              made.setDaemon(true);
-              threadId = made.getId();
-              return made;
-            },
-            // Answers that arrive after shutdown are not needed.
-            new ThreadPoolExecutor.DiscardPolicy());
-    calls = new CommitCalls(links, this::run);
-    lane = around.lanes().addThread(thread, () -> Thread.currentThread().getId() == threadId);
+    // A part logs the keys that it depends on, too.
+    limits =
+        new Limits(
+            config.limits().maxMessageBytes(), maxTransactionBytes + maxTransactionBytes / 2);
+    thread = new NodeThread("cairn-commit", around.shards().failStop());
+    calls = new CommitCalls(links, thread);
+    lane = around.lanes().addThread(thread, thread::isCurrent);
   }
 
   public static Commits start(
@@ -82,7 +86,10 @@ public final class Commits implements AutoCloseable {
             shard -> {
               commits.nodeId = shard.nodeId();
               commits.shards.computeIfAbsent(
-                  shard.number(), unused -> new ShardCommit(shard, commits.lane, commits));
+                  shard.number(),
+                  unused ->
+                      new ShardCommit(
+                          shard, around.shards(), commits.diskReads, commits.lane, commits));
             });
     around.shards().onTick(commits::tick);
     return commits;
@@ -105,83 +112,62 @@ public final class Commits implements AutoCloseable {
     return !commit.shard.isHeld() && isMerged(commit.shard.number()) && commit.coordinator.isIdle();
   }
 
-  /**
-   * Runs a task on the commit thread. If the task throws, the exception is only logged, and a later
-   * tick has to finish the work.
-   */
+  /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
   void run(Runnable task) {
-    thread.execute(
+    thread.execute(task);
+  }
+
+  /** Returns the keys of the shards, as requests are routed now. Any thread. */
+  Layout layout() {
+    ShardTable table = around.shards().table();
+    KnownLayout last = known;
+    if (last == null || !last.table.equals(table)) {
+      last = new KnownLayout(table, new Layout(table.metadata()));
+      known = last;
+    }
+    return last.layout;
+  }
+
+  /** Begins a command over several shards. Any thread. */
+  void begin(Shard deciding, Command command, Layout layout, WriteId id, Consumer<Reply> caller) {
+    run(
         () -> {
-          try {
-            task.run();
-          } catch (IllegalStateException closed) {
-            LOG.debug("A shard is being closed or replaced: {}", closed.getMessage());
-          } catch (RuntimeException failed) {
-            LOG.warn("A step of a transaction over several shards failed", failed);
+          ShardCommit own = shards.get(deciding.number());
+          if (own == null || layout.shardOf(command.decidingKey()) != deciding.number()) {
+            caller.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
+          } else {
+            new DistributedCommand(own, own.coordinator, command, layout, id, limits, caller)
+                .begin();
           }
         });
   }
 
-  Surroundings around() {
-    return around;
-  }
-
-  int maxMessageBytes() {
-    return maxMessageBytes;
-  }
-
-  /** Begins a transaction over several shards. */
-  void begin(TxnRequest request, long bytes, Caller<TxnResponse> caller) {
-    run(() -> new DistributedTxn(this, request, bytes, caller).begin());
-  }
-
-  ShardCommit of(int shard) {
-    ShardCommit commit = shards.get(shard);
-    if (commit == null) {
-      throw new IllegalStateException("shard " + shard + " is not open");
-    }
-    return commit;
-  }
-
   // Requests to the leaders of other shards. Answers arrive on the commit thread.
 
-  void prepare(
-      int shard,
-      TransactionId id,
-      TxnRequest part,
-      Consumer<TxnResponse> answer,
-      Consumer<FailureStatus> failed) {
+  void prepare(int shard, TransactionId id, Command part, Consumer<Reply> answer) {
     int leader = links.leaderOf(shard);
-    if (leader == nodeId) {
-      prepareHere(
-          shard,
-          id,
-          part,
-          new PartCaller<>(
-              response -> run(() -> answer.accept(response)),
-              status -> run(() -> failed.accept(status))));
-      return;
-    }
-    if (leader == NodeMetadata.NONE) {
-      failed.accept(unreachable(shard));
+    if (leader == nodeId || leader == NodeMetadata.NONE) {
+      prepareHere(shard, id, part, reply -> run(() -> answer.accept(reply)));
       return;
     }
     calls.ask(
         leader,
-        request(shard, id).setPrepare(part),
-        voted -> {
-          if (voted.hasPrepared()) {
-            answer.accept(voted.getPrepared());
-          } else {
-            failed.accept(FailureStatus.read(voted.getRefused()));
-          }
-        },
-        () -> failed.accept(unreachable(shard)));
+        request(shard, id).setPrepare(CommandCodec.toWire(part, shard)),
+        voted ->
+            answer.accept(
+                voted.hasPrepared()
+                    ? CommandCodec.answer(voted.getPrepared(), part)
+                    : CommandCodec.problem(FailureStatus.read(voted.getRefused()), shard)),
+        () -> answer.accept(Problem.ofPart(shard, Refusal.NOT_SERVING)));
   }
 
-  private static FailureStatus unreachable(int shard) {
-    return FailureStatus.ofRead(
-        Failure.NOT_SERVING, "Shard " + shard + " has no leader that this node can reach.");
+  private void prepareHere(int shard, TransactionId id, Command part, Consumer<Reply> answer) {
+    ShardCommit own = shards.get(shard);
+    if (own == null) {
+      answer.accept(Problem.ofPart(shard, Refusal.NOT_LEADER));
+    } else {
+      new CommandRun(own, part, new Stage.Prepare(id), limits, answer).begin();
+    }
   }
 
   private static CommitRequest.Builder request(int shard, TransactionId id) {
@@ -196,14 +182,18 @@ public final class Commits implements AutoCloseable {
     return around.shards().table().metadata().isMerged(shard);
   }
 
-  void end(int shard, TransactionId id, boolean commit, Runnable done) {
+  void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
     int leader = links.leaderOf(shard);
     if (isMerged(shard)) {
-      done.run();
+      done.accept(Written.UNKNOWN);
     } else if (leader == nodeId) {
-      of(shard).participant.end(id, commit, done);
+      maybeWith(shard, own -> own.participant.end(id, commit, done));
     } else if (leader != NodeMetadata.NONE) {
-      calls.ask(leader, request(shard, id).setEnd(commit), ended -> done.run(), () -> {});
+      calls.ask(
+          leader,
+          request(shard, id).setEnd(commit),
+          ended -> done.accept(fromWire(ended.getWritten())),
+          () -> {});
     }
   }
 
@@ -212,7 +202,7 @@ public final class Commits implements AutoCloseable {
     if (isMerged(id.shard())) {
       answer.accept(Outcome.ABORTED);
     } else if (leader == nodeId) {
-      answer.accept(of(id.shard()).coordinator.outcome(id));
+      maybeWith(id.shard(), own -> answer.accept(own.coordinator.outcome(id)));
     } else if (leader != NodeMetadata.NONE) {
       calls.ask(
           leader,
@@ -220,6 +210,31 @@ public final class Commits implements AutoCloseable {
           told -> answer.accept(fromWire(told.getOutcome())),
           () -> {});
     }
+  }
+
+  /** Does nothing if the shard is not open yet. Whoever waits for it asks again. */
+  private void maybeWith(int shard, Consumer<ShardCommit> task) {
+    ShardCommit own = shards.get(shard);
+    if (own != null) {
+      task.accept(own);
+    }
+  }
+
+  private static io.cairn.peer.v1.Written.Builder toWire(Written written) {
+    return io.cairn.peer.v1.Written.newBuilder()
+        .setShard(written.shard())
+        .setEpoch(written.epoch())
+        .setOffset(written.offset())
+        .addAllOperations(written.withoutValues().stream().map(ByteString::copyFrom).toList());
+  }
+
+  /** An older node sends nothing, which reads as {@link Written#UNKNOWN}. */
+  private static Written fromWire(io.cairn.peer.v1.Written written) {
+    return new Written(
+        written.getShard(),
+        written.getEpoch(),
+        written.getOffset(),
+        written.getOperationsList().stream().map(ByteString::toByteArray).toList());
   }
 
   private static io.cairn.peer.v1.TransactionId toWire(TransactionId id) {
@@ -272,91 +287,71 @@ public final class Commits implements AutoCloseable {
   }
 
   private void prepare(int from, CommitRequest request) {
-    CommitAnswer.Builder answer = CommitAnswer.newBuilder().setNumber(request.getNumber());
-    Caller<TxnResponse> caller =
-        new PartCaller<>(
-            response -> calls.answer(from, answer.setPrepared(response).build()),
-            status -> calls.answer(from, answer.setRefused(status.toAnswer()).build()));
     long bytes = 2L * request.getSerializedSize();
-    Failure refused = around.admission().enterOrRefuse(bytes);
-    if (refused != null) {
-      caller.fail(around.answers().notAdmitted(refused));
-      return;
+    FailureStatus invalid = checks.txn(request.getPrepare(), maxTransactionBytes);
+    Failure refused = invalid == null ? around.admission().enterOrRefuse(bytes) : null;
+    if (invalid != null) {
+      refuse(from, request, invalid);
+    } else if (refused != null) {
+      refuse(from, request, around.answers().notAdmitted(refused));
+    } else {
+      run(
+          () ->
+              prepareHere(
+                  request.getShard(),
+                  fromWire(request.getTransaction()),
+                  CommandCodec.command(request.getPrepare(), layout()),
+                  reply -> {
+                    around.admission().leave(bytes);
+                    vote(from, request, reply);
+                  }));
     }
-    run(
-        () -> {
-          try {
-            prepareHere(
-                request.getShard(),
-                fromWire(request.getTransaction()),
-                request.getPrepare(),
-                caller);
-          } finally {
-            around.admission().leave(bytes);
-          }
-        });
   }
 
-  /**
-   * Handles a request to commit or abort one shard's prepared part of a transaction. Answers once
-   * the operation that ends the part is committed. Sends no answer if the part cannot be ended now.
-   */
+  private void vote(int to, CommitRequest request, Reply reply) {
+    ShardCommit own = shards.get(request.getShard());
+    if (reply instanceof Reply.Answer answer && own != null) {
+      ResponseHeader header = around.answers().header(own.shard);
+      calls.answer(
+          to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
+    } else if (reply instanceof Reply.Broken broken) {
+      refuse(to, request, Answers.of(broken.cause()));
+    } else {
+      Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);
+      refuse(to, request, CommandCodec.toWire(reply instanceof Problem known ? known : silent));
+    }
+  }
+
+  private void refuse(int to, CommitRequest request, FailureStatus status) {
+    calls.answer(to, answerTo(request).setRefused(status.toAnswer()).build());
+  }
+
+  /** Answers once the end of the part is committed, and never if it cannot be ended now. */
   private void end(int from, CommitRequest request) {
     Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;
-    of(request.getShard())
-        .participant
-        .end(
-            fromWire(request.getTransaction()),
-            request.getEnd(),
-            () -> answer(from, request, wanted));
+    CommitAnswer.Builder answer = answerTo(request).setOutcome(toWire(wanted));
+    Consumer<Written> done =
+        written -> calls.answer(from, answer.setWritten(toWire(written)).build());
+    TransactionId id = fromWire(request.getTransaction());
+    maybeWith(request.getShard(), own -> own.participant.end(id, request.getEnd(), done));
   }
 
   private void tell(int from, CommitRequest request) {
-    Coordinator coordinator = of(request.getShard()).coordinator;
-    answer(from, request, coordinator.outcome(fromWire(request.getTransaction())));
+    maybeWith(
+        request.getShard(),
+        own -> {
+          Outcome outcome = own.coordinator.outcome(fromWire(request.getTransaction()));
+          calls.answer(from, answerTo(request).setOutcome(toWire(outcome)).build());
+        });
   }
 
-  private void answer(int to, CommitRequest request, Outcome outcome) {
-    calls.answer(
-        to,
-        CommitAnswer.newBuilder()
-            .setNumber(request.getNumber())
-            .setOutcome(toWire(outcome))
-            .build());
-  }
-
-  private void prepareHere(
-      int shard, TransactionId id, TxnRequest part, Caller<TxnResponse> caller) {
-    FailureStatus problem =
-        shards.containsKey(shard) ? checks.txn(part, maxTransactionBytes) : unreachable(shard);
-    if (problem != null) {
-      caller.fail(problem);
-    } else {
-      call(shard, part, caller, new TxnStage.Prepare(id)).begin();
-    }
-  }
-
-  TxnCall call(int shard, TxnRequest part, Caller<TxnResponse> caller, TxnStage stage) {
-    return TxnCall.of(
-        around,
-        diskReads,
-        of(shard).shard,
-        part,
-        0,
-        caller,
-        maxMessageBytes,
-        maxTransactionBytes,
-        stage);
+  private static CommitAnswer.Builder answerTo(CommitRequest request) {
+    return CommitAnswer.newBuilder().setNumber(request.getNumber());
   }
 
   /** Stops the commit thread, and waits until it no longer reads any store. */
   @Override
   public void close() {
-    thread.shutdownNow();
-    try {
-      thread.awaitTermination(1, TimeUnit.MINUTES);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    thread.close();
   }
 }

@@ -3,27 +3,26 @@ package io.cairn.node.kv;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.function.Consumer;
 
-/**
- * A write that the node makes itself. Every result, including a refusal, is delivered on its {@link
- * ReplyLane}.
- */
+/** A write with a {@link Guard}. Every result is handed to a callback, on its {@link ReplyLane}. */
 final class OwnWrite extends PendingWrite {
   private final Consumer<WriteResult> answer;
+  private final Runnable flush;
 
-  private OwnWrite(ReplyLane lane, Consumer<WriteResult> answer) {
-    super(lane, System.nanoTime());
+  OwnWrite(ReplyLane lane, long beganNanos, Consumer<WriteResult> answer, Runnable flush) {
+    super(lane, beganNanos);
     this.answer = answer;
+    this.flush = flush;
   }
 
+  /** Proposes a write that the node makes itself. */
   static void propose(Shard shard, ReplyLane lane, Guard guard, Consumer<WriteResult> answer) {
-    OwnWrite write = new OwnWrite(lane, answer);
-    shard.propose(new Proposal(guard, Operation.NO_CLIENT, 0, 0, true, write), lane);
+    OwnWrite write = new OwnWrite(lane, System.nanoTime(), answer, () -> {});
+    shard.propose(WriteId.NONE.proposal(guard, write), lane);
   }
 
   @Override
@@ -57,5 +56,7 @@ final class OwnWrite extends PendingWrite {
   }
 
   @Override
-  protected void flush() {}
+  protected void flush() {
+    flush.run();
+  }
 }

@@ -2,13 +2,15 @@ package io.cairn.node.kv;
 
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
+import io.cairn.replication.core.commit.DistributedCommand;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.commit.Participant;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
 import java.util.function.Consumer;
@@ -17,19 +19,16 @@ import java.util.function.Consumer;
  * One shard's coordinator and participant for transactions over several shards. Used only on the
  * thread of {@link Commits}.
  */
-final class ShardCommit implements CommitNode {
+final class ShardCommit extends ShardHost implements CommitNode, DistributedCommand.Host {
   final Coordinator coordinator;
   final Participant participant;
-  final Shard shard;
-  private final ReplyLane lane;
   private final Commits commits;
 
-  ShardCommit(Shard shard, ReplyLane lane, Commits commits) {
-    this.shard = shard;
-    this.lane = lane;
+  ShardCommit(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane, Commits commits) {
+    super(shard, shards, diskReads, lane);
     this.commits = commits;
     coordinator = new Coordinator(shard.number(), this);
-    participant = new Participant(this);
+    participant = new Participant(shard.number(), this);
   }
 
   void onTick() {
@@ -38,22 +37,35 @@ final class ShardCommit implements CommitNode {
   }
 
   @Override
-  public ReplicaStatus status() {
-    return shard.status();
-  }
-
-  @Override
   public OpenTransactions transactions() {
     return shard.transactions();
   }
 
   @Override
-  public void propose(Guard guard, Consumer<WriteResult> answer) {
-    OwnWrite.propose(shard, lane, guard, answer);
+  public void recall(long offset, Consumer<Written> answer) {
+    readLater(
+        () -> {
+          try {
+            Written written = Written.recall(this, offset);
+            execute(() -> answer.accept(written));
+          } catch (RuntimeException unreadable) { // the part has ended all the same
+            execute(() -> answer.accept(Written.UNKNOWN));
+          }
+        });
   }
 
   @Override
-  public void end(int other, TransactionId id, boolean commit, Runnable done) {
+  public void execute(Runnable task) {
+    commits.run(task);
+  }
+
+  @Override
+  public void prepare(int other, TransactionId id, Command part, Consumer<Reply> reply) {
+    commits.prepare(other, id, part, reply);
+  }
+
+  @Override
+  public void end(int other, TransactionId id, boolean commit, Consumer<Written> done) {
     commits.end(other, id, commit, done);
   }
 

@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Positions;
 import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Condition;
@@ -138,7 +140,19 @@ public final class Checks {
     for (int i = 0; problem == null && i < request.getUnchangedCount(); i++) {
       problem = range(request.getUnchanged(i));
     }
-    return problem;
+    return problem == null && request.getReadCount() > 0 ? read(request.getReadList()) : problem;
+  }
+
+  private static @Nullable FailureStatus read(List<Seen> read) {
+    if (!read.stream().allMatch(Seen::hasStart)) {
+      return invalid("says how far it has read, but not which keys.");
+    }
+    try {
+      Frontier.of(read.stream().map(Positions::span).toList());
+      return null;
+    } catch (IllegalArgumentException overlap) {
+      return invalid("says twice how far it has read a key.");
+    }
   }
 
   private @Nullable FailureStatus size(TxnRequest request, int maxBytes) {

@@ -373,7 +373,8 @@ public final class Shard {
    * full.
    */
   public boolean mayHandOver(long nowNanos) {
-    return held().mayHandOver(nowNanos);
+    RunningReplica own = running;
+    return own != null && own.mayHandOver(nowNanos);
   }
 
   /** True if a sync of the log takes longer than {@code log.slow-sync}. */

@@ -1,5 +1,7 @@
 package io.cairn.replication.core.commit;
 
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
@@ -16,14 +18,17 @@ public interface CommitNode {
 
   OpenTransactions transactions();
 
-  /** Proposes a STRONG write without a write id. */
-  void propose(Guard guard, Consumer<WriteResult> answer);
+  /** Proposes {@link WriteId#proposal}. */
+  void propose(Guard guard, WriteId id, Consumer<WriteResult> answer);
+
+  /** Calls {@link Written#recall} where it may wait for the disk. The answer may get lost. */
+  void recall(long offset, Consumer<Written> answer);
 
   /**
    * Asks the leader of another shard to call {@link Participant#end}. The message or its answer may
    * get lost.
    */
-  void end(int shard, TransactionId id, boolean commit, Runnable done);
+  void end(int shard, TransactionId id, boolean commit, Consumer<Written> done);
 
   /**
    * Asks the leader of the shard that coordinates the transaction for its {@link

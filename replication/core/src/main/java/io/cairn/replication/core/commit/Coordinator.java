@@ -1,5 +1,7 @@
 package io.cairn.replication.core.commit;
 
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Look;
 import io.cairn.replication.core.replica.ReplicaStatus;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * Commits transactions over several shards, with two-phase commit. Runs on the leader of the
@@ -82,24 +85,47 @@ public final class Coordinator {
   private static final class Run {
     final TransactionId id;
     final Transaction transaction;
-    final Set<Integer> unprepared;
+    final Set<Integer> silent;
+    final Set<Integer> prepared = new TreeSet<>();
+    boolean met = true;
     boolean deciding;
     int ticks;
 
     Run(TransactionId id, Transaction transaction) {
       this.id = id;
       this.transaction = transaction;
-      unprepared = new TreeSet<>(transaction.others().keySet());
+      silent = new TreeSet<>(transaction.others().keySet());
     }
   }
 
-  /** A commit decision that some shards have not acknowledged yet. */
+  /** A caller of {@link #whenEnded}. */
+  private record Listener(int untilTick, Consumer<List<Written>> then) {}
+
+  /** A commit decision on its way to the other shards. */
   private static final class Ending {
-    final Set<Integer> shards;
+    final Set<Integer> open;
+    final List<Written> written = new ArrayList<>();
+    final List<Listener> listeners = new ArrayList<>();
     int ticks;
 
     Ending(List<Integer> shards) {
-      this.shards = new TreeSet<>(shards);
+      open = new TreeSet<>(shards);
+    }
+
+    void onEnded(int shard, Written part) {
+      if (open.remove(shard)) {
+        written.add(part);
+        maybeTellListeners();
+      }
+    }
+
+    void maybeTellListeners() {
+      for (Listener listener : List.copyOf(listeners)) {
+        if (open.isEmpty() || ticks >= listener.untilTick) {
+          listeners.remove(listener);
+          listener.then.accept(List.copyOf(written));
+        }
+      }
     }
   }
 
@@ -130,8 +156,14 @@ public final class Coordinator {
     TransactionId id = new TransactionId(shard, epoch, ++number);
     Run run = new Run(id, transaction);
     running.put(id, run);
-    List.copyOf(run.unprepared).forEach(other -> transaction.prepare(other, id));
-    maybeDecide(run);
+    for (int other : List.copyOf(run.silent)) {
+      if (running.containsKey(id)) { // a shard may refuse at once
+        transaction.prepare(other, id);
+      }
+    }
+    if (running.containsKey(id)) {
+      maybeDecide(run);
+    }
   }
 
   /**
@@ -146,9 +178,9 @@ public final class Coordinator {
   }
 
   private static void maybeDecide(Run run) {
-    if (run.unprepared.isEmpty() && !run.deciding) {
+    if (run.silent.isEmpty() && !run.deciding) {
       run.deciding = true;
-      run.transaction.decide(run.id, true);
+      run.transaction.decide(run.id, run.met);
     }
   }
 
@@ -160,18 +192,16 @@ public final class Coordinator {
       }
       return;
     }
+    run.silent.remove(from);
     switch (vote) {
-      case PREPARED -> {
-        run.unprepared.remove(from);
-        maybeDecide(run);
+      case PREPARED -> run.prepared.add(from);
+      case NOT_MET -> run.met = false; // the other votes may name an earlier check
+      case REFUSED -> {
+        giveUp(run);
+        return;
       }
-      case NOT_MET -> {
-        run.unprepared.remove(from);
-        run.deciding = true;
-        run.transaction.decide(id, false);
-      }
-      case REFUSED -> giveUp(run);
     }
+    maybeDecide(run);
   }
 
   private void giveUp(Run run) {
@@ -185,15 +215,11 @@ public final class Coordinator {
    * told to abort when it votes or asks for the outcome.
    */
   private void abortPrepared(Run run) {
-    for (int other : run.transaction.others().keySet()) {
-      if (!run.unprepared.contains(other)) {
-        abort(run.id, other);
-      }
-    }
+    run.prepared.forEach(other -> abort(run.id, other));
   }
 
   private void abort(TransactionId id, int other) {
-    node.end(other, id, false, () -> {});
+    node.end(other, id, false, written -> {});
   }
 
   /**
@@ -274,33 +300,47 @@ public final class Coordinator {
    * Sends a commit decision to the other shards, and repeats it until each has committed its part.
    * The logged decision is deleted at a later tick, so that one record can delete many decisions.
    */
-  private void end(TransactionId id, List<Integer> others) {
-    Ending ending = new Ending(others);
-    endings.put(id, ending);
-    tell(id, ending);
+  private Ending end(TransactionId id, List<Integer> others) {
+    Ending ending = endings.get(id);
+    if (ending == null) {
+      ending = new Ending(others);
+      endings.put(id, ending);
+      tell(id, ending);
+    }
+    return ending;
   }
 
   private void tell(TransactionId id, Ending ending) {
-    for (int other : List.copyOf(ending.shards)) {
-      node.end(other, id, true, () -> ending.shards.remove(other));
+    for (int other : List.copyOf(ending.open)) {
+      node.end(other, id, true, written -> ending.onEnded(other, written));
     }
+  }
+
+  /**
+   * Calls back with what the other shards have written for a decision. They are asked again if the
+   * decision is already forgotten.
+   *
+   * @param decision committed in the log
+   * @param patienceTicks after this time, the callback gets what is known by then
+   */
+  public void whenEnded(
+      OpenTransactions.Decision decision, int patienceTicks, Consumer<List<Written>> then) {
+    Ending ending = end(decision.id(), decision.shards());
+    ending.listeners.add(new Listener(ending.ticks + patienceTicks, then));
+    ending.maybeTellListeners();
   }
 
   private void forget(TransactionId id) {
     List<byte[]> operation = List.of(OpenTransactions.forget(id));
     Look inThisEpoch = Look.atNothing(node.status().epoch());
     node.propose(
-        new Guard(inThisEpoch, operation, newest -> operation),
-        result -> {
-          if (result instanceof WriteResult.Confirmed) {
-            endings.remove(id);
-          }
-        });
+        new Guard(inThisEpoch, operation, newest -> operation), WriteId.NONE, result -> {});
   }
 
-  /** True if no transaction waits for votes or for its decision. */
+  /** True if no client waits for a transaction. */
   public boolean isIdle() {
-    return running.isEmpty();
+    return running.isEmpty()
+        && endings.values().stream().allMatch(ending -> ending.listeners.isEmpty());
   }
 
   /** Call it with each tick. */
@@ -310,21 +350,25 @@ public final class Coordinator {
         giveUp(run);
       }
     }
-    if (node.status().role() != Role.LEADER) {
-      endings.clear();
-      return;
-    }
-    for (TransactionId id : node.transactions().decided()) {
-      Ending ending = endings.get(id);
-      List<Integer> others = node.transactions().decisionOrNull(id);
-      if (ending != null && ending.shards.isEmpty()) {
+    boolean leads = node.status().role() == Role.LEADER;
+    for (Map.Entry<TransactionId, Ending> each : new TreeMap<>(endings).entrySet()) {
+      TransactionId id = each.getKey();
+      Ending ending = each.getValue();
+      ending.ticks++;
+      ending.maybeTellListeners();
+      boolean isLogged = leads && node.transactions().decisionOrNull(id) != null;
+      if (!isLogged && ending.listeners.isEmpty()) {
+        endings.remove(id);
+      } else if (ending.open.isEmpty()) {
         forget(id);
-      } else if (ending != null) {
-        if (++ending.ticks % REPEAT_TICKS == 0) {
-          tell(id, ending);
-        }
-      } else if (others != null && !running.containsKey(id)) {
-        end(id, others); // an earlier leader has decided it
+      } else if (ending.ticks % REPEAT_TICKS == 0) {
+        tell(id, ending);
+      }
+    }
+    for (TransactionId id : leads ? node.transactions().decided() : List.<TransactionId>of()) {
+      List<Integer> others = node.transactions().decisionOrNull(id);
+      if (others != null && !running.containsKey(id)) {
+        end(id, others); // if an earlier leader has decided it
       }
     }
   }

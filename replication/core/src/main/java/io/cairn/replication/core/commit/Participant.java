@@ -1,5 +1,7 @@
 package io.cairn.replication.core.commit;
 
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Look;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Commits or aborts the parts that a shard has prepared for transactions of other shards. Runs on
@@ -18,12 +21,14 @@ import java.util.TreeMap;
  * after a failover. One thread at a time.
  */
 public final class Participant {
+  private final int shard;
   private final CommitNode node;
 
   /** How many ticks each prepared transaction has waited for the decision to commit or abort. */
   private final Map<TransactionId, Integer> waiting = new TreeMap<>();
 
-  public Participant(CommitNode node) {
+  public Participant(int shard, CommitNode node) {
+    this.shard = shard;
     this.node = node;
   }
 
@@ -31,15 +36,15 @@ public final class Participant {
    * Commits or aborts this shard's part of a transaction. Does nothing if the part has already
    * ended.
    *
-   * @param done runs once the operation that ends the part is committed; never runs if this node
-   *     cannot end the part now
+   * @param done gets what the part has written, once its end is committed. It never runs if this
+   *     node cannot end the part now.
    */
-  public void end(TransactionId id, boolean commit, Runnable done) {
+  public void end(TransactionId id, boolean commit, Consumer<Written> done) {
     OpenTransactions transactions = node.transactions();
     TransactionPart part = transactions.preparedOrNull(id);
     boolean wasPrepared = part != null;
     List<byte[]> operations = new ArrayList<>();
-    operations.add(OpenTransactions.end(id));
+    operations.add(OpenTransactions.end(id, commit && wasPrepared));
     if (commit && part != null) {
       part.writes().forEach(write -> operations.add(write.clone())); // the leader changes them
     }
@@ -49,9 +54,16 @@ public final class Participant {
             inThisEpoch, operations, newest -> isPrepared(id) == wasPrepared ? operations : null);
     node.propose(
         guard,
+        commit ? new WriteId(id.clientId(), id.number(), 0, true) : WriteId.NONE,
         result -> {
-          if (result instanceof WriteResult.Confirmed || result instanceof WriteResult.BelowLevel) {
-            done.run();
+          if (result instanceof WriteResult.Confirmed ended && ended.duplicate()) {
+            node.recall(ended.offset(), done);
+          } else if (result instanceof WriteResult.BelowLevel ended && ended.duplicate()) {
+            node.recall(ended.offset(), done);
+          } else if (result instanceof WriteResult.Confirmed ended) {
+            done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
+          } else if (result instanceof WriteResult.BelowLevel ended) {
+            done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
           }
         });
   }
@@ -73,7 +85,7 @@ public final class Participant {
             id,
             outcome -> {
               if (outcome != Outcome.UNDECIDED) {
-                end(id, outcome == Outcome.COMMITTED, () -> {});
+                end(id, outcome == Outcome.COMMITTED, written -> {});
               }
             });
       }

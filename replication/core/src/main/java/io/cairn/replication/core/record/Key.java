@@ -7,7 +7,7 @@ import java.util.Locale;
  * A key, or another slice of bytes that never change. The order is that of the store: by unsigned
  * bytes.
  */
-public final class Key implements Comparable<Key> {
+public final class Key implements Comparable<Key>, Operation.ByteSource {
   /** The empty key, which sorts before all others. No stored entry has this key. */
   public static final Key EMPTY = Key.of(new byte[0]);
 
@@ -36,8 +36,14 @@ public final class Key implements Comparable<Key> {
     return position;
   }
 
+  @Override
   public int length() {
     return length;
+  }
+
+  @Override
+  public void copyTo(byte[] target, int targetPosition) {
+    System.arraycopy(bytes, position, target, targetPosition, length);
   }
 
   public byte[] toByteArray() {

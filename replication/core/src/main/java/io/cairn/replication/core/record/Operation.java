@@ -223,8 +223,8 @@ public final class Operation {
     return encode(Kind.SYSTEM_PUT, entry, value, 0, clientId, sequence);
   }
 
-  public static byte[] systemDelete(ByteSource entry) {
-    return encode(Kind.SYSTEM_DELETE, entry, EMPTY, 0, NO_CLIENT, 0);
+  public static byte[] systemDelete(ByteSource entry, long clientId, long sequence) {
+    return encode(Kind.SYSTEM_DELETE, entry, EMPTY, 0, clientId, sequence);
   }
 
   /** True if an encoded operation changes the shard's internal key space. */

@@ -30,7 +30,7 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
     @Nullable List<byte[]> operationsOrNull(Look newest);
   }
 
-  static int bytes(List<byte[]> operations) {
+  public static int bytes(List<byte[]> operations) {
     int bytes = 0;
     for (byte[] operation : operations) {
       bytes += operation.length;

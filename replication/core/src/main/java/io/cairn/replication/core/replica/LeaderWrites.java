@@ -283,9 +283,9 @@ final class LeaderWrites {
         Guard.bytes(operations) <= proposal.recordBytes(),
         "a guard returns no larger operations than it was proposed with");
     Operation.join(operations);
-    long offset = accept(operations.get(0), proposal.clientId(), proposal.sequence());
-    for (int i = 1; i < operations.size(); i++) {
-      accept(operations.get(i), Operation.NO_CLIENT, 0);
+    long offset = nextOffset();
+    for (byte[] operation : operations) {
+      accept(operation, Operation.clientId(operation), Operation.sequence(operation));
     }
     waiting.addWrite(offset, proposal);
   }

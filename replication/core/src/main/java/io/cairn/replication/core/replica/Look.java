@@ -1,11 +1,17 @@
 package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.PendingTail.Entry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class Look {
   /** A range counts as changed if more operations than this were logged since it was read. */
   private static final long MAX_COMPARED = 1_000_000;
+
+  /** So it does if it was read in more pieces than this, each of which costs time to compare. */
+  private static final int MAX_SPANS = 1_000;
 
   private final long epoch;
   private long endOffset;
@@ -94,33 +103,67 @@ public final class Look {
   }
 
   /**
-   * Checks in the log whether the ranges have changed since they were read. Reads from disk.
+   * Checks in the log whether keys have changed since they were read. Reads from disk.
    *
-   * @param sinceOffset the read of the ranges saw every operation below this offset
+   * <p>The log can only prove that they have not if they were read in this shard, and have been in
+   * it ever since. In every other case they count as changed.
+   *
+   * @param read how far the keys were seen
+   * @param log null if this node no longer has it
    */
-  public void compare(KeySelection unchanged, long sinceOffset, ReplicaLog log) {
-    ranges = unchanged;
-    rangeChanged = endOffset - sinceOffset > MAX_COMPARED;
-    long next = sinceOffset;
-    try (ReplicaLog.Reader records = log.read(sinceOffset)) {
+  public void compare(KeySelection scanned, Frontier read, int shard, @Nullable ReplicaLog log) {
+    ranges = scanned;
+    Frontier own = read.within(scanned);
+    List<Span> spans = new ArrayList<>(own.spans());
+    spans.sort(Comparator.comparingLong(span -> span.bound().offset()));
+    rangeChanged =
+        log == null
+            || spans.size() > MAX_SPANS
+            || !own.keys().isSameAs(scanned)
+            || !spans.stream().allMatch(span -> isInReach(span.bound(), shard))
+            || (!spans.isEmpty() && isChanged(spans, log));
+  }
+
+  private boolean isInReach(Bound bound, int shard) {
+    return bound.shard() == shard
+        && bound.offset() <= endOffset
+        && bound.offset() >= endOffset - MAX_COMPARED;
+  }
+
+  /**
+   * @param spans in the order of their offsets
+   */
+  private boolean isChanged(List<Span> spans, ReplicaLog log) {
+    long next = spans.get(0).bound().offset();
+    int reached = 0;
+    KeySelection watched = KeySelection.of(List.of());
+    try (ReplicaLog.Reader records = log.read(next)) {
       OperationCursor cursor = new OperationCursor();
-      while (next < endOffset && !rangeChanged) {
+      while (next < endOffset) {
         LogRecord record = records.nextOrNull();
         if (record == null) {
           break; // the rest has not reached the log yet; the replica has it
         }
         cursor.wrap(record);
         while (cursor.next()) {
-          rangeChanged |= cursor.offset() >= sinceOffset && unchanged.isChangedBy(cursor);
+          while (reached < spans.size() && spans.get(reached).bound().offset() <= cursor.offset()) {
+            watched = watched.or(KeySelection.of(List.of(spans.get(reached++).keys())));
+          }
+          if (watched.isChangedBy(cursor)) {
+            return true;
+          }
+        }
+        KeySelection.Range kept = KeySelection.keptOrNull(record);
+        if (kept != null && !KeySelection.of(List.of(kept)).containsAll(watched)) {
+          return true; // keys were split off, and may have changed before they were merged back
         }
         next = record.endOffset();
       }
     } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
-      rangeChanged = true; // unknown, so assume a change
+      return true;
     }
-    if (!rangeChanged) {
-      endOffset = Math.min(endOffset, next);
-    }
+    endOffset = Math.min(endOffset, next);
+    return false;
   }
 
   /** Returns the ranges that were compared; null if there are none. */

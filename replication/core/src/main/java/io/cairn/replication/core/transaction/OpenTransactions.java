@@ -34,6 +34,13 @@ public final class OpenTransactions {
   /** An entry of the shard's internal key space, as the store has it. */
   public record Entry(Key key, Key value) {}
 
+  /**
+   * A decision to commit.
+   *
+   * @param shards the other shards in which the transaction writes
+   */
+  public record Decision(TransactionId id, List<Integer> shards) {}
+
   /** Takes back what an operation at this offset has changed. */
   private record Change(long offset, Runnable undo) {}
 
@@ -84,11 +91,14 @@ public final class OpenTransactions {
   }
 
   /**
-   * Returns the operation that ends this shard's prepared part of a transaction. If the transaction
-   * commits, the part's writes follow this operation.
+   * Returns the operation that ends this shard's prepared part of a transaction.
+   *
+   * @param commits true if the part's writes follow. The operation then has the write id {@link
+   *     TransactionId#clientId}, so that the retry window can find them again.
    */
-  public static byte[] end(TransactionId id) {
-    return Operation.systemDelete(entry(PREPARED, id));
+  public static byte[] end(TransactionId id, boolean commits) {
+    return Operation.systemDelete(
+        entry(PREPARED, id), commits ? id.clientId() : Operation.NO_CLIENT, id.number());
   }
 
   /**
@@ -106,7 +116,24 @@ public final class OpenTransactions {
 
   /** Returns the operation that forgets a decision, after all other shards have heard it. */
   public static byte[] forget(TransactionId id) {
-    return Operation.systemDelete(entry(DECIDED, id));
+    return Operation.systemDelete(entry(DECIDED, id), Operation.NO_CLIENT, 0);
+  }
+
+  /** Reads an operation that {@link #decide} has made; null for any other operation. */
+  public static @Nullable Decision decisionOrNull(byte[] operation) {
+    Key entry = Operation.key(operation);
+    return Operation.isSystemPut(operation) && kindOf(entry) == DECIDED
+        ? new Decision(TransactionId.endOf(entry), shardsOf(Operation.value(operation)))
+        : null;
+  }
+
+  private static List<Integer> shardsOf(Key decision) {
+    ByteBuffer numbers = ByteBuffer.wrap(decision.toByteArray());
+    List<Integer> shards = new ArrayList<>();
+    while (numbers.hasRemaining()) {
+      shards.add(numbers.getInt());
+    }
+    return List.copyOf(shards);
   }
 
   private static ByteSource entry(byte kind, TransactionId id) {
@@ -285,12 +312,7 @@ public final class OpenTransactions {
       lock(id, part);
       uncommitted.add(new Change(offset, () -> undoPrepare(id, part)));
     } else {
-      ByteBuffer numbers = ByteBuffer.wrap(value.toByteArray());
-      List<Integer> shards = new ArrayList<>();
-      while (numbers.hasRemaining()) {
-        shards.add(numbers.getInt());
-      }
-      decided.put(id, List.copyOf(shards));
+      decided.put(id, shardsOf(value));
       uncommitted.add(new Change(offset, () -> decided.remove(id)));
     }
   }

@@ -22,6 +22,14 @@ public record TransactionId(int shard, long epoch, long number)
     return byEpoch != 0 ? byEpoch : Long.compare(number, other.number);
   }
 
+  /**
+   * Returns a client id for the leader that made this id. With {@link #number} it is a write id.
+   * Real clients draw theirs at random, and the mask keeps it away from small, chosen numbers.
+   */
+  public long clientId() {
+    return (long) shard << Integer.SIZE ^ epoch ^ 0x9E3779B97F4A7C15L;
+  }
+
   void writeTo(ByteBuffer buffer) {
     buffer.putInt(shard).putLong(epoch).putLong(number);
   }

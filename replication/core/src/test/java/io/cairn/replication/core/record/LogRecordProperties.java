@@ -36,7 +36,7 @@ class LogRecordProperties {
         case NO_OP -> Operation.noOp();
         case CLOCK -> Operation.clock(expiry);
         case SYSTEM_PUT -> Operation.systemPut(first, second, client, sequence);
-        case SYSTEM_DELETE -> Operation.systemDelete(first);
+        case SYSTEM_DELETE -> Operation.systemDelete(first, client, sequence);
         case KEEP_RANGE -> Operation.keepRange(Key.of(key), Key.of(value));
         case IMPORT -> Operation.imported(key, value, client, sequence, -expiry);
       };
@@ -103,7 +103,6 @@ class LogRecordProperties {
     boolean hasValue = !noOp && !deletes;
     boolean identified =
         !noOp
-            && write.kind != Operation.Kind.SYSTEM_DELETE
             && write.kind != Operation.Kind.KEEP_RANGE
             && !imported
             && write.client != Operation.NO_CLIENT;

@@ -58,7 +58,7 @@ class OpenTransactionsTest {
     assertThat(transactions.block(prepare(other, range("e", "f")))).isFalse();
     assertThat(transactions.block(prepare(other, nothing, clear("a", "z")))).isTrue();
 
-    transactions.onOperation(11, OpenTransactions.end(ID));
+    transactions.onOperation(11, OpenTransactions.end(ID, true));
     assertThat(transactions.mayWrite(key("c"))).isTrue();
     transactions.onVisible(12);
     assertThat(transactions.lockNothing()).isTrue();

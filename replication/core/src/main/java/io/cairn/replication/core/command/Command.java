@@ -1,0 +1,171 @@
+package io.cairn.replication.core.command;
+
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.record.Operation.ByteSource;
+import io.cairn.replication.core.replica.PendingTail.Entry;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes that take effect at one point in the order of all writes. A conditional put, a
+ * conditional delete and an increment are commands with one key.
+ *
+ * @param checks all must hold, or nothing is written
+ * @param gets keys whose values from before the writes are returned
+ * @param writes clears come first, and no other key is written twice
+ * @param scanned ranges that must not have changed. They count as one more check, the last.
+ * @param read how far the scans have seen their ranges. A key without a bound counts as changed.
+ */
+public record Command(
+    List<Check> checks, List<Key> gets, List<Write> writes, List<Range> scanned, Frontier read) {
+
+  /** A command that has scanned nothing. */
+  public Command(List<Check> checks, List<Key> gets, List<Write> writes) {
+    this(checks, gets, writes, List.of(), Frontier.EMPTY);
+  }
+
+  /**
+   * A condition on the state of a key.
+   *
+   * @param version only for {@link Is#VERSION}
+   * @param value only for {@link Is#VALUE}
+   */
+  public record Check(Is is, Key key, long version, Key value) {
+
+    /** The kinds of conditions. */
+    public enum Is {
+      ABSENT,
+      PRESENT,
+      VERSION,
+      VALUE
+    }
+
+    public static Check absent(Key key) {
+      return new Check(Is.ABSENT, key, 0, Key.EMPTY);
+    }
+
+    public static Check present(Key key) {
+      return new Check(Is.PRESENT, key, 0, Key.EMPTY);
+    }
+
+    public static Check version(Key key, long version) {
+      return new Check(Is.VERSION, key, version, Key.EMPTY);
+    }
+
+    public static Check value(Key key, Key value) {
+      return new Check(Is.VALUE, key, 0, value);
+    }
+
+    boolean holds(@Nullable Entry newest) {
+      return switch (is) {
+        case ABSENT -> newest == null;
+        case PRESENT -> newest != null;
+        case VERSION -> newest != null && newest.offset() == version;
+        case VALUE -> newest != null && newest.value().equals(value);
+      };
+    }
+  }
+
+  /**
+   * A change of one key, or of a range.
+   *
+   * @param key for a clear, the first key of its range
+   * @param end only for a clear: the end of its range
+   * @param value only for a put
+   * @param delta only for an increment
+   * @param ttlMillis 0 for no expiry. An increment uses it only if the key does not exist.
+   */
+  public record Write(Kind kind, Key key, Key end, ByteSource value, long delta, long ttlMillis) {
+
+    /** The kinds of writes. */
+    public enum Kind {
+      PUT,
+      DELETE,
+      INCREMENT,
+      CLEAR
+    }
+
+    public static Write put(Key key, ByteSource value, long ttlMillis) {
+      return new Write(Kind.PUT, key, Key.EMPTY, value, 0, ttlMillis);
+    }
+
+    public static Write delete(Key key) {
+      return new Write(Kind.DELETE, key, Key.EMPTY, Key.EMPTY, 0, 0);
+    }
+
+    public static Write increment(Key key, long delta, long ttlMillis) {
+      return new Write(Kind.INCREMENT, key, Key.EMPTY, Key.EMPTY, delta, ttlMillis);
+    }
+
+    public static Write clear(Range range) {
+      return new Write(Kind.CLEAR, range.start(), range.end(), Key.EMPTY, 0, 0);
+    }
+
+    /** Returns the keys that it changes. */
+    public Range keys() {
+      return kind == Kind.CLEAR ? new Range(key, end) : Range.only(key);
+    }
+
+    boolean clears(Key other) {
+      return kind == Kind.CLEAR && keys().contains(other);
+    }
+  }
+
+  /** Returns the key whose shard decides the command. Clients send the command to that shard. */
+  public Key decidingKey() {
+    if (!checks.isEmpty()) {
+      return checks.get(0).key;
+    }
+    if (!gets.isEmpty()) {
+      return gets.get(0);
+    }
+    if (!writes.isEmpty()) {
+      return writes.get(0).key;
+    }
+    return scanned.isEmpty() ? Key.EMPTY : scanned.get(0).start();
+  }
+
+  /** Returns the smallest range with all keys that the command reads or writes. */
+  public Range hull() {
+    Range hull = Range.only(decidingKey());
+    for (Check check : checks) {
+      hull = hull.contains(check.key) ? hull : hull.hull(Range.only(check.key));
+    }
+    for (Key key : gets) {
+      hull = hull.contains(key) ? hull : hull.hull(Range.only(key));
+    }
+    for (Write write : writes) {
+      hull = hull.hull(write.keys());
+    }
+    for (Range range : scanned) {
+      hull = range.isEmpty() ? hull : hull.hull(range);
+    }
+    return hull;
+  }
+
+  /** Returns the keys to look up: those of the checks, the gets and the increments, in order. */
+  List<Key> lookedUp() {
+    List<Key> keys = new ArrayList<>();
+    checks.forEach(check -> keys.add(check.key));
+    keys.addAll(gets);
+    for (Write write : writes) {
+      if (write.kind == Write.Kind.INCREMENT) {
+        keys.add(write.key);
+      }
+    }
+    return keys;
+  }
+
+  /** True if the command needs the value of a {@link #lookedUp} key, not just its version. */
+  boolean needsValue(int index) {
+    return index >= checks.size() || checks.get(index).is == Check.Is.VALUE;
+  }
+
+  KeySelection scannedKeys() {
+    return KeySelection.of(scanned);
+  }
+}

@@ -1,0 +1,372 @@
+package io.cairn.replication.core.command;
+
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.command.Reply.Answer;
+import io.cairn.replication.core.command.Reply.Problem;
+import io.cairn.replication.core.command.Reply.Unconfirmed;
+import io.cairn.replication.core.command.Reply.Value;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.PendingTail.Entry;
+import io.cairn.replication.core.replica.ReadRule;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.replication.core.replica.WriteResult.Refusal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a command, or one shard's part of it, on the shard's leader. It looks up the keys like a
+ * read, and proposes the write. The replica brings the {@link Look} up to date and has it judged.
+ *
+ * <p>If nothing is written, the reply waits like that of a STRONG read. The values behind the
+ * judgement must be committed, and it must be certain that no other node led meanwhile.
+ *
+ * <p>One thread at a time: each step hands the run to the next through the {@link CommandHost}.
+ */
+public final class CommandRun {
+  /** The most lookups before the command is refused as overloaded. Even a second one is rare. */
+  private static final int MAX_LOOKS = 10;
+
+  /** The thread that begins the run looks up at most this number of keys itself. */
+  private static final int FEW_KEYS = 16;
+
+  /**
+   * @param answerBytes the most bytes of values that a command may read
+   * @param loggedBytes the most bytes that it may log in one shard; they must fit a record
+   */
+  public record Limits(int answerBytes, int loggedBytes) {}
+
+  private final CommandHost host;
+  private final Command command;
+  private final Stage stage;
+  private final Limits limits;
+  private final Consumer<Reply> caller;
+  private int looks;
+  private boolean hasResult;
+
+  /**
+   * @param command has only keys of the host's shard
+   * @param caller gets the one reply, on any thread
+   */
+  public CommandRun(
+      CommandHost host, Command command, Stage stage, Limits limits, Consumer<Reply> caller) {
+    this.host = host;
+    this.command = command;
+    this.stage = stage;
+    this.limits = limits;
+    this.caller = caller;
+  }
+
+  public void begin() {
+    ReplicaStatus status = host.status();
+    Refusal refusal =
+        ++looks > MAX_LOOKS ? Refusal.OVERLOADED : status.readRefusalOrNull(Consistency.STRONG);
+    if (refusal != null) {
+      refuse(refusal);
+      return;
+    }
+    Attempt attempt = new Attempt(status);
+    boolean isQuick = attempt.look.count() <= FEW_KEYS && command.scanned().isEmpty();
+    if (isQuick) {
+      attempt.lookUp(true);
+    } else {
+      readLater(() -> attempt.lookUp(false));
+    }
+  }
+
+  private void readLater(Runnable task) {
+    if (!host.readLater(task)) {
+      refuse(Refusal.OVERLOADED);
+    }
+  }
+
+  private void onResult(WriteResult result) {
+    if (!hasResult) {
+      hasResult = true;
+      stage.onResult(result);
+    }
+  }
+
+  private void refuse(Refusal reason) {
+    reply(
+        stage instanceof Stage.Prepare
+            ? Problem.ofPart(host.shard(), reason)
+            : Unconfirmed.refused(reason));
+  }
+
+  private void reply(Reply reply) {
+    if (!hasResult) {
+      onResult(new WriteResult.Refused(Refusal.NOT_SERVING));
+    }
+    caller.accept(reply);
+  }
+
+  /** One lookup of the keys, and the proposal that rests on it. */
+  private final class Attempt implements Guard.Judge, WriteResult.Handler {
+    private final boolean ledAlone;
+    private final Look look;
+    private int lookedUp;
+    private long storedBytes;
+    private boolean lacksValues;
+    private boolean lacksNeededValue;
+    private List<byte[]> planned = List.of();
+
+    /** The operations as planned, and after the judgement as logged. */
+    private List<byte[]> operations = List.of();
+
+    /** Null if the replica has not asked, because it knows the result of an earlier attempt. */
+    private @Nullable Judgement judgement;
+
+    private long judgedHighWatermark;
+
+    Attempt(ReplicaStatus status) {
+      ledAlone = status.leadsAlone();
+      look = Look.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
+    }
+
+    /** Reads the keys that the pending tail lacks from the store, and proposes. */
+    @SuppressWarnings("ReferenceEquality") // NOT_CACHED is a marker
+    void lookUp(boolean onlyCached) {
+      try {
+        for (; lookedUp < look.count(); lookedUp++) {
+          if (look.found(lookedUp) == null) {
+            Key key = look.key(lookedUp);
+            Entry stored = onlyCached ? host.cachedOrNull(key) : host.storedOrNull(key);
+            if (stored == CommandHost.NOT_CACHED) {
+              break;
+            }
+            look.inStore(lookedUp, stored == null ? null : bounded(stored));
+          }
+        }
+        if (!command.scanned().isEmpty()) {
+          int shard = host.shard();
+          look.compare(command.scannedKeys(), command.read(), shard, host.logOrNull(shard));
+        }
+      } catch (RuntimeException failed) {
+        reply(new Reply.Broken(failed));
+        return;
+      }
+      if (lookedUp < look.count()) {
+        readLater(() -> lookUp(false));
+      } else {
+        propose();
+      }
+    }
+
+    /** Drops the values beyond the size of an answer, to bound the memory. */
+    private Entry bounded(Entry stored) {
+      storedBytes += stored.value().length();
+      if (storedBytes <= limits.answerBytes) {
+        return stored;
+      }
+      lacksValues = true;
+      lacksNeededValue |= stored.value().length() > 0 && command.needsValue(lookedUp);
+      return new Entry(
+          stored.offset(), false, stored.modifiedMillis(), stored.expiryMillis(), Key.EMPTY);
+    }
+
+    private void propose() {
+      if (!stage.mayProposeIn(look.epoch())) {
+        refuse(Refusal.NOT_LEADER);
+        return;
+      }
+      boolean isWhole = stage instanceof Stage.Whole;
+      planned = Judgement.plan(command, isWhole ? stage.writeId() : WriteId.NONE);
+      operations = stage.operations(command, planned);
+      int bytes = Guard.bytes(operations);
+      if (bytes > limits.loggedBytes) {
+        reply(
+            new Problem(
+                Problem.Kind.INVALID_TRANSACTION,
+                "The keys and values of the transaction in shard "
+                    + host.shard()
+                    + " have "
+                    + bytes
+                    + " bytes, more than one record takes: check, get and write fewer keys."));
+        return;
+      }
+      host.propose(
+          new Guard(look, operations, !isWhole, this),
+          operations.isEmpty() ? WriteId.NONE : stage.writeId(),
+          result -> {
+            if (!(result instanceof WriteResult.LookAgain)) {
+              onResult(result);
+            }
+            result.handTo(this);
+          });
+    }
+
+    @Override
+    public @Nullable List<byte[]> operationsOrNull(Look newest) {
+      Judgement judged =
+          lacksNeededValue
+              ? Judgement.tooLarge()
+              : Judgement.of(command, planned, newest, limits.answerBytes);
+      judgement = judged;
+      judgedHighWatermark = host.status().highWatermark();
+      if (!judged.holds() || !stage.mayWrite() || operations.isEmpty()) {
+        return null;
+      }
+      if (!judged.writes().equals(planned)) {
+        operations = stage.operations(command, judged.writes());
+      }
+      return operations;
+    }
+
+    @Override
+    public void onLookAgain(WriteResult.LookAgain again) {
+      begin();
+    }
+
+    @Override
+    public void onConfirmed(WriteResult.Confirmed confirmed) {
+      long offset = confirmed.offset();
+      Written written = new Written(host.shard(), look.epoch(), offset, operations);
+      if (!confirmed.duplicate()) {
+        Span seen = seen(look.epoch(), offset + operations.size());
+        reply(answer(true, 0, stage instanceof Stage.Prepare ? List.of() : List.of(written), seen));
+      } else if (isPlain()) {
+        reply(repeated(offset, written));
+      } else {
+        readLater(() -> reply(recall(offset)));
+      }
+    }
+
+    /** True if every attempt logs the same one operation, however the shards are split. */
+    private boolean isPlain() {
+      return stage instanceof Stage.Whole
+          && operations.size() == 1
+          && command.hull().isSingleKey()
+          && !hasSums();
+    }
+
+    private Reply recall(long offset) {
+      Written earlier;
+      try {
+        earlier = Written.recall(host, offset);
+      } catch (RuntimeException failed) {
+        return new Reply.Broken(failed);
+      }
+      if (!earlier.isOf(stage.writeId())) {
+        return repeated(offset, Written.UNKNOWN);
+      }
+      boolean isOfAnother =
+          !Operation.isSystem(earlier.operations().get(0))
+              && Written.versions(command.writes(), List.of(earlier))
+                  .contains(Written.UNKNOWN_VERSION);
+      return isOfAnother ? Problem.ID_IS_TAKEN : repeated(offset, earlier);
+    }
+
+    private Answer repeated(long offset, Written earlier) {
+      long highWatermark = host.status().highWatermark();
+      boolean hasKeys = host.status().epoch() == look.epoch(); // else it may have been split
+      long end = offset + Math.max(1, earlier.operations().size());
+      Span seen = seen(look.epoch(), Math.max(end, hasKeys ? highWatermark : 0));
+      return new Answer(true, 0, true, List.of(), List.of(), List.of(earlier), List.of(seen));
+    }
+
+    private boolean hasSums() {
+      return look.count() > command.checks().size() + command.gets().size();
+    }
+
+    @Override
+    public void onNotMet(WriteResult.NotMet notMet) {
+      long epoch = notMet.epoch();
+      if (ReadRule.mayAnswer(host.status(), epoch, ledAlone, notMet.offset(), host::nowNanos)) {
+        reply(unwritten(notMet));
+        return;
+      }
+      host.whenCommitted(
+          epoch,
+          notMet.offset(),
+          refusal -> {
+            if (refusal == null) {
+              reply(unwritten(notMet));
+            } else {
+              refuse(refusal);
+            }
+          });
+    }
+
+    private Reply unwritten(WriteResult.NotMet notMet) {
+      Span seen = seen(notMet.epoch(), notMet.offset() + 1);
+      Judgement judged = judgement;
+      if (judged == null) {
+        boolean onlyAdds = command.checks().isEmpty() && command.scanned().isEmpty() && hasSums();
+        return onlyAdds && stage instanceof Stage.Whole
+            ? Judgement.noSum("The value to increment")
+            : new Answer(false, 0, true, List.of(), List.of(), List.of(), List.of(seen));
+      }
+      Problem problem = judged.problem();
+      return problem != null
+          ? problem
+          : answer(judged.holds() && stage.mayWrite(), judged.failedCheck(), List.of(), seen);
+    }
+
+    private Span seen(long epoch, long endOffset) {
+      return new Span(
+          command.hull(), new Bound(host.shard(), epoch, Math.max(endOffset, judgedHighWatermark)));
+    }
+
+    private Answer answer(boolean done, int failedCheck, List<Written> written, Span seen) {
+      Invariant.check(judgement != null, "a command that is not repeated was judged");
+      int checks = command.checks().size();
+      return new Answer(
+          done,
+          failedCheck,
+          false,
+          values(checks, command.gets().size()),
+          values(0, lacksValues ? 0 : checks),
+          written,
+          List.of(seen));
+    }
+
+    private List<@Nullable Value> values(int from, int count) {
+      List<@Nullable Value> values = new ArrayList<>(count);
+      for (int i = from; i < from + count; i++) {
+        Entry entry = look.found(i);
+        values.add(
+            entry == null
+                ? null
+                : new Value(
+                    entry.value(),
+                    entry.offset(),
+                    entry.modifiedMillis(),
+                    host.clock().timeLeft(entry.expiryMillis(), host.nowNanos())));
+      }
+      return values;
+    }
+
+    @Override
+    public void onRefused(WriteResult.Refused refused) {
+      refuse(refused.reason());
+    }
+
+    @Override
+    public void onBelowLevel(WriteResult.BelowLevel below) {
+      replyUnconfirmed(below, Refusal.NOT_ENOUGH_REPLICAS);
+    }
+
+    @Override
+    public void onUnknown(WriteResult.Unknown unknown) {
+      replyUnconfirmed(unknown, Refusal.NOT_SERVING);
+    }
+
+    /** A part that is not confirmed is aborted, so it does not matter if the log has it. */
+    private void replyUnconfirmed(WriteResult result, Refusal ofPart) {
+      if (stage instanceof Stage.Prepare) {
+        refuse(ofPart);
+      } else {
+        reply(new Unconfirmed(result));
+      }
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package io.cairn.replication.core.command;
+
+import io.cairn.replication.core.command.Command.Write;
+import io.cairn.replication.core.command.Reply.Problem;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.PendingTail.Entry;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of judging a command against the state of its keys.
+ *
+ * @param failedCheck the number of the first check that does not hold, from 1; 0 if all hold
+ * @param problem why the command cannot be done; null if it can
+ * @param writes one operation for each write, no larger than planned; none unless {@link #holds}
+ */
+record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes) {
+
+  /**
+   * Returns one operation for each write. An increment has the largest size that its result can
+   * have.
+   *
+   * @param id for the first operation
+   */
+  static List<byte[]> plan(Command command, WriteId id) {
+    List<byte[]> operations = new ArrayList<>(command.writes().size());
+    for (Write write : command.writes()) {
+      WriteId own = operations.isEmpty() ? id : WriteId.NONE;
+      long client = own.clientId();
+      long sequence = own.sequence();
+      Key key = write.key();
+      operations.add(
+          switch (write.kind()) {
+            case PUT -> Operation.put(key, write.value(), -write.ttlMillis(), client, sequence);
+            case DELETE -> Operation.delete(key, client, sequence);
+            case INCREMENT ->
+                Operation.put(key, StoredNumber.LONGEST, Long.MAX_VALUE, client, sequence);
+            case CLEAR -> Operation.deleteRange(key, write.end(), client, sequence);
+          });
+    }
+    return operations;
+  }
+
+  /**
+   * @param planned the result of {@link #plan}
+   * @param newest the state of the keys that the command {@linkplain Command#lookedUp looks up}
+   */
+  static Judgement of(Command command, List<byte[]> planned, Look newest, int maxAnswerBytes) {
+    int checks = command.checks().size();
+    int index = checks + command.gets().size();
+    long foundBytes = 0;
+    for (int i = checks; i < index; i++) {
+      Entry found = newest.found(i);
+      foundBytes += found == null ? 0 : found.value().length();
+    }
+    if (foundBytes > maxAnswerBytes) {
+      return tooLarge();
+    }
+    for (int i = 0; i < checks; i++) {
+      if (!command.checks().get(i).holds(newest.found(i))) {
+        return new Judgement(i + 1, null, List.of());
+      }
+    }
+    if (newest.isRangeChanged()) {
+      return new Judgement(checks + 1, null, List.of());
+    }
+    List<byte[]> writes = index == newest.count() ? planned : new ArrayList<>(planned);
+    for (int i = 0; index < newest.count(); i++) {
+      Write write = command.writes().get(i);
+      if (write.kind() == Write.Kind.INCREMENT) {
+        Entry found = newest.found(index++);
+        byte[] sum =
+            sumOrNull(write, isCleared(command, write.key()) ? null : found, planned.get(i));
+        if (sum == null) {
+          return new Judgement(0, noSum("The value of " + write.key()), List.of());
+        }
+        writes.set(i, sum);
+      }
+    }
+    return new Judgement(0, null, writes);
+  }
+
+  private static boolean isCleared(Command command, Key key) {
+    return command.writes().stream()
+        .takeWhile(write -> write.kind() == Write.Kind.CLEAR)
+        .anyMatch(write -> write.clears(key));
+  }
+
+  /** Takes the write id from the planned operation, so that the sum never needs more space. */
+  private static byte @Nullable [] sumOrNull(Write write, @Nullable Entry before, byte[] planned) {
+    Long sum = StoredNumber.sumOrNull(before == null ? null : before.value(), write.delta());
+    return sum == null
+        ? null
+        : Operation.put(
+            write.key(),
+            StoredNumber.text(sum),
+            before == null ? -write.ttlMillis() : before.expiryMillis(),
+            Operation.clientId(planned),
+            Operation.sequence(planned));
+  }
+
+  static Problem noSum(String subject) {
+    return new Problem(
+        Problem.Kind.NOT_A_NUMBER,
+        subject + " is not a whole number of at most 64 bits, or the sum would not be one.");
+  }
+
+  static Judgement tooLarge() {
+    return new Judgement(
+        0,
+        new Problem(
+            Problem.Kind.ANSWER_TOO_LARGE,
+            "The values that the transaction needs are together larger than limits.max-message:"
+                + " ask for fewer keys, or check versions instead of values."),
+        List.of());
+  }
+
+  boolean holds() {
+    return failedCheck == 0 && problem == null;
+  }
+}

@@ -1,0 +1,145 @@
+package io.cairn.replication.core.command;
+
+import io.cairn.replication.core.command.Command.Write;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.OperationCursor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The committed operations of a command in one shard. They follow each other in one record.
+ *
+ * @param epoch the epoch of that record
+ * @param offset the offset of the first operation
+ * @param operations in a command over several shards, the first one decides or ends it
+ */
+public record Written(int shard, long epoch, long offset, List<byte[]> operations) {
+
+  /** Stands for operations that can no longer be read. */
+  public static final Written UNKNOWN = new Written(0, 0, 0, List.of());
+
+  /** No key has this version, because every log begins with the start of an epoch. */
+  public static final long UNKNOWN_VERSION = 0;
+
+  /**
+   * Reads what an earlier attempt has written. A shard that was split off since then knows the
+   * write's id, but the record is in the log of the shard that it came from. Reads from disk.
+   *
+   * @return {@link #UNKNOWN} if no log of this node has the record
+   */
+  public static Written recall(CommandHost host, long offset) {
+    int shard = writerOf(host.metadata(), host.shard(), offset);
+    ReplicaLog log = host.logOrNull(shard);
+    if (log == null) {
+      return UNKNOWN;
+    }
+    try (ReplicaLog.Reader records = log.read(offset)) {
+      LogRecord record = records.nextOrNull();
+      if (record == null) {
+        return UNKNOWN;
+      }
+      List<byte[]> operations = new ArrayList<>();
+      OperationCursor cursor = new OperationCursor().wrap(record);
+      for (boolean more = true; more && cursor.next(); ) {
+        if (cursor.offset() >= offset) {
+          operations.add(cursor.operation());
+          more = cursor.isJoined();
+        }
+      }
+      return new Written(shard, record.epoch(), offset, operations);
+    } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
+      return UNKNOWN;
+    }
+  }
+
+  private static int writerOf(ClusterMetadata metadata, int shard, long offset) {
+    ShardMetadata known = metadata.shards().get(shard);
+    ShardKeys.Origin origin = known == null ? null : known.keys().origin();
+    return origin == null || offset >= origin.endOffset()
+        ? shard
+        : writerOf(metadata, origin.shard(), offset);
+  }
+
+  /** True if the first operation has this write id. */
+  public boolean isOf(WriteId id) {
+    return !operations.isEmpty()
+        && Operation.clientId(operations.get(0)) == id.clientId()
+        && Operation.sequence(operations.get(0)) == id.sequence();
+  }
+
+  /**
+   * Returns the version of each write. It goes by keys, not by places, because the shards may have
+   * changed since the writes were logged. A clear has the version with which it deleted its first
+   * key.
+   */
+  static List<Long> versions(List<Write> writes, List<Written> logged) {
+    Map<Key, Long> ofKeys = new TreeMap<>();
+    List<Map.Entry<byte[], Long>> ofRanges = new ArrayList<>();
+    for (Written part : logged) {
+      long version = part.offset;
+      for (byte[] operation : part.operations) {
+        if (Operation.changesOneKey(operation)) {
+          ofKeys.put(Operation.key(operation), version);
+        } else if (Operation.isRangeDelete(operation)) {
+          ofRanges.add(Map.entry(operation, version));
+        }
+        version++;
+      }
+    }
+    List<Long> versions = new ArrayList<>(writes.size());
+    for (Write write : writes) {
+      Key key = write.key();
+      if (write.kind() != Write.Kind.CLEAR) {
+        versions.add(ofKeys.getOrDefault(key, UNKNOWN_VERSION));
+        continue;
+      }
+      // One shard has logged all clears of this key, in their order.
+      long before = writes.stream().limit(versions.size()).filter(w -> w.clears(key)).count();
+      versions.add(
+          ofRanges.stream()
+              .filter(range -> Operation.deletesRangeWith(range.getKey(), key))
+              .skip(before)
+              .map(Map.Entry::getValue)
+              .findFirst()
+              .orElse(UNKNOWN_VERSION));
+    }
+    return versions;
+  }
+
+  /** Returns the position just after these operations; empty if they change no key. */
+  public Optional<Span> seen() {
+    Bound bound = new Bound(shard, epoch, offset + operations.size());
+    return operations.stream()
+        .filter(operation -> !Operation.isSystem(operation))
+        .map(
+            operation ->
+                Operation.isRangeDelete(operation)
+                    ? new Range(Operation.key(operation), Operation.value(operation))
+                    : Range.only(Operation.key(operation)))
+        .reduce(Range::hull)
+        .map(keys -> new Span(keys, bound));
+  }
+
+  /** Returns the operations with a delete for each put, which is enough to find the versions. */
+  public List<byte[]> withoutValues() {
+    return operations.stream()
+        .map(
+            operation ->
+                Operation.changesOneKey(operation)
+                    ? Operation.delete(Operation.key(operation), Operation.NO_CLIENT, 0)
+                    : operation)
+        .toList();
+  }
+}
