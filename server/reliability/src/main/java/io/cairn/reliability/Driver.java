@@ -44,9 +44,11 @@ public final class Driver {
     if (nodes != 3 && nodes != 5) {
       throw new IllegalArgumentException("NODES is " + nodes + ": the cluster has 3 or 5.");
     }
-    boolean all = args.length < 6 || args[5].equals("all");
-    List<String> names =
-        new ArrayList<>(all ? Nemeses.possible() : List.of(args[5].split(",", -1)));
+    List<String> names = new ArrayList<>(List.of((args.length < 6 ? "all" : args[5]).split(",", -1)));
+    boolean all = names.remove("all");
+    if (all) {
+      names.addAll(Nemeses.possible());
+    }
     boolean reshapes = names.remove(Reshaper.NAME);
     if (names.isEmpty()) {
       throw new IllegalArgumentException(Reshaper.NAME + " runs beside faults: name one too.");
