@@ -2,7 +2,10 @@ package io.cairn.benchmarks;
 
 import com.google.protobuf.ByteString;
 import io.cairn.node.CairnNode;
+import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.process.LocalNodes;
+import io.cairn.node.process.NodeProcess;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
@@ -18,14 +21,11 @@ import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -39,17 +39,16 @@ public final class LocalCluster implements AutoCloseable {
   private static final int STOP_SECONDS = 60;
   private static final int ANSWER_SECONDS = 5;
 
-  private final TemporaryDirectory directory;
+  private final List<String> jvm = new ArrayList<>(JvmFlags.read());
+  private final TemporaryDirectory directory = new TemporaryDirectory();
   private final List<CairnNode> nodes = new ArrayList<>();
-  private final List<ChildProcess> processes = new ArrayList<>();
+  private final List<NodeProcess> processes = new ArrayList<>();
 
-  /** The settings of each process, to start it again. Index 0 is node 1. */
+  /** The settings of each node. Index 0 is node 1. */
   private final List<Map<String, String>> settings = new ArrayList<>();
 
-  private final List<Integer> clientPorts = new ArrayList<>();
-
-  private LocalCluster(TemporaryDirectory directory) {
-    this.directory = directory;
+  private LocalCluster() throws IOException {
+    jvm.addAll(List.of("-Xmx1g", "-XX:+UseParallelGC"));
   }
 
   public static LocalCluster start(int size, boolean inProcesses) throws IOException {
@@ -63,107 +62,62 @@ public final class LocalCluster implements AutoCloseable {
    */
   static LocalCluster start(int size, boolean inProcesses, Map<String, String> more)
       throws IOException {
-    LocalCluster cluster = new LocalCluster(new TemporaryDirectory());
+    LocalCluster cluster = new LocalCluster();
     try {
-      List<Integer> ports = freePorts(3 * size);
-      List<String> members = new ArrayList<>();
-      for (int i = 0; i < size; i++) {
-        members.add((i + 1) + "=127.0.0.1:" + ports.get(2 * i) + "/" + ports.get(2 * i + 1));
-      }
-      for (int nodeId = 1; nodeId <= size; nodeId++) {
-        int clientPort = ports.get(2 * size + nodeId - 1);
-        Map<String, String> settings = settings(cluster.directory, nodeId, clientPort);
-        settings.putAll(more);
-        if (size > 1) {
-          settings.put("cluster.name", "benchmark");
-          settings.put("cluster.members", String.join(",", members));
-        }
+      cluster.settings.addAll(LocalNodes.cluster("benchmark", size, cluster.directory(), more));
+      for (Map<String, String> own : cluster.settings) {
         if (inProcesses) {
-          cluster.settings.add(settings);
-          cluster.startProcess(settings);
+          cluster.processes.add(cluster.newProcess(own));
         } else {
-          CairnNode node = start(settings);
-          cluster.nodes.add(node);
-          cluster.clientPorts.add(node.ports().client());
+          cluster.nodes.add(CairnNode.start(NodeConfigLoader.load(own, Map.of(), null).config()));
         }
       }
       cluster.leaderPort();
       return cluster;
-    } catch (IOException | RuntimeException failed) {
+    } catch (RuntimeException failed) {
       cluster.close();
       throw failed;
     }
   }
 
-  private static Map<String, String> settings(
-      TemporaryDirectory directory, int nodeId, int clientPort) {
-    Map<String, String> settings = new HashMap<>();
-    settings.put("data-dir", directory.resolve("node-" + nodeId).toString());
-    settings.put("node-id", Integer.toString(nodeId));
-    settings.put("listen", "127.0.0.1:" + clientPort);
-    settings.put("metrics-listen", "off");
-    return settings;
+  /** Starts a node in its own process, and waits until it accepts calls. */
+  private NodeProcess newProcess(Map<String, String> own) {
+    Path log = directory.resolve("node-" + own.get("node-id") + ".log");
+    NodeProcess process = new NodeProcess(NodeProcess.java(jvm, directory()), own, log);
+    process.awaitAddress();
+    return process;
   }
 
-  private static CairnNode start(Map<String, String> settings) {
-    return CairnNode.start(NodeConfigLoader.load(settings, Map.of(), null).config());
-  }
-
-  /** Finds free ports. Keeps all open until the end, so that the OS cannot choose one twice. */
-  private static List<Integer> freePorts(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-    }
-    List<Integer> ports = sockets.stream().map(ServerSocket::getLocalPort).toList();
-    for (ServerSocket socket : sockets) {
-      socket.close();
-    }
-    return ports;
-  }
-
-  private void startProcess(Map<String, String> settings) {
-    ChildProcess process = newProcess(settings);
-    processes.add(process);
-    clientPorts.add(process.port());
-  }
-
-  private static ChildProcess newProcess(Map<String, String> settings) {
-    try {
-      return ChildProcess.start(
-          LocalCluster.class,
-          settings.entrySet().stream()
-              .map(setting -> setting.getKey() + "=" + setting.getValue())
-              .toList());
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
+  private List<Integer> clientPorts() {
+    return settings.stream()
+        .map(own -> Address.parse(Objects.requireNonNull(own.get("listen"))).port())
+        .toList();
   }
 
   /** The processes of the nodes, if they have their own. */
   List<ProcessHandle> processes() {
-    return processes.stream().map(ChildProcess::handle).toList();
+    return processes.stream().map(NodeProcess::handle).toList();
   }
 
   /** The addresses at which clients call the nodes, separated by commas. */
   String endpoints() {
-    return clientPorts.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+    return clientPorts().stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
   }
 
   /** Ends the process that leads the first shard, as {@code kill -9} does. */
   void killLeader() {
-    processes.get(clientPorts.indexOf(leaderPort())).kill();
+    processes.get(clientPorts().indexOf(leaderPort())).close();
   }
 
   /** Ends all processes as {@code kill -9} does, and restarts them all at once on their data. */
   void killAndStartAgain() {
-    processes.forEach(ChildProcess::kill);
+    processes.forEach(NodeProcess::close);
     processes.clear();
-    processes.addAll(settings.parallelStream().map(LocalCluster::newProcess).toList());
+    processes.addAll(settings.parallelStream().map(this::newProcess).toList());
   }
 
   int size() {
-    return clientPorts.size();
+    return settings.size();
   }
 
   /**
@@ -171,22 +125,16 @@ public final class LocalCluster implements AutoCloseable {
    *
    * @return its id
    */
-  int add() throws IOException {
+  int add() {
     int nodeId = size() + 1;
-    List<Integer> ports = freePorts(2);
-    Map<String, String> added = new HashMap<>(settings.get(0));
-    added.putAll(settings(directory, nodeId, ports.get(0)));
-    added.put("peer-listen", "127.0.0.1:" + ports.get(1));
-    settings.add(added);
-    startProcess(added);
+    settings.add(LocalNodes.joining(settings.get(0), nodeId, directory()));
+    processes.add(newProcess(settings.get(nodeId - 1)));
     return nodeId;
   }
 
   /** Stops a node as an operator does, and starts it again. */
   void restart(int nodeId) {
-    ChildProcess old = processes.get(nodeId - 1);
-    old.end();
-    old.close();
+    processes.get(nodeId - 1).stop();
     processes.set(nodeId - 1, newProcess(settings.get(nodeId - 1)));
   }
 
@@ -206,7 +154,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /** True if every node passes its health check, so that the next node may be restarted. */
   boolean isReady() {
-    for (int port : clientPorts) {
+    for (int port : clientPorts()) {
       ManagedChannel channel =
           NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
       try {
@@ -230,7 +178,7 @@ public final class LocalCluster implements AutoCloseable {
   private <T> T ask(Function<ClusterGrpc.ClusterBlockingStub, T> question) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
     for (int i = 0; ; i++) {
-      int port = clientPorts.get(i % clientPorts.size());
+      int port = clientPorts().get(i % size());
       ManagedChannel channel =
           NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
       try {
@@ -254,22 +202,10 @@ public final class LocalCluster implements AutoCloseable {
     return directory.resolve("");
   }
 
-  /** Runs one node in its own process, until its input ends. */
-  public static void main(String[] args) throws IOException {
-    Map<String, String> settings = new HashMap<>();
-    for (String arg : args) {
-      int equals = arg.indexOf('=');
-      settings.put(arg.substring(0, equals), arg.substring(equals + 1));
-    }
-    try (CairnNode node = start(settings)) {
-      ChildProcess.serve(node.ports().client());
-    }
-  }
-
   /** Waits until all nodes are in sync. Returns the client port of the first shard's leader. */
   public int leaderPort() {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", clientPorts.get(0)).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", clientPorts().get(0)).usePlaintext().build();
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
     try {
       while (System.nanoTime() - deadline < 0) {
@@ -282,11 +218,9 @@ public final class LocalCluster implements AutoCloseable {
           boolean inSync =
               cluster.getShardsList().stream()
                   .allMatch(
-                      shard ->
-                          shard.getLeader() > 0
-                              && shard.getInSyncReplicasCount() == clientPorts.size());
+                      shard -> shard.getLeader() > 0 && shard.getInSyncReplicasCount() == size());
           if (cluster.getShardsCount() > 0 && inSync) {
-            int port = clientPorts.get(cluster.getShards(0).getLeader() - 1);
+            int port = clientPorts().get(cluster.getShards(0).getLeader() - 1);
             if (cluster.getShardsCount() > 1 || serves(port)) {
               return port;
             }
@@ -335,8 +269,7 @@ public final class LocalCluster implements AutoCloseable {
   @Override
   public void close() {
     closeNodes();
-    processes.forEach(ChildProcess::end);
-    processes.forEach(ChildProcess::close);
+    processes.forEach(NodeProcess::close);
     directory.close();
   }
 }

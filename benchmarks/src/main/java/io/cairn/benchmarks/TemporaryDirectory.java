@@ -1,11 +1,9 @@
 package io.cairn.benchmarks;
 
+import io.cairn.node.process.LocalNodes;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /** A directory for the files of one trial, deleted when closed. */
 final class TemporaryDirectory implements AutoCloseable {
@@ -22,12 +20,8 @@ final class TemporaryDirectory implements AutoCloseable {
 
   @Override
   public void close() {
-    try (Stream<Path> paths = Files.walk(path)) {
-      for (Path each : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(each);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    if (!LocalNodes.delete(path)) {
+      throw new IllegalStateException("some files are left in " + path);
     }
   }
 }

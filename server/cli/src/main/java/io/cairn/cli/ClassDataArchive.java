@@ -1,6 +1,6 @@
 package io.cairn.cli;
 
-import io.cairn.cli.shell.Deletion;
+import io.cairn.node.process.LocalNodes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -51,7 +51,7 @@ public final class ClassDataArchive {
         return;
       }
       Path training = archive.resolveSibling(archive.getFileName() + ".training");
-      deleteIfExists(training);
+      LocalNodes.delete(training);
       if (Files.getFileStore(archive.resolveSibling(".")).getUsableSpace() < MIN_FREE_BYTES) {
         return;
       }
@@ -69,7 +69,7 @@ public final class ClassDataArchive {
         }
         idFile.write(id, 0);
       } finally {
-        deleteIfExists(training);
+        LocalNodes.delete(training);
       }
     }
   }
@@ -78,12 +78,6 @@ public final class ClassDataArchive {
     ByteBuffer content = ByteBuffer.allocate(expected.capacity() + 1);
     file.read(content, 0);
     return content.flip().equals(expected);
-  }
-
-  private static void deleteIfExists(Path folder) throws IOException {
-    if (Files.exists(folder)) {
-      Deletion.of(folder);
-    }
   }
 
   /** Returns false if this Java has no class data sharing. */

@@ -6,14 +6,14 @@ import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Shell;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.process.LocalNodes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Runs a node, a cluster and common commands, so that the classes they need are loaded. */
@@ -50,7 +50,8 @@ final class ClassDataTraining {
 
   /** Runs a cluster of two nodes. Only the first is a member of the metadata quorum. */
   private static void runCluster(Path folder) throws IOException {
-    String members = "1=127.0.0.1:" + freePort() + "/" + freePort();
+    List<Integer> ports = LocalNodes.freePorts(2);
+    String members = "1=127.0.0.1:" + ports.get(0) + "/" + ports.get(1);
     try (CairnNode first = startMember(folder, 1, members, "");
         CairnNode second = startMember(folder, 2, members, "127.0.0.1:0")) {
       Shell shell = nowhere("127.0.0.1:" + first.ports().client());
@@ -84,12 +85,6 @@ final class ClassDataTraining {
     flags.put("listen", "127.0.0.1:0");
     flags.put("metrics-listen", "off");
     return CairnNode.start(NodeConfigLoader.load(flags, Map.of(), null).config());
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   private static Shell nowhere(String endpoints) {

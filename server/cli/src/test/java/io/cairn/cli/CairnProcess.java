@@ -1,15 +1,13 @@
 package io.cairn.cli;
 
-import java.io.BufferedReader;
+import io.cairn.node.process.NodeProcess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** The packaged {@code bin/cairn}, run as a process. */
 final class CairnProcess implements AutoCloseable {
@@ -23,20 +21,14 @@ final class CairnProcess implements AutoCloseable {
           "-jar",
           Path.of("target", "cairn", "lib", "cairn.jar").toAbsolutePath().toString());
 
-  private static final Pattern ADDRESS = Pattern.compile("clients (\\S+:\\d+)");
   private static final int LIMIT_SECONDS = 120;
 
-  private final Process process;
-  private final BufferedReader lines;
+  private final NodeProcess process;
   private final String address;
-  private final List<String> firstLines;
 
-  private CairnProcess(
-      Process process, BufferedReader lines, String address, List<String> firstLines) {
+  private CairnProcess(NodeProcess process) {
     this.process = process;
-    this.lines = lines;
-    this.address = address;
-    this.firstLines = firstLines;
+    address = process.awaitAddress();
   }
 
   /** The result of a command. */
@@ -107,42 +99,19 @@ final class CairnProcess implements AutoCloseable {
 
   private static CairnProcess startNode(Path folder, Path dataDirectory, List<String> cairn)
       throws IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder(
-                command(
-                    cairn,
-                    "start",
-                    "--data-dir",
-                    dataDirectory.toString(),
-                    "--listen",
-                    "127.0.0.1:0",
-                    "--metrics-listen",
-                    "127.0.0.1:0"))
-            .directory(folder.toFile())
-            .redirectError(folder.resolve("node.err").toFile());
+    ProcessBuilder builder = new ProcessBuilder(command(cairn, "start")).directory(folder.toFile());
     // Test nodes exit before the optimizing JIT compiler pays off. Nodes that start without the
     // launcher use both compilers, as in production.
     builder.environment().put("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-    Process process = builder.start();
-    BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);
-    List<String> first = new ArrayList<>();
-    String address = null;
-    while (first.size() < 7) {
-      String line = lines.readLine();
-      if (line == null) {
-        throw new IllegalStateException(Files.readString(folder.resolve("node.err")));
-      }
-      first.add(line);
-      Matcher matcher = ADDRESS.matcher(line);
-      if (matcher.find()) {
-        address = matcher.group(1);
-      }
-    }
-    if (address == null) {
-      process.destroyForcibly();
-      throw new IllegalStateException("no address in " + first);
-    }
-    return new CairnProcess(process, lines, address, first);
+    Map<String, String> settings =
+        Map.of(
+            "data-dir",
+            dataDirectory.toString(),
+            "listen",
+            "127.0.0.1:0",
+            "metrics-listen",
+            "127.0.0.1:0");
+    return new CairnProcess(new NodeProcess(builder, settings, folder.resolve("node.err")));
   }
 
   private static List<String> command(List<String> cairn, String... args) {
@@ -155,36 +124,12 @@ final class CairnProcess implements AutoCloseable {
     return address;
   }
 
-  List<String> firstLines() {
-    return firstLines;
-  }
-
-  boolean isAlive() {
-    return process.isAlive();
-  }
-
-  /** Stops the process with SIGTERM and returns its exit code. */
-  int terminate() throws InterruptedException {
-    process.destroy();
-    if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("the node did not stop");
-    }
-    return process.exitValue();
-  }
-
-  void signal(String name) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", "-s", name, Long.toString(process.pid())).start().waitFor();
-  }
-
-  /** Kills the process with -9; returns when it is gone. */
-  void kill() {
-    process.destroyForcibly();
-    process.onExit().join();
+  NodeProcess process() {
+    return process;
   }
 
   @Override
-  public void close() throws IOException {
-    kill();
-    lines.close();
+  public void close() {
+    process.close();
   }
 }

@@ -67,8 +67,8 @@ class DistributionIT {
     String rows =
         String.join("\n", IntStream.range(0, 5_000).mapToObj(i -> "key" + i + "\t" + i).toList());
     try (CairnProcess node = CairnProcess.startNode(folder, data)) {
-      assertThat(node.firstLines().get(0)).startsWith("Cairn ");
-      assertThat(node.firstLines().get(6)).contains(node.address());
+      assertThat(node.process().awaitLine(0)).startsWith("Cairn ");
+      assertThat(node.process().awaitLine(6)).contains(node.address());
       succeeds(run(node, "put", "greeting", "hällo"));
       assertThat(run(node, "get", "greeting").out()).isEqualTo("hällo\n");
       assertThat(run(node, rows.getBytes(StandardCharsets.UTF_8), "import", "--format", "tsv", "-"))
@@ -86,7 +86,7 @@ class DistributionIT {
       assertThat(run(node, "log", "verify", "--data-dir", data.toString()).err())
           .contains("stop it first");
 
-      assertThat(node.terminate()).isZero();
+      assertThat(node.process().stop()).isZero();
     }
     Result verified =
         CairnProcess.run(folder, NOTHING, "log", "verify", "--data-dir", data.toString());
@@ -100,7 +100,7 @@ class DistributionIT {
     try (CairnProcess node = CairnProcess.startNode(folder, data)) {
       assertThat(run(node, "get", "greeting").out()).isEqualTo("hällo\n");
       assertThat(run(node, "keys", "--prefix", "key").out().lines()).hasSize(5_000);
-      assertThat(node.isAlive()).isTrue();
+      assertThat(node.process().handle().isAlive()).isTrue();
     }
   }
 
@@ -126,7 +126,7 @@ class DistributionIT {
   void requestsThatNeverEndDoNotKeepTheOthersFromTheirAnswers() throws Exception {
     List<Socket> halves = new ArrayList<>();
     try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
-      URI metrics = URI.create(node.firstLines().get(3).replaceFirst(".* metrics ", ""));
+      URI metrics = URI.create(node.process().awaitLine(3).replaceFirst(".* metrics ", ""));
       for (int i = 0; i < 6; i++) {
         Socket half = new Socket(metrics.getHost(), metrics.getPort());
         halves.add(half);
@@ -153,7 +153,7 @@ class DistributionIT {
     try (CairnProcess node =
         CairnProcess.startNodeWithTemporaryFolder(folder, folder.resolve("data"), temporary)) {
       succeeds(run(node, "put", "greeting", "hello"));
-      assertThat(node.terminate()).isZero();
+      assertThat(node.process().stop()).isZero();
     }
     assertThat(temporary).isEmptyDirectory();
   }
@@ -162,11 +162,11 @@ class DistributionIT {
   @Test
   void aServiceStaysWhenLogsAreRotated() throws Exception {
     try (CairnProcess node = CairnProcess.startNode(folder, folder.resolve("data"))) {
-      node.signal("HUP");
-      node.signal("USR1");
+      node.process().signal("HUP");
+      node.process().signal("USR1");
       succeeds(run(node, "put", "greeting", "hello"));
-      assertThat(node.isAlive()).isTrue();
-      assertThat(node.terminate()).isZero();
+      assertThat(node.process().handle().isAlive()).isTrue();
+      assertThat(node.process().stop()).isZero();
     }
   }
 
@@ -205,7 +205,7 @@ class DistributionIT {
       } finally {
         channel.shutdownNow();
       }
-      assertThat(node.terminate()).isZero();
+      assertThat(node.process().stop()).isZero();
       assertThat(folder.resolve("node.err")).content().doesNotContain("Exception", "\tat ");
     }
   }
@@ -298,7 +298,7 @@ class DistributionIT {
           CairnProcess.runJar(folder, "put", "greeting", "hello", "--endpoints", node.address());
       assertThat(put.out()).startsWith("ok, version ");
       assertThat(run(node, "get", "greeting").out()).isEqualTo("hello\n");
-      assertThat(node.terminate()).isZero();
+      assertThat(node.process().stop()).isZero();
     }
   }
 
@@ -315,7 +315,7 @@ class DistributionIT {
           new InputStream() {
             @Override
             public int read() {
-              node.kill(); // after the first half has been read
+              node.process().close(); // after the first half has been read
               return -1;
             }
 

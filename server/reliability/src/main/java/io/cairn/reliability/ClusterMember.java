@@ -34,7 +34,7 @@ final class ClusterMember implements AutoCloseable {
   private final int clientPort;
   private final Map<String, String> environment;
   private final List<String> complaints = new ArrayList<>();
-  private @Nullable NodeProcess process; // guarded by this
+  private @Nullable RunningNode node; // guarded by this
 
   /**
    * @param environment the node's configuration
@@ -110,7 +110,7 @@ final class ClusterMember implements AutoCloseable {
 
   /** Starts the next process without checking the log, for a data directory that cannot be read. */
   synchronized void startAsItIs() throws IOException {
-    if (process != null) {
+    if (node != null) {
       throw new IllegalStateException("node " + nodeId + " runs");
     }
     Files.writeString(
@@ -118,12 +118,12 @@ final class ClusterMember implements AutoCloseable {
         STARTED + System.nanoTime() + "\n",
         java.nio.file.StandardOpenOption.CREATE,
         java.nio.file.StandardOpenOption.APPEND);
-    process = NodeProcess.start(cairn, data, log, environment, clientPort);
+    node = RunningNode.start(cairn, data, log, environment, clientPort);
   }
 
   /** Checks the log of the node, if it is not running. */
   synchronized void checkLog() throws IOException {
-    if (process == null && Files.isDirectory(data.resolve("shards"))) {
+    if (node == null && Files.isDirectory(data.resolve("shards"))) {
       for (String complaint : AppliedOnce.check(data)) {
         complaints.add("node " + nodeId + ": " + complaint);
       }
@@ -138,17 +138,16 @@ final class ClusterMember implements AutoCloseable {
   }
 
   synchronized boolean isRunning() {
-    return process != null;
+    return node != null;
   }
 
   /** True if the process has ended without being asked to. */
   synchronized boolean hasEndedByItself() {
-    return process != null
-        && !ProcessHandle.of(process.pid()).map(ProcessHandle::isAlive).orElse(false);
+    return node != null && !node.process().handle().isAlive();
   }
 
-  private synchronized NodeProcess running() {
-    NodeProcess running = process;
+  private synchronized RunningNode running() {
+    RunningNode running = node;
     if (running == null) {
       throw new IllegalStateException("node " + nodeId + " does not run");
     }
@@ -160,17 +159,14 @@ final class ClusterMember implements AutoCloseable {
   }
 
   void killMinusNine() {
-    NodeProcess running = running();
-    running.close();
+    running().close();
     forget();
   }
 
   /** Stops the node with SIGTERM. */
-  void stop() throws InterruptedException {
-    NodeProcess running = running();
-    running.stop();
-    running.close();
-    forget();
+  void stop() {
+    running().process().stop();
+    killMinusNine();
   }
 
   /**
@@ -179,7 +175,7 @@ final class ClusterMember implements AutoCloseable {
    * @param reason a part of the expected message
    */
   void awaitRefusal(String reason) throws IOException, InterruptedException {
-    if (!running().awaitEnd(REFUSAL_LIMIT_SECONDS)) {
+    if (!running().process().awaitEnd(REFUSAL_LIMIT_SECONDS)) {
       throw new FaultyCluster.NotInTimeException(
           "node " + nodeId + " runs on a directory that it must refuse: " + reason);
     }
@@ -188,21 +184,20 @@ final class ClusterMember implements AutoCloseable {
       throw new FaultyCluster.NotInTimeException(
           "node " + nodeId + " ended, but did not say: " + reason + "; see " + log);
     }
-    running().close();
-    forget();
+    killMinusNine();
   }
 
   private synchronized void forget() {
-    process = null;
+    node = null;
   }
 
   /** Makes the process hang with SIGSTOP. Its connections stay open. */
-  void pause() throws IOException {
-    Shell.run("kill", "-STOP", Long.toString(running().pid()));
+  void pause() {
+    running().process().signal("STOP");
   }
 
-  void resume() throws IOException {
-    Shell.run("kill", "-CONT", Long.toString(running().pid()));
+  void resume() {
+    running().process().signal("CONT");
   }
 
   /** Deletes all data of a stopped node, but not the directory itself. */
@@ -228,9 +223,9 @@ final class ClusterMember implements AutoCloseable {
 
   /** Returns the metadata that this node knows; null if it does not answer. */
   @Nullable DescribeResponse describeOrNull() {
-    NodeProcess running;
+    RunningNode running;
     synchronized (this) {
-      running = process;
+      running = node;
     }
     if (running == null) {
       return null;
@@ -247,9 +242,9 @@ final class ClusterMember implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    if (process != null) {
-      process.close();
-      process = null;
+    if (node != null) {
+      node.close();
+      node = null;
     }
   }
 }

@@ -44,7 +44,8 @@ public final class Driver {
     if (nodes != 3 && nodes != 5) {
       throw new IllegalArgumentException("NODES is " + nodes + ": the cluster has 3 or 5.");
     }
-    List<String> names = new ArrayList<>(List.of((args.length < 6 ? "all" : args[5]).split(",", -1)));
+    List<String> names =
+        new ArrayList<>(List.of((args.length < 6 ? "all" : args[5]).split(",", -1)));
     boolean all = names.remove("all");
     if (all) {
       names.addAll(Nemeses.possible());

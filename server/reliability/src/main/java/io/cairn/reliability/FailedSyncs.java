@@ -28,25 +28,25 @@ final class FailedSyncs {
     Ledger ledger = new Ledger(Experiment.KEYS);
     while (report.runs() < faults) {
       Writers writers;
-      try (NodeProcess node =
-          NodeProcess.start(experiment.cairn(), data, experiment.nodeLog(), faultyJava)) {
+      try (RunningNode node =
+          RunningNode.start(experiment.cairn(), data, experiment.nodeLog(), faultyJava)) {
         node.awaitServing();
         writers = Writers.start(ledger, node.channel(), experiment.random());
         experiment.load(writers);
-        failSyncs(control, node.pid());
+        failSyncs(control, node.process().handle().pid());
         writers.faultInForce();
-        if (!node.awaitEnd(END_LIMIT_SECONDS)) {
+        if (!node.process().awaitEnd(END_LIMIT_SECONDS)) {
           throw new IllegalStateException(
               "the node still runs " + END_LIMIT_SECONDS + " s after its syncs began to fail");
         }
         writers.stop();
       }
-      try (NodeProcess node =
-          NodeProcess.start(
+      try (RunningNode node =
+          RunningNode.start(
               experiment.cairn(), data, experiment.nodeLog(), Experiment.ENVIRONMENT)) {
         node.awaitServing();
         List<String> complaints = Check.andSettle(ledger, node.channel());
-        node.stop();
+        node.process().stop();
         report.add(writers.acknowledged(), complaints);
         report.addWronglyAcknowledged(writers.acknowledgedAfterFault());
         experiment.print(report.runs(), writers, complaints);

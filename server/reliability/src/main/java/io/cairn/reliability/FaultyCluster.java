@@ -78,7 +78,7 @@ final class FaultyCluster implements AutoCloseable {
    * @param place its number in the {@link Wires}: a node id, or a higher number for a clone
    */
   private ClusterMember newMember(int nodeId, int place, Path data) throws IOException {
-    int clientPort = NodeProcess.freePort();
+    int clientPort = RunningNode.freePort();
     Map<String, String> environment = new HashMap<>(Experiment.ENVIRONMENT);
     environment.put("CAIRN_NODE_ID", Integer.toString(nodeId));
     environment.put("CAIRN_SPLIT_KEYS", SPLIT_KEYS);
@@ -94,11 +94,11 @@ final class FaultyCluster implements AutoCloseable {
   private Wires layWires() throws IOException {
     Map<Integer, List<Integer>> ports = new TreeMap<>();
     for (ClusterMember member : members) {
-      int peerPort = NodeProcess.freePort();
-      ports.put(member.nodeId(), List.of(peerPort, NodeProcess.freePort()));
+      int peerPort = RunningNode.freePort();
+      ports.put(member.nodeId(), List.of(peerPort, RunningNode.freePort()));
       listenAt(member, member.nodeId(), peerPort);
     }
-    listenAt(spare, spare.nodeId(), NodeProcess.freePort());
+    listenAt(spare, spare.nodeId(), RunningNode.freePort());
     String memberList =
         ports.entrySet().stream()
             .map(e -> memberText(e.getKey(), e.getValue()))
@@ -285,7 +285,7 @@ final class FaultyCluster implements AutoCloseable {
    */
   void yieldToStartingNode() {
     if (awaitsStart) {
-      NodeProcess.pauseMillis(YIELD_MILLIS);
+      RunningNode.pauseMillis(YIELD_MILLIS);
     }
   }
 
@@ -328,7 +328,7 @@ final class FaultyCluster implements AutoCloseable {
         throw new NotInTimeException(
             "waited " + limitSeconds + " s in vain for " + what + "; " + describeAll());
       }
-      NodeProcess.pauseMillis(200);
+      RunningNode.pauseMillis(200);
     }
   }
 

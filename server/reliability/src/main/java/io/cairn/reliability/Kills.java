@@ -30,7 +30,7 @@ final class Kills implements AutoCloseable {
   private Kills(Experiment experiment) throws IOException {
     this.experiment = experiment;
     this.data = experiment.directory().resolve("data");
-    this.port = NodeProcess.freePort(); // the same after each restart, for the client
+    this.port = RunningNode.freePort(); // the same after each restart, for the client
     this.client =
         CairnClient.builder()
             .endpoints("127.0.0.1:" + port)
@@ -53,7 +53,7 @@ final class Kills implements AutoCloseable {
   }
 
   private void killUnderLoad() throws Exception {
-    try (NodeProcess node = start()) {
+    try (RunningNode node = start()) {
       List<String> complaints = check(node);
       Writers once =
           Writers.start(
@@ -67,7 +67,7 @@ final class Kills implements AutoCloseable {
               Writers.COUNT);
       repeating = repeated;
       experiment.load(once);
-      node.killMinusNine();
+      node.process().close();
       once.stop();
       complaints.addAll(AppliedOnce.check(data));
       report.add(once.acknowledged() + repeated.acknowledged(), complaints);
@@ -76,16 +76,16 @@ final class Kills implements AutoCloseable {
   }
 
   private void killWhileStarting() throws Exception {
-    try (NodeProcess node = start()) {
-      NodeProcess.pauseMillis(experiment.random().nextInt(1_500));
-      node.killMinusNine();
+    try (RunningNode node = start()) {
+      RunningNode.pauseMillis(experiment.random().nextInt(1_500));
+      node.process().close();
     }
   }
 
   private void checkTheEnd() throws Exception {
-    try (NodeProcess node = start()) {
+    try (RunningNode node = start()) {
       List<String> complaints = check(node);
-      node.stop();
+      node.process().stop();
       complaints.addAll(AppliedOnce.check(data));
       report.addCheck(complaints);
     }
@@ -95,7 +95,7 @@ final class Kills implements AutoCloseable {
    * Waits until the node is back and has answered the client's interrupted writes, then checks all
    * keys.
    */
-  private List<String> check(NodeProcess node) throws Exception {
+  private List<String> check(RunningNode node) throws Exception {
     node.awaitServing();
     List<String> complaints = new ArrayList<>();
     Writers interrupted = repeating;
@@ -109,8 +109,8 @@ final class Kills implements AutoCloseable {
     return complaints;
   }
 
-  private NodeProcess start() throws IOException {
-    return NodeProcess.start(
+  private RunningNode start() throws IOException {
+    return RunningNode.start(
         experiment.cairn(), data, experiment.nodeLog(), Experiment.ENVIRONMENT, port);
   }
 

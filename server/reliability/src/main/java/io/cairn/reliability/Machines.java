@@ -136,7 +136,7 @@ final class Machines implements AutoCloseable {
     private final String ownName;
     private final String address;
     private final Path disk;
-    private final NodeProcess node;
+    private final RunningNode node;
 
     private Machine(int nodeId, String diskSize) throws IOException {
       this.nodeId = nodeId;
@@ -163,7 +163,7 @@ final class Machines implements AutoCloseable {
         settings.put("CAIRN_PEER_LISTEN", address + ":" + PEER_PORT);
       }
       node =
-          NodeProcess.start(
+          new RunningNode(
               List.of("ip", "netns", "exec", ownName, experiment.cairn().toString()),
               disk.resolve("data"),
               experiment.directory().resolve("node-" + nodeId + ".log"),
@@ -208,7 +208,8 @@ final class Machines implements AutoCloseable {
         Files.writeString(group.resolve("cpu.cfs_period_us"), Integer.toString(PERIOD_MICROS));
         Files.writeString(group.resolve("cpu.cfs_quota_us"), Integer.toString(quota));
       }
-      Files.writeString(group.resolve("cgroup.procs"), Long.toString(node.pid()));
+      Files.writeString(
+          group.resolve("cgroup.procs"), Long.toString(node.process().handle().pid()));
     }
   }
 }

@@ -68,7 +68,7 @@ final class PowerCuts implements AutoCloseable {
     Report report = new Report();
     Ledger ledger = new Ledger(Experiment.KEYS);
     while (report.runs() < cuts) {
-      try (NodeProcess node = start(disk, "node.log")) {
+      try (RunningNode node = start(disk, "node.log")) {
         node.awaitServing();
         report.addCheck(Check.andSettle(ledger, node.channel()));
         for (int i = 0; i < 20 && report.runs() < cuts; i++) {
@@ -79,7 +79,7 @@ final class PowerCuts implements AutoCloseable {
     return report;
   }
 
-  private void cutAndCheck(NodeProcess node, Ledger ledger, Report report) throws Exception {
+  private void cutAndCheck(RunningNode node, Ledger ledger, Report report) throws Exception {
     Writers writers = Writers.start(ledger, node.channel(), experiment.random());
     experiment.load(writers);
     long[] acknowledged = ledger.acknowledgedNow();
@@ -97,7 +97,7 @@ final class PowerCuts implements AutoCloseable {
         copy.toString(),
         copyDisk.toString());
     try {
-      try (NodeProcess after = start(copyDisk, "copy.log")) {
+      try (RunningNode after = start(copyDisk, "copy.log")) {
         after.awaitServing();
         List<String> complaints = Check.ofCopy(ledger, after.channel(), acknowledged, attempted);
         report.add(writers.acknowledged(), complaints);
@@ -109,8 +109,8 @@ final class PowerCuts implements AutoCloseable {
     }
   }
 
-  private NodeProcess start(Path mountPoint, String logName) throws Exception {
-    return NodeProcess.start(
+  private RunningNode start(Path mountPoint, String logName) throws Exception {
+    return RunningNode.start(
         experiment.cairn(),
         mountPoint.resolve("data"),
         experiment.directory().resolve(logName),

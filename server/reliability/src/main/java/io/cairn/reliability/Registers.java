@@ -173,7 +173,7 @@ final class Registers {
     private void use(CairnClient client, long name, Random random, Runnable pace) {
       while (!stopping) {
         once(client, name, random);
-        NodeProcess.pauseMillis(PAUSE_MILLIS);
+        RunningNode.pauseMillis(PAUSE_MILLIS);
         pace.run();
       }
     }

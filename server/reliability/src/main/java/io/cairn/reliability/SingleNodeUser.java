@@ -53,10 +53,10 @@ final class SingleNodeUser {
         } else {
           get(key);
         }
-        NodeProcess.pauseMillis(5);
+        RunningNode.pauseMillis(5);
         pace.run();
       } catch (IllegalStateException doesNotRun) {
-        NodeProcess.pauseMillis(100);
+        RunningNode.pauseMillis(100);
       }
     }
   }

@@ -35,7 +35,7 @@ record Stage(
   }
 
   void pause(int fromMillis, int toMillis) {
-    NodeProcess.pauseMillis(fromMillis + random.nextInt(toMillis - fromMillis));
+    RunningNode.pauseMillis(fromMillis + random.nextInt(toMillis - fromMillis));
   }
 
   /** Returns a node that does not lead the shard. */

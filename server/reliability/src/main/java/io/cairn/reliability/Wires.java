@@ -214,7 +214,7 @@ final class Wires implements AutoCloseable {
             return;
           }
           if (wire.delayMillis > 0) {
-            NodeProcess.pauseMillis(wire.delayMillis);
+            RunningNode.pauseMillis(wire.delayMillis);
           }
           if (read < 0) {
             target.shutdownOutput();

@@ -59,7 +59,7 @@ final class Writers {
   void awaitAcknowledged(long writes, int limitMillis) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMillis);
     while (acknowledged() < writes && running.getCount() > 0 && System.nanoTime() < deadline) {
-      NodeProcess.pauseMillis(1);
+      RunningNode.pauseMillis(1);
     }
   }
 

@@ -33,8 +33,8 @@ class WiresTest {
 
   @BeforeEach
   void connect() throws IOException {
-    port = NodeProcess.freePort();
-    int other = NodeProcess.freePort();
+    port = RunningNode.freePort();
+    int other = RunningNode.freePort();
     wires = Wires.between(Map.of(1, List.of(other), 2, List.of(port)), 2);
     node2 = new ServerSocket(port, 1, InetAddress.getByName(Wires.address(2, 2)));
     caller = new Socket(Wires.address(1, 2), port);

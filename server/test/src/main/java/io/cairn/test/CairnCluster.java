@@ -2,21 +2,16 @@ package io.cairn.test;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.node.process.LocalNodes;
 import io.cairn.v1.ShardDescription;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -38,20 +33,10 @@ public final class CairnCluster implements AutoCloseable {
 
   private CairnCluster(int size, Map<String, String> settings) {
     folder = newFolder();
-    List<Integer> ports = freePorts(3 * size);
-    List<String> members = new ArrayList<>();
-    for (int i = 0; i < size; i++) {
-      members.add((i + 1) + "=127.0.0.1:" + ports.get(3 * i + 1) + "/" + ports.get(3 * i + 2));
-    }
-    for (int id = 1; id <= size; id++) {
-      Map<String, String> all = new HashMap<>(TestNode.SMALL);
-      if (size > 1) {
-        all.put("node-id", Integer.toString(id));
-        all.put("cluster.name", "test");
-        all.put("cluster.members", String.join(",", members));
-      }
-      all.putAll(settings);
-      nodes.add(new TestNode(id, "127.0.0.1:" + ports.get(3 * (id - 1)), all, folder));
+    Map<String, String> all = new HashMap<>(TestNode.SMALL);
+    all.putAll(settings);
+    for (Map<String, String> own : LocalNodes.cluster("test", size, folder, all)) {
+      nodes.add(new TestNode(nodes.size() + 1, own, folder));
     }
     client = CairnClient.connect(endpoints());
     store = DistributedKVStore.over(client);
@@ -90,26 +75,6 @@ public final class CairnCluster implements AutoCloseable {
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }
-  }
-
-  /**
-   * Finds free ports below the range that Linux uses for outgoing connections. From that range, a
-   * client that keeps trying the port of a dead node can end up connected to itself, and the node
-   * could not use its port again.
-   */
-  private static List<Integer> freePorts(int count) {
-    Set<Integer> ports = new LinkedHashSet<>();
-    while (ports.size() < count) {
-      int port = ThreadLocalRandom.current().nextInt(16_384, 32_768);
-      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        ports.add(socket.getLocalPort());
-      } catch (BindException inUse) {
-        // tries another one
-      } catch (IOException failed) {
-        throw new UncheckedIOException(failed);
-      }
-    }
-    return List.copyOf(ports);
   }
 
   /**
@@ -204,6 +169,6 @@ public final class CairnCluster implements AutoCloseable {
   public void close() {
     client.close();
     nodes.forEach(TestNode::kill);
-    Folder.delete(folder);
+    LocalNodes.delete(folder);
   }
 }

@@ -93,6 +93,18 @@ class NodeProcessTest {
   }
 
   @Test
+  void aNodeThatIsStoppedKeepsItsData() {
+    try (CairnCluster cluster = CairnCluster.start(1)) {
+      cluster.store().put("key", "value");
+
+      cluster.nodes().get(0).stop();
+      cluster.startAll();
+
+      assertThat(cluster.store().get("key")).isEqualTo("value");
+    }
+  }
+
+  @Test
   void aNodeThatDoesNotStartTellsWhy() {
     assertThatThrownBy(() -> CairnCluster.start(1, Map.of("limits.max-value", "much")))
         .hasMessageContaining("limits.max-value (much");

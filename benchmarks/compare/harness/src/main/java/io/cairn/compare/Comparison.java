@@ -1,7 +1,6 @@
 package io.cairn.compare;
 
 import io.cairn.compare.process.Children;
-import io.cairn.compare.report.Picture;
 import io.cairn.compare.report.Samples;
 import io.cairn.compare.report.Tables;
 import io.cairn.compare.servers.Installation;
@@ -54,11 +53,6 @@ final class Comparison {
     lines.addAll(new Tables(measured, options.works()).of(sections));
     Files.write(options.output().resolve("report.md"), lines);
     Files.write(options.output().resolve("samples.csv"), measured.csv());
-    for (Section section : sections) {
-      Files.writeString(
-          options.output().resolve(section.id() + ".svg"),
-          Picture.of(measured, section, options.works()));
-    }
   }
 
   private double minutes() {

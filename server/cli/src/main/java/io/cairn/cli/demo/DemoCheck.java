@@ -1,5 +1,6 @@
 package io.cairn.cli.demo;
 
+import io.cairn.cli.demo.DemoCluster.DemoNode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ConsistencyLevel;

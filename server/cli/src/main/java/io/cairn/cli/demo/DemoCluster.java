@@ -1,21 +1,17 @@
 package io.cairn.cli.demo;
 
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.Deletion;
 import io.cairn.client.CairnClient;
+import io.cairn.node.process.LocalNodes;
+import io.cairn.node.process.NodeProcess;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -39,6 +35,17 @@ public final class DemoCluster {
           "log.disk-reserve", "64MiB",
           "storage.block-cache", "32MiB");
 
+  /** A node of the demo, and the address at which clients call it. */
+  record DemoNode(int nodeId, String address, NodeProcess process) {
+    long pid() {
+      return process.handle().pid();
+    }
+
+    void killMinusNine() {
+      process.close();
+    }
+  }
+
   private final Path launcher;
   private final Path folder;
   private final Map<Integer, DemoNode> nodes = new TreeMap<>(); // guarded by this
@@ -54,7 +61,7 @@ public final class DemoCluster {
   }
 
   /** Starts all nodes on free ports. Tries again if another program has taken a port meanwhile. */
-  void start() throws IOException {
+  void start() {
     for (int attempt = 1; ; attempt++) {
       try {
         configure(attempt);
@@ -74,45 +81,11 @@ public final class DemoCluster {
     }
   }
 
-  private void configure(int attempt) throws IOException {
-    List<Integer> ports = freePorts(3 * SIZE);
-    List<String> members = new ArrayList<>();
-    for (int nodeId = 1; nodeId <= SIZE; nodeId++) {
-      members.add(
-          String.format(
-              Locale.ROOT,
-              "%d=127.0.0.1:%d/%d",
-              nodeId,
-              ports.get(2 * nodeId - 2),
-              ports.get(2 * nodeId - 1)));
-    }
+  private void configure(int attempt) {
     Path directory = attempt == 1 ? folder : folder.resolve("attempt-" + attempt);
+    List<Map<String, String>> all = LocalNodes.cluster("demo", SIZE, directory, SMALL);
     for (int nodeId = 1; nodeId <= SIZE; nodeId++) {
-      Map<String, String> flags = new LinkedHashMap<>(SMALL);
-      flags.put("node-id", Integer.toString(nodeId));
-      flags.put("cluster.name", "demo");
-      flags.put("cluster.members", String.join(",", members));
-      flags.put("data-dir", directory.resolve("node-" + nodeId).toString());
-      flags.put("listen", "127.0.0.1:" + ports.get(2 * SIZE + nodeId - 1));
-      flags.put("metrics-listen", "off");
-      settings.put(nodeId, flags);
-    }
-  }
-
-  /**
-   * Returns free ports. All are reserved together, so that the system does not choose one twice.
-   */
-  private static List<Integer> freePorts(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      for (int i = 0; i < count; i++) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      return sockets.stream().map(ServerSocket::getLocalPort).toList();
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
+      settings.put(nodeId, all.get(nodeId - 1));
     }
   }
 
@@ -121,42 +94,49 @@ public final class DemoCluster {
   }
 
   /** Starts a node, unless the demo has ended. {@link #end} kills every node that was started. */
-  private synchronized DemoNode launch(int nodeId) throws IOException {
+  private synchronized DemoNode launch(int nodeId) {
     if (ended) {
       throw interrupted();
     }
-    DemoNode node =
-        DemoNode.launch(
-            launcher, nodeId, settingsOf(nodeId), folder.resolve("node-" + nodeId + ".log"));
+    ProcessBuilder command = new ProcessBuilder(launcher.toString(), "start");
+    // The nodes share this machine: little memory, and only the compiler that starts quickly.
+    command.environment().putIfAbsent("CAIRN_HEAP", "256m");
+    command
+        .environment()
+        .merge("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1", (users, own) -> own + " " + users);
+    Map<String, String> flags = settingsOf(nodeId);
+    NodeProcess process = new NodeProcess(command, flags, log(nodeId));
+    DemoNode node = new DemoNode(nodeId, Objects.requireNonNull(flags.get("listen")), process);
     nodes.put(nodeId, node);
     return node;
   }
 
   /** Starts another node, which is not a member of the metadata quorum. */
-  DemoNode add(int nodeId) throws IOException {
-    List<Integer> ports = freePorts(2);
-    Map<String, String> flags = new LinkedHashMap<>(settingsOf(1));
-    flags.put("node-id", Integer.toString(nodeId));
-    flags.put("data-dir", folder.resolve("node-" + nodeId).toString());
-    flags.put("listen", "127.0.0.1:" + ports.get(0));
-    flags.put("peer-listen", "127.0.0.1:" + ports.get(1));
-    settings.put(nodeId, flags);
+  DemoNode add(int nodeId) {
+    settings.put(nodeId, LocalNodes.joining(settingsOf(1), nodeId, folder));
     DemoNode node = launch(nodeId);
     awaitAddress(node);
     return node;
   }
 
   /** Restarts a killed node on its data. */
-  void restart(int nodeId) throws IOException {
+  void restart(int nodeId) {
     awaitAddress(launch(nodeId));
   }
 
-  private void awaitAddress(DemoNode node) throws IOException {
+  private void awaitAddress(DemoNode node) {
     try {
-      node.awaitAddress();
-    } catch (CliException notStarted) {
-      throw isEnded() ? interrupted() : notStarted;
+      node.process().awaitAddress();
+    } catch (IllegalStateException notStarted) {
+      String why = NodeProcess.read(log(node.nodeId())).strip();
+      throw isEnded()
+          ? interrupted()
+          : CliException.failed("Node " + node.nodeId() + " did not start:\n" + why);
     }
+  }
+
+  private Path log(int nodeId) {
+    return folder.resolve("node-" + nodeId + ".log");
   }
 
   private synchronized boolean isEnded() {
@@ -221,8 +201,8 @@ public final class DemoCluster {
 
   /** Deletes all that the nodes wrote. */
   void delete() throws IOException {
-    if (Files.exists(folder)) {
-      Deletion.of(folder);
+    if (!LocalNodes.delete(folder)) {
+      throw new IOException("some files are left in " + folder);
     }
   }
 }

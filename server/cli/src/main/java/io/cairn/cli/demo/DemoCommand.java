@@ -1,5 +1,6 @@
 package io.cairn.cli.demo;
 
+import io.cairn.cli.demo.DemoCluster.DemoNode;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DataOut;

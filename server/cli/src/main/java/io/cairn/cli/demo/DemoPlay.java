@@ -1,6 +1,7 @@
 package io.cairn.cli.demo;
 
 import io.cairn.cli.cluster.ClusterView;
+import io.cairn.cli.demo.DemoCluster.DemoNode;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;

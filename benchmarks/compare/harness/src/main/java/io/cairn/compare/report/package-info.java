@@ -1,4 +1,4 @@
-/** Turns samples into tables and pictures. */
+/** Turns samples into tables. */
 @NullMarked
 package io.cairn.compare.report;
 

@@ -8,13 +8,9 @@ import io.cairn.compare.Section;
 import io.cairn.compare.Work;
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.client.Operation;
-import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.List;
-import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
-import org.w3c.dom.Document;
-import org.xml.sax.InputSource;
 
 class ReportTest {
   private static final Contender CAIRN = new Contender("cairn", "", "Cairn");
@@ -101,31 +97,5 @@ class ReportTest {
         .hasSize(2)
         .last()
         .isEqualTo("put,\"Peer <1>\",64,1024,2,150000,2.000,75000.0,500.0,12000.0,1,3.00");
-  }
-
-  @Test
-  void pictureHasABarForEachFigure() throws Exception {
-    measured(CAIRN, FEW, 1, 2_000, 0);
-    measured(PEER, MANY, 1, 4_000, 0);
-
-    String svg = Picture.of(new Samples(samples), SECTION, List.of(FEW, MANY));
-
-    Document document =
-        DocumentBuilderFactory.newInstance()
-            .newDocumentBuilder()
-            .parse(new InputSource(new StringReader(svg)));
-    int paper = 1;
-    int legend = 2;
-    int bars = 2 * 2;
-    assertThat(document.getElementsByTagName("rect").getLength()).isEqualTo(paper + legend + bars);
-  }
-
-  @Test
-  void numbersOfThePictureAreShort() {
-    assertThat(Picture.number(123_456)).isEqualTo("123.5k");
-    assertThat(Picture.number(1_234)).isEqualTo("1.23k");
-    assertThat(Picture.number(999.6)).isEqualTo("1000");
-    assertThat(Picture.number(45.67)).isEqualTo("45.7");
-    assertThat(Picture.number(0.5)).isEqualTo("0.50");
   }
 }

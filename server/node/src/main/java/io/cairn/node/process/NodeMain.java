@@ -1,6 +1,7 @@
-package io.cairn.test;
+package io.cairn.node.process;
 
 import io.cairn.node.CairnNode;
+import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -8,17 +9,14 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The process of a {@link TestNode}. It ends with the process that started it. */
+/** Runs the node of {@link NodeProcess#java}. It ends with the process that started it. */
 final class NodeMain {
-  /** The line that is printed when the node accepts calls. */
-  static final String SERVES = "serves";
-
   private NodeMain() {}
 
   /**
    * Runs a node until SIGTERM.
    *
-   * @param args the folder to delete if the parent process is gone, then settings as name=value
+   * @param args the folder to delete if the parent process is gone, then settings as --name=value
    */
   public static void main(String[] args) throws InterruptedException {
     PrintStream out = System.out;
@@ -27,12 +25,13 @@ final class NodeMain {
     Map<String, String> settings = new HashMap<>();
     for (int i = 1; i < args.length; i++) {
       int equals = args[i].indexOf('=');
-      settings.put(args[i].substring(0, equals), args[i].substring(equals + 1));
+      settings.put(args[i].substring(2, equals), args[i].substring(equals + 1));
     }
     try {
-      CairnNode node = CairnNode.start(NodeConfigLoader.load(settings, Map.of(), null).config());
+      NodeConfig config = NodeConfigLoader.load(settings, Map.of(), null).config();
+      CairnNode node = CairnNode.start(config);
       Runtime.getRuntime().addShutdownHook(new Thread(node::close));
-      out.println(SERVES);
+      out.println("clients " + config.network().listen().host() + ":" + node.ports().client());
       out.flush();
       node.awaitTermination();
     } catch (RuntimeException | Error refused) {
@@ -51,7 +50,7 @@ final class NodeMain {
               } catch (IOException closed) {
                 // also means that the parent is gone
               }
-              Folder.delete(folder);
+              LocalNodes.delete(folder);
               Runtime.getRuntime().halt(1);
             },
             "cairn-parent");

@@ -1,0 +1,99 @@
+package io.cairn.node.process;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** The settings of nodes on this machine: free loopback ports, and data in one folder. */
+public final class LocalNodes {
+  private static final String HOST = "127.0.0.1:";
+
+  private LocalNodes() {}
+
+  /**
+   * Returns the settings of each node, from node 1 on. A single node is standalone.
+   *
+   * @param more further settings of all nodes
+   */
+  public static List<Map<String, String>> cluster(
+      String name, int size, Path folder, Map<String, String> more) {
+    List<Integer> ports = freePorts(3 * size);
+    StringJoiner members = new StringJoiner(",");
+    for (int i = 0; i < size; i++) {
+      members.add((i + 1) + "=" + HOST + ports.get(3 * i + 1) + "/" + ports.get(3 * i + 2));
+    }
+    Map<String, String> shared = new LinkedHashMap<>(Map.of("metrics-listen", "off"));
+    if (size > 1) {
+      shared.put("cluster.name", name);
+      shared.put("cluster.members", members.toString());
+    }
+    List<Map<String, String>> nodes = new ArrayList<>();
+    for (int i = 0; i < size; i++) {
+      Map<String, String> own = node(shared, i + 1, folder, ports.get(3 * i));
+      own.putAll(more);
+      nodes.add(own);
+    }
+    return nodes;
+  }
+
+  /** Returns the settings of a node that joins the cluster of a member, outside its quorum. */
+  public static Map<String, String> joining(Map<String, String> member, int nodeId, Path folder) {
+    List<Integer> ports = freePorts(2);
+    Map<String, String> settings = node(member, nodeId, folder, ports.get(0));
+    settings.put("peer-listen", HOST + ports.get(1));
+    return settings;
+  }
+
+  private static Map<String, String> node(
+      Map<String, String> shared, int nodeId, Path folder, int clientPort) {
+    Map<String, String> settings = new LinkedHashMap<>(shared);
+    settings.put("node-id", Integer.toString(nodeId));
+    settings.put("data-dir", folder.resolve("node-" + nodeId).toString());
+    settings.put("listen", HOST + clientPort);
+    return settings;
+  }
+
+  /**
+   * Finds free ports below the range that Linux uses for outgoing connections. From that range, a
+   * client that keeps trying the port of a dead node can end up connected to itself, and the node
+   * could not use its port again.
+   */
+  public static List<Integer> freePorts(int count) {
+    Set<Integer> ports = new LinkedHashSet<>();
+    while (ports.size() < count) {
+      int port = ThreadLocalRandom.current().nextInt(16_384, 32_768);
+      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        ports.add(socket.getLocalPort());
+      } catch (BindException inUse) {
+        // tries another one
+      } catch (IOException failed) {
+        throw new UncheckedIOException(failed);
+      }
+    }
+    return List.copyOf(ports);
+  }
+
+  /** Deletes a folder with all that is in it, as far as it can. Returns true if it is gone. */
+  public static boolean delete(Path folder) {
+    try {
+      MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
+      return true;
+    } catch (IOException left) { // another process may write or delete there at the same time
+      return Files.notExists(folder);
+    }
+  }
+}
