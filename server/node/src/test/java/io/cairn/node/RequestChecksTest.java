@@ -28,6 +28,7 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.SetSetting;
 import io.cairn.v1.ShardDescription;
+import io.cairn.v1.SplitShard;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
 import io.cairn.v1.WriteId;
@@ -155,6 +156,14 @@ class RequestChecksTest {
                     .change(ChangeRequest.newBuilder().setSetSetting(unknown).build()));
     assertThat(failure.failure()).isEqualTo(Failure.CHANGE_REFUSED);
     assertThat(failure.message()).startsWith("There is no setting €€").endsWith("€€.");
+  }
+
+  /** A shard logs its two ends in one record, and clients send them back as ends of ranges. */
+  @Test
+  void aShardCannotBeginAtALongKey() {
+    ChangeRequest split =
+        ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(LONG)).build();
+    refusedWrite(Failure.KEY_TOO_LARGE, () -> ClusterGrpc.newBlockingStub(channel).change(split));
   }
 
   @Test

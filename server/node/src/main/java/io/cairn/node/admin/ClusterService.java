@@ -6,6 +6,7 @@ import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.ReadPool;
 import io.cairn.node.request.Answers;
+import io.cairn.node.request.Checks;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.shard.Usage;
@@ -99,7 +100,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void change(ChangeRequest request, StreamObserver<ChangeResponse> observer) {
-    new OperatorChange(node.metadataQuorum(), header(), observer).begin(request);
+    FailureStatus problem = new Checks(node.config().limits()).change(request);
+    if (problem == null) {
+      new OperatorChange(node.metadataQuorum(), header(), observer).begin(request);
+    } else {
+      observer.onError(problem.withWriteOutcome(problem.failure().writeOutcome()).toException());
+    }
   }
 
   private ResponseHeader header() {

@@ -9,6 +9,7 @@ import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Condition;
 import io.cairn.v1.Consistency;
@@ -215,6 +216,10 @@ public final class Checks {
 
   public @Nullable FailureStatus clear(ClearRequest request) {
     return first(range(request.getRange()), writeConsistency(request.getConsistency()));
+  }
+
+  public @Nullable FailureStatus change(ChangeRequest request) {
+    return bound("The key to split at", request.getSplitShard().getAt());
   }
 
   public @Nullable FailureStatus scan(ScanQuery query) {
