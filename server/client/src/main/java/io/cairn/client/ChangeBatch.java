@@ -7,8 +7,8 @@ import java.util.List;
  *
  * @param changes the changes; those of the same key are in commit order
  * @param cursor the place after these changes, and after all earlier ones. A watch that begins
- *     {@linkplain WatchOptions#from from it} misses nothing and repeats nothing. A few bytes for
- *     each shard; not copied, so do not change it.
+ *     {@linkplain WatchOptions#from from it} misses nothing and repeats nothing. A key range and a
+ *     few bytes for each shard; not copied, so do not change it.
  * @param isCopying true until the existing keys that {@link WatchOptions#snapshotFirst} asks for
  *     have all been delivered
  */

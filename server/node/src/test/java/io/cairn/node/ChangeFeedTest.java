@@ -17,6 +17,8 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.FeedCursor;
+import io.cairn.v1.FeedPlace;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.ClientCall;
@@ -190,6 +192,42 @@ class ChangeFeedTest {
           .isInstanceOfSatisfying(
               CairnException.class,
               thrown -> assertThat(thrown.reason()).isEqualTo(Failure.FEED_DIVERGED));
+    }
+  }
+
+  /** Each of these cursors has the cluster's id, and one field that no node would write. */
+  @Test
+  void aCursorThatWasTamperedWithIsRefused() throws Exception {
+    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "m"))) {
+      ManagedChannel channel = TestNodes.channel(node);
+      ChangeFeedGrpc.ChangeFeedBlockingStub feed = ChangeFeedGrpc.newBlockingStub(channel);
+      FeedCursor real;
+      try (CairnClient client = client(node);
+          Changes changes = client.watch(WatchOptions.all())) {
+        client.put(bytes("a"), bytes("1"));
+        real = FeedCursor.parseFrom(changes.next().cursor());
+      }
+      FeedPlace first = real.getPlaces(0);
+      Map<FeedPlace.Builder, Failure> tampered =
+          Map.of(
+              first.toBuilder().setShard(7), Failure.INVALID_CURSOR,
+              first.toBuilder().setShard(-1), Failure.INVALID_CURSOR,
+              first.toBuilder().setOffset(-1), Failure.INVALID_CURSOR,
+              first.toBuilder().setStart(TestNodes.bytes("b")), Failure.INVALID_CURSOR,
+              first.toBuilder().setStart(TestNodes.bytes("x")), Failure.INVALID_CURSOR,
+              first.toBuilder().setEnd(TestNodes.bytes("x")), Failure.INVALID_CURSOR,
+              first.toBuilder().setCrc(first.getCrc() + 1), Failure.FEED_DIVERGED,
+              first.toBuilder().setEpoch(Long.MAX_VALUE).setOffset(Long.MAX_VALUE),
+                  Failure.FEED_DIVERGED);
+      tampered.forEach(
+          (place, expected) -> {
+            ByteString cursor = real.toBuilder().setPlaces(0, place).build().toByteString();
+            WatchRequest request = WatchRequest.newBuilder().setCursor(cursor).build();
+            assertThat(TestNodes.failureOf(() -> feed.watch(request).next()).failure())
+                .as("%s", place)
+                .isEqualTo(expected);
+          });
+      TestNodes.close(channel);
     }
   }
 

@@ -7,6 +7,7 @@ import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.v1.WatchRequest;
 import io.micrometer.core.instrument.Counter;
@@ -15,7 +16,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +40,12 @@ final class Feeds implements AutoCloseable {
 
   private final Surroundings around;
   private final NodeConfig.Feed limits;
-  private final FeedThreads threads;
+
+  /**
+   * The queue needs no limit, because each subscription and each shard has at most one task in it.
+   */
+  private final ThreadPoolExecutor threads;
+
   private final FeedOpener opener;
   private final Counter changes;
   private final NodeMetrics metrics;
@@ -57,7 +65,17 @@ final class Feeds implements AutoCloseable {
     this.limits = limits;
     opener = new FeedOpener(around.shards(), clusterId);
     this.metrics = metrics;
-    threads = new FeedThreads(Math.max(2, Runtime.getRuntime().availableProcessors()), failStop);
+    int count = Math.max(2, Runtime.getRuntime().availableProcessors());
+    threads =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            NodeThread.factory("cairn-feed-%d", failStop),
+            new ThreadPoolExecutor.DiscardPolicy()); // close() has ended all subscriptions by then
+    threads.allowCoreThreadTimeOut(true); // most nodes have no feeds
     changes =
         metrics.counter("cairn.feeds.changes", "Changes that were sent to clients of change feeds");
     metrics.gauge("cairn.feeds.open", "", "Change feeds that are open", open, Set::size);
@@ -187,6 +205,6 @@ final class Feeds implements AutoCloseable {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    threads.close();
+    NodeThread.end(threads, 60);
   }
 }

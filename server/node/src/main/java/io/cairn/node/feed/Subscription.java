@@ -8,6 +8,7 @@ import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.Obstacle;
 import io.cairn.replication.core.feed.Opening;
 import io.cairn.replication.core.feed.ShardFeed;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.position.Place;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WatchRequest;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An open change feed of one client. It uses a thread only while the client takes messages and
  * there is something to send. So a client that is slow or has caught up needs no thread, and memory
- * for at most one message. The work runs on {@link FeedThreads} in short tasks, called turns, which
+ * for at most one message. The work runs on the feed threads in short tasks, called turns, which
  * never overlap.
  */
 final class Subscription {
@@ -175,13 +176,10 @@ final class Subscription {
     boolean more = false;
     try {
       more = step();
+    } catch (ReplicaLog.LogClosedException closed) {
+      endWith(FailureStatus.ofRead(Failure.NOT_SERVING, "A replica is closing: ask another node."));
     } catch (RuntimeException failed) {
-      end();
-      answers.refuseRead(
-          caller,
-          failed instanceof IllegalStateException // a replica that goes has closed its log
-              ? FailureStatus.ofRead(Failure.NOT_SERVING, "Ask another node: " + failed)
-              : Answers.of(failed));
+      endWith(Answers.of(failed));
     }
     if (ended) {
       return; // the count stays above 0, so no turn follows
