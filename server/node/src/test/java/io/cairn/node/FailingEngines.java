@@ -3,8 +3,10 @@ package io.cairn.node;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.storage.ClockMark;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
@@ -13,12 +15,14 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The real log and store, which a test can make fail or stall. */
@@ -33,6 +37,8 @@ final class FailingEngines implements Engines {
   private volatile Runnable onRefusedApply = () -> {};
   private final AtomicInteger appliesToFail = new AtomicInteger();
   private volatile boolean cursorFails;
+  private final AtomicReference<@Nullable CountDownLatch> nextCopyWaits = new AtomicReference<>();
+  private volatile long wallAheadMillis;
   private volatile Runnable onDeadlines = () -> {};
   private volatile @Nullable LogSpace space;
   private final AtomicInteger openCursors = new AtomicInteger();
@@ -95,6 +101,30 @@ final class FailingEngines implements Engines {
   /** Runs the task whenever the expiry thread lists the deadlines of a store. */
   void onDeadlines(Runnable task) {
     onDeadlines = task;
+  }
+
+  /** Blocks the next copy of a store until the latch is open. */
+  void holdNextCopy(CountDownLatch until) {
+    nextCopyWaits.set(until);
+  }
+
+  boolean hasBegunHeldCopy() {
+    return nextCopyWaits.get() == null;
+  }
+
+  /** Makes the stores that are opened from now on look as if the wall clock had been set ahead. */
+  void setWallClockAhead(Duration by) {
+    wallAheadMillis = by.toMillis();
+  }
+
+  @Override
+  public void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
+    real.prepareSnapshot(shard, copy);
+  }
+
+  @Override
+  public void installSnapshot(int shard) {
+    real.installSnapshot(shard);
   }
 
   /** The number of store cursors that are open. */
@@ -181,6 +211,9 @@ final class FailingEngines implements Engines {
               beforeCall(method.getName());
               try {
                 Object result = method.invoke(wrapped, arguments);
+                if (result instanceof ClockMark mark) {
+                  return new ClockMark(mark.millis(), mark.wallMillis() - wallAheadMillis);
+                }
                 return result instanceof StoreCursor cursor ? wrap(cursor) : result;
               } catch (InvocationTargetException thrown) {
                 throw thrown.getCause();
@@ -203,6 +236,12 @@ final class FailingEngines implements Engines {
       }
       case "get", "multiGet" -> readWaits.await();
       case "deadlines" -> onDeadlines.run();
+      case "checkpoint" -> {
+        CountDownLatch until = nextCopyWaits.getAndSet(null);
+        if (until != null) {
+          until.await();
+        }
+      }
       case "apply" -> maybeFailApply();
       case "checkUsable" -> {
         if (logFailed) {

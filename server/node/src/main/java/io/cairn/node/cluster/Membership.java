@@ -7,9 +7,9 @@ import io.cairn.node.data.OldCopyException;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.LevelCheck;
+import io.cairn.node.shard.Adopter;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
-import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -52,7 +52,6 @@ final class Membership {
   private static final int PATIENCE_TIMEOUTS = 10;
 
   private static final int BATCH_TICKS = 5;
-  private static final long ADOPT_AGAIN_MILLIS = 1_000;
   private static final long LEVEL_AGAIN_MILLIS = 1_000;
 
   /** The longest time that a stop waits for earlier writes to be committed. */
@@ -100,11 +99,7 @@ final class Membership {
   // Used only by the cluster's thread
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
-  /** The newest metadata that all shards have received. */
-  private ClusterMetadata told = metadata;
-
-  /** The metadata for which shards are being opened or deleted; null if none are. */
-  private @Nullable ClusterMetadata adopting;
+  private final Adopter adopter;
 
   /**
    * ISR proposals for the next batch, by shard. They are sent when an earlier batch is answered, or
@@ -135,6 +130,7 @@ final class Membership {
     shards = around.shards();
     failStop = around.failStop();
     thread = around.timer();
+    adopter = new Adopter(shards, self, thread);
     NodeConfig.Cluster cluster = config.cluster();
     zone = cluster == null ? "" : cluster.zone();
     List<Integer> members =
@@ -319,7 +315,7 @@ final class Membership {
     }
     connect();
     controllerRole.onMetadata(newer);
-    tellShards();
+    adopter.onMetadata(newer);
     controllerRole.decide(0);
   }
 
@@ -345,36 +341,7 @@ final class Membership {
    * cluster may have moved it elsewhere meanwhile.
    */
   void onReopened() {
-    thread.execute(this::tellShards);
-  }
-
-  /**
-   * Passes the metadata to the shards. Before that, shards that come to this node are opened, and
-   * those that have left it are deleted. That can take long, so unaffected shards get the metadata
-   * at once: one of them may have lost its leader.
-   */
-  private void tellShards() {
-    if (adopting == null
-        && !metadata.shards().isEmpty()
-        && !shards.adopt(metadata, this::onAdopted)) {
-      adopting = metadata;
-    }
-    for (Shard shard : shards.all()) {
-      if (adopting == null || metadata.isUntouched(shard.number(), self.nodeId(), told, adopting)) {
-        shard.onMetadata(metadata);
-      }
-    }
-    told = adopting == null ? metadata : told;
-  }
-
-  private void onAdopted(boolean done) {
-    thread.after(
-        done ? 0 : ADOPT_AGAIN_MILLIS,
-        TimeUnit.MILLISECONDS,
-        () -> {
-          adopting = null;
-          tellShards();
-        });
+    thread.execute(adopter::advance);
   }
 
   /** Logs which other nodes have come up or gone down. */
@@ -468,7 +435,7 @@ final class Membership {
   }
 
   private void sendHeartbeat() {
-    heartbeats.send(registered && adopting == null, leaving, metadata);
+    heartbeats.send(registered && adopter.isDone(), leaving, metadata);
   }
 
   // Stopping

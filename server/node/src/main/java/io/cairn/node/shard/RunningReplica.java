@@ -75,8 +75,8 @@ final class RunningReplica {
   private final LogThread logThread;
   private final Applier applier;
   private final HandOver handOver = new HandOver();
-  private boolean started;
-  private boolean closed;
+  private volatile boolean started;
+  private boolean closed; // guarded by this, so that no flush meets a closed store
   private long reportedFlushedOffset;
   private long appendedBytesAtFlush;
   private long notedAtNanos = System.nanoTime();
@@ -302,11 +302,11 @@ final class RunningReplica {
    * LogThread#isAtRest at rest}. Then the log may delete the flushed records. Also saves the
    * committed offset once a minute. Called by one thread at a time; may take long.
    *
-   * @param soonDivided true if the shard is about to be divided. During the division, calls wait
-   *     for a final flush, so the store is flushed more often beforehand.
+   * @param soonSplit true if the shard is about to be split. During the split, calls wait for a
+   *     final flush, so the store is flushed more often beforehand.
    */
-  void maybeFlush(boolean soonDivided) {
-    if (closed) {
+  synchronized void maybeFlush(boolean soonSplit) {
+    if (!started || closed) {
       return;
     }
     logThread.maybeWakeIdle();
@@ -320,7 +320,7 @@ final class RunningReplica {
     long appendedBytes = logThread.appendedBytes();
     long mostBytes = around.config().storage().flushAfterBytes();
     if (appendedBytes - appendedBytesAtFlush
-            >= (soonDivided ? Math.min(SMALL_FLUSH_BYTES, mostBytes) : mostBytes)
+            >= (soonSplit ? Math.min(SMALL_FLUSH_BYTES, mostBytes) : mostBytes)
         || logThread.isAtRest()) {
       store.flush();
       appendedBytesAtFlush = appendedBytes;
@@ -346,10 +346,12 @@ final class RunningReplica {
 
   /** Flushes and closes the store. Called after {@link #stop}. */
   void close() {
-    if (closed) {
-      return; // the folder may hold a snapshot by now, for which the note would be wrong
+    synchronized (this) {
+      if (closed) {
+        return; // the folder may hold a snapshot by now, for which the note would be wrong
+      }
+      closed = true;
     }
-    closed = true;
     FailStop.@Nullable Failure failure = around.failStop().failureOrNull();
     if (failure == null || failure.storeIsSound()) {
       store.close();

@@ -22,6 +22,7 @@ import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -202,6 +203,8 @@ public final class Shard {
     RunningReplica own = running;
     if (own == null) {
       replica.step(input, effect -> {}); // no other thread steps it, and it has nothing to do
+    } else if (before != null && before.keyChanges() != newer.keyChanges()) {
+      own.report(input); // it may be split or merged, and its writes wait
     } else {
       own.reportNews(input, metadata.shards().size());
     }
@@ -212,30 +215,16 @@ public final class Shard {
     held().whenTaken(task);
   }
 
-  /**
-   * Ends the replica, because other nodes hold the shard. Keeps records that the others may lack.
-   *
-   * @param then runs when the replica has withdrawn. It must not block.
-   */
-  void withdraw(Runnable then) {
+  /** Returns the first input of a shard that is split from this one, once the replica is free. */
+  CompletableFuture<@Nullable Input> inheritance() {
     RunningReplica own = held();
-    own.report(new Input.Withdraw());
-    own.whenTaken(then);
+    CompletableFuture<@Nullable Input> inheritance = new CompletableFuture<>();
+    own.whenTaken(() -> inheritance.complete(own.replica.inheritance()));
+    return inheritance;
   }
 
-  /**
-   * Copies this shard's memory of recent writes (its retry window) to a shard divided from it, so
-   * that the new shard also recognises retries of earlier writes.
-   */
-  void tellEarlierWrites(Shard divided) {
-    RunningReplica own = held();
-    RunningReplica next = divided.held();
-    own.whenTaken(() -> next.report(own.replica.inheritance()));
-  }
-
-  /** Tells the replica that its log up to this offset is committed. */
-  void onCommitted(long endOffset) {
-    held().report(new Input.Committed(endOffset));
+  void report(Input input) {
+    held().report(input);
   }
 
   public void onMessage(ProcessId from, PeerMessage message) {
@@ -414,7 +403,7 @@ public final class Shard {
     onMetadata(metadata);
   }
 
-  /** Closes log and store of a replica that has {@linkplain #withdraw withdrawn}. */
+  /** Closes log and store of a replica that has {@linkplain Input.Withdraw withdrawn}. */
   void leave() {
     RunningReplica old = held();
     Replica next = withoutLog();

@@ -1,31 +1,33 @@
 package io.cairn.node.shard;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.WriteResult;
-import io.cairn.replication.journal.OnDemandThread;
 import io.cairn.storage.ScanRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +55,8 @@ public final class Shards {
   /** Written only while shards are opened, and by the cluster's thread. */
   private volatile @Nullable ShardTable table;
 
-  /** Held while stores are opened, flushed or closed. */
-  private final Object flushing = new Object();
+  /** Read-locked while a shard is opened or deleted, and write-locked to close them all. */
+  private final ReadWriteLock changing = new ReentrantReadWriteLock();
 
   private volatile boolean stopping;
 
@@ -71,7 +73,7 @@ public final class Shards {
   private final List<NodeThread> tickers = new ArrayList<>();
   private final LogGroup logs;
 
-  private final Adoption adoption;
+  private final ThreadPoolExecutor openers;
   private final UsageMeter meter;
   private final List<Runnable> onTick = new CopyOnWriteArrayList<>();
   private final List<Consumer<Shard>> onHeld = new CopyOnWriteArrayList<>();
@@ -119,7 +121,16 @@ public final class Shards {
     this.failStop = failStop;
     logs = new LogGroup(config.log().syncTogether(), engines, failStop);
     catchUp = new NodeThread("cairn-catch-up", failStop);
-    adoption = new Adoption(this, engines, metrics, self, this::isEnding);
+    openers =
+        new ThreadPoolExecutor(
+            OPENERS,
+            OPENERS,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(), // one job for each shard at most
+            NodeThread.factory("cairn-open-%d", failStop),
+            new ThreadPoolExecutor.DiscardPolicy());
+    openers.allowCoreThreadTimeOut(true);
     meter = new UsageMeter(engines);
   }
 
@@ -180,30 +191,28 @@ public final class Shards {
       return;
     }
     AtomicReference<@Nullable Throwable> refused = new AtomicReference<>();
-    Queue<Integer> left = new ConcurrentLinkedQueue<>(numbers);
-    List<Thread> openers = new ArrayList<>();
-    for (int i = 0; i < Math.min(OPENERS, numbers.size()); i++) {
-      Thread opener = new Thread(() -> holdNext(left, refused), "cairn-open-" + i);
-      openers.add(opener);
-      opener.start();
+    CountDownLatch left = new CountDownLatch(numbers.size());
+    for (int number : numbers) {
+      openers.execute(
+          () -> {
+            try {
+              if (refused.get() == null) {
+                hold(number);
+              }
+            } catch (RuntimeException | Error failed) {
+              refused.compareAndSet(null, failed);
+            } finally {
+              left.countDown();
+            }
+          });
     }
-    openers.forEach(OnDemandThread::join); // all of them, because what was opened must be closed
+    Uninterruptibles.awaitUninterruptibly(left); // because what was opened must be closed
     Throwable first = refused.get();
     if (first instanceof Error error) {
       throw error;
     }
     if (first instanceof RuntimeException exception) {
       throw exception;
-    }
-  }
-
-  private void holdNext(Queue<Integer> left, AtomicReference<@Nullable Throwable> refused) {
-    for (Integer next = left.poll(); next != null && refused.get() == null; next = left.poll()) {
-      try {
-        hold(next);
-      } catch (RuntimeException | Error failed) {
-        refused.compareAndSet(null, failed);
-      }
     }
   }
 
@@ -224,62 +233,73 @@ public final class Shards {
   }
 
   /** Opens log and store of a shard. */
-  Shard hold(int number) {
-    Shard shard = shard(number);
-    shard.hold(reopen.apply(number));
-    return shard;
+  private Shard hold(int number) {
+    RunningReplica replica = reopen.apply(number);
+    synchronized (open) { // else a shard that is merged meanwhile may be forgotten while it runs
+      Shard shard = shard(number);
+      shard.hold(replica);
+      return shard;
+    }
   }
 
   /**
-   * Adopts the cluster's shards, their ranges, and which of them this node is to hold. Shards that
-   * the cluster does not have stay open, but no request reaches them. Only for the cluster's
-   * thread.
+   * Opens and starts a shard that comes to this node.
    *
-   * @param whenDone runs on another thread if this method returns false. It receives false if the
-   *     disk is full; the caller must then try again later.
-   * @return false if shards must first be opened or deleted, which takes a while. Call this method
-   *     again afterwards.
+   * @param first the replica's first input, or null
    */
-  public boolean adopt(ClusterMetadata metadata, Consumer<Boolean> whenDone) {
-    if (!adoption.isDue(metadata)) {
-      adopt(metadata);
-      return true;
+  void add(int number, @Nullable Input first) {
+    Shard shard = hold(number);
+    if (first != null) {
+      shard.report(first);
     }
-    catchUp.execute(
-        () -> {
-          try {
-            synchronized (flushing) {
-              adoption.run(metadata);
-            }
-            whenDone.accept(true);
-          } catch (IOException | RuntimeException | Error failed) {
-            if (!stopping && Advice.isWantOfSpace(failed)) {
-              LOG.warn("The disk is too full to open or delete a shard: {}", failed.getMessage());
-              whenDone.accept(false);
-            } else if (!stopping) {
-              failStop.fail("The shards of the cluster cannot be opened", failed);
-            }
-          }
-        });
-    return false;
+    shard.start();
+    synchronized (onHeld) {
+      onHeld.forEach(listener -> listener.accept(shard));
+    }
+  }
+
+  /** Closes and deletes a shard whose replica has withdrawn. */
+  void delete(int number) throws IOException {
+    shard(number).leave();
+    engines.delete(number);
+    metrics.forget(number);
+    forgetMerged(table().metadata());
+  }
+
+  /** Runs a job that opens or deletes a shard on another thread, unless the node stops first. */
+  void inBackground(Runnable job) {
+    openers.execute(() -> unlessStopping(job));
+  }
+
+  private void unlessStopping(Runnable job) {
+    changing.readLock().lock();
+    try {
+      if (!stopping && !failStop.hasFailed()) {
+        job.run();
+      }
+    } finally {
+      changing.readLock().unlock();
+    }
   }
 
   /** Rebuilds the {@link ShardTable} from this metadata, so that requests are routed by it. */
-  void adopt(ClusterMetadata metadata) {
+  void route(ClusterMetadata metadata) {
     metadata.shards().forEach((number, agreed) -> shard(number).onKeys(agreed.keys()));
     table = ShardTable.of(metadata, open.values());
-    for (Map<Integer, ?> byShard : List.<Map<Integer, ?>>of(serving, commits, opened, open)) {
-      byShard.keySet().removeIf(number -> metadata.isMerged(number) && !isHeld(number));
+    forgetMerged(metadata);
+  }
+
+  private void forgetMerged(ClusterMetadata metadata) {
+    synchronized (open) {
+      for (Map<Integer, ?> byShard : List.<Map<Integer, ?>>of(serving, commits, opened, open)) {
+        byShard.keySet().removeIf(number -> metadata.isMerged(number) && !isHeld(number));
+      }
     }
   }
 
-  boolean isHeld(int number) {
+  private boolean isHeld(int number) {
     Shard shard = open.get(number);
     return shard != null && shard.isHeld();
-  }
-
-  private boolean isEnding() {
-    return stopping || failStop.hasFailed();
   }
 
   /**
@@ -289,10 +309,6 @@ public final class Shards {
   public void whenHeld(Consumer<Shard> listener) {
     onHeld.add(listener);
     held().forEach(listener);
-  }
-
-  void tellHeld(Shard shard) {
-    onHeld.forEach(listener -> listener.accept(shard));
   }
 
   /** Returns the free space and the sizes of the shards, at most some seconds old. */
@@ -318,6 +334,10 @@ public final class Shards {
 
   public FailStop failStop() {
     return failStop;
+  }
+
+  Engines engines() {
+    return engines;
   }
 
   private LogGroup logs() {
@@ -364,24 +384,19 @@ public final class Shards {
    */
   public void reopen(int number, boolean received) {
     Shard shard = Invariant.checkPresent(open.get(number), "a shard that is reopened");
-    synchronized (flushing) {
-      shard.stop();
-      shard.close();
-      shard.replace(reopen.apply(number));
-      if (received) {
-        metrics.shard(number).snapshotReceived();
-      }
-    }
+    unlessStopping(
+        () -> {
+          shard.stop();
+          shard.close();
+          shard.replace(reopen.apply(number));
+          if (received) {
+            metrics.shard(number).snapshotReceived();
+          }
+        });
   }
 
   private void maybeFlush() {
-    synchronized (flushing) {
-      flushAll();
-    }
     engines.deleteMore();
-  }
-
-  private void flushAll() {
     for (Shard shard : open.values()) {
       try {
         shard.maybeFlush();
@@ -449,11 +464,15 @@ public final class Shards {
     stopping = true;
     tickers.forEach(NodeThread::close);
     catchUp.shutdown();
-    synchronized (flushing) {
+    openers.shutdown();
+    changing.writeLock().lock();
+    try {
       open.values().forEach(Shard::stop);
       logs.close();
       open.values().forEach(Shard::close);
       engines.close();
+    } finally {
+      changing.writeLock().unlock();
     }
   }
 

@@ -33,10 +33,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +51,13 @@ class ShardsTest {
   @TempDir Path directory;
 
   private final FailStop failStop = new FailStop(failure -> {});
+  private final NodeThread cluster = new NodeThread("cairn-cluster", failStop);
+  private @Nullable Adopter adopter;
+
+  @AfterEach
+  void endThread() {
+    cluster.close();
+  }
 
   @Test
   void aStoreThatCannotBeFlushedIsToldOnce() {
@@ -149,12 +157,11 @@ class ShardsTest {
     Shards shards = openWithAnother();
     CountDownLatch busy = new CountDownLatch(1);
     try {
-      assertThat(shards.adopt(divided(2, List.of(2)), unused -> {})).isTrue();
+      adopt(shards, divided(2, List.of(2)));
       ClusterMetadata moved = divided(3, List.of(2, 1));
       shards.all().get(0).whenTaken(() -> awaitQuietly(busy));
-      CompletableFuture<Boolean> adopted = new CompletableFuture<>();
-      assertThat(shards.adopt(moved, adopted::complete)).isFalse();
-      assertThat(adopted.get(30, TimeUnit.SECONDS)).isTrue();
+      tell(shards, moved);
+      await().until(() -> shards.held().size() == 2);
 
       CountDownLatch taken = new CountDownLatch(1);
       Shard replica = shards.all().get(1);
@@ -203,11 +210,16 @@ class ShardsTest {
     }
   }
 
-  private static void adopt(Shards shards, ClusterMetadata metadata) throws Exception {
-    CompletableFuture<Boolean> adopted = new CompletableFuture<>();
-    if (!shards.adopt(metadata, adopted::complete)) {
-      assertThat(adopted.get(30, TimeUnit.SECONDS)).isTrue();
-    }
+  private Adopter tell(Shards shards, ClusterMetadata metadata) {
+    Adopter own = adopter == null ? new Adopter(shards, TestMetadata.process(1), cluster) : adopter;
+    adopter = own;
+    cluster.execute(() -> own.onMetadata(metadata));
+    return own;
+  }
+
+  private void adopt(Shards shards, ClusterMetadata metadata) {
+    Adopter own = tell(shards, metadata);
+    await().until(() -> cluster.submit(own::isDone).get());
   }
 
   private static void awaitQuietly(CountDownLatch latch) {
@@ -222,7 +234,7 @@ class ShardsTest {
   private static ClusterMetadata divided(long version, List<Integer> replicas) {
     ProcessId self = TestMetadata.process(1);
     ProcessId other = TestMetadata.process(2);
-    ClusterMetadata one = TestMetadata.of(version, 1, 1, List.of(self, other), List.of(self));
+    ClusterMetadata one = TestMetadata.of(version, 2, 1, List.of(self, other), List.of(self));
     TreeMap<Integer, ShardMetadata> all = new TreeMap<>(one.shards());
     all.put(
         1,

@@ -1,0 +1,180 @@
+package io.cairn.node.shard;
+
+import io.cairn.node.data.Advice;
+import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.Host;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys.Origin;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the node's {@link Adoption} on the cluster's thread, and its jobs on other threads. Only the
+ * cluster's thread calls it.
+ */
+public final class Adopter implements Host {
+  private static final Logger LOG = LoggerFactory.getLogger(Adopter.class);
+  private static final long AGAIN_MILLIS = 1_000;
+  private static final long MAX_PAUSE_MILLIS = 100;
+
+  /** The longest time that a split waits for the parent's replica, before it is tried again. */
+  private static final long INHERIT_SECONDS = 2;
+
+  private interface Job {
+    void run() throws IOException;
+  }
+
+  private final Shards shards;
+  private final Engines engines;
+  private final NodeThread thread;
+  private final Adoption adoption;
+  private @Nullable Future<?> nextStep;
+  private boolean isDone = true;
+
+  public Adopter(Shards shards, ProcessId self, NodeThread thread) {
+    this.shards = shards;
+    this.thread = thread;
+    engines = shards.engines();
+    adoption = new Adoption(self, this);
+  }
+
+  public void onMetadata(ClusterMetadata metadata) {
+    adoption.onMetadata(metadata, System.nanoTime());
+    advance();
+  }
+
+  /** True if all shards are as the newest metadata says. */
+  public boolean isDone() {
+    return isDone;
+  }
+
+  /** Call it when a shard was reopened: the cluster may have moved it elsewhere meanwhile. */
+  public void advance() {
+    advance(1);
+  }
+
+  /** Looks again after the pause. It grows, because a full store may be waited for all day. */
+  private void advance(long pauseMillis) {
+    if (nextStep != null) {
+      nextStep.cancel(false);
+    }
+    isDone = shards.failStop().hasFailed() || adoption.advance(System.nanoTime());
+    long next = Math.min(MAX_PAUSE_MILLIS, pauseMillis + pauseMillis / 4 + 1);
+    nextStep =
+        isDone ? null : thread.schedule(() -> advance(next), pauseMillis, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public List<Integer> held() {
+    return shards.held().stream().map(Shard::number).toList();
+  }
+
+  @Override
+  public @Nullable ReplicaStatus statusOrNull(int number) {
+    Shard shard = shards.openOrNull(number);
+    return shard != null && shard.isHeld() ? shard.status() : null;
+  }
+
+  @Override
+  public boolean logEndsAt(Origin origin) {
+    return origin.isEndOf(shards.shard(origin.shard()).log());
+  }
+
+  @Override
+  public void route(ClusterMetadata metadata) {
+    shards.route(metadata);
+  }
+
+  @Override
+  public void tell(int shard, ClusterMetadata metadata) {
+    shards.shard(shard).onMetadata(metadata);
+  }
+
+  @Override
+  public void report(int shard, Input input) {
+    shards.shard(shard).report(input);
+  }
+
+  @Override
+  public void open(int shard) {
+    begin(shard, () -> shards.add(shard, null));
+  }
+
+  /** The copy takes little time and no space, because the two stores share their files. */
+  @Override
+  public void split(int shard, Origin origin) {
+    Shard parent = shards.shard(origin.shard());
+    CompletableFuture<@Nullable Input> inheritance = parent.inheritance();
+    begin(
+        shard,
+        () -> {
+          Input first =
+              inheritance.completeOnTimeout(null, INHERIT_SECONDS, TimeUnit.SECONDS).join();
+          if (first == null) {
+            throw new StoreException(StoreException.Category.BUSY, "its parent does not answer");
+          }
+          engines.prepareSnapshot(shard, directory -> checked(parent.copyStore(directory), origin));
+          shards.add(shard, first);
+          LOG.info(
+              "Shard {} was split from shard {} at offset {}",
+              shard,
+              origin.shard(),
+              origin.endOffset());
+        });
+  }
+
+  private static Shard.Copy checked(Shard.Copy copy, Origin origin) {
+    if (copy.appliedOffset() != origin.endOffset() || copy.previousCrc() != origin.crc()) {
+      throw new StoreClosedException("a snapshot has replaced the store of its parent");
+    }
+    return copy;
+  }
+
+  @Override
+  public void delete(int shard) {
+    begin(shard, () -> shards.delete(shard));
+  }
+
+  private void begin(int shard, Job job) {
+    shards.inBackground(
+        () ->
+            thread.after(
+                succeeds(shard, job) ? 0 : AGAIN_MILLIS,
+                TimeUnit.MILLISECONDS,
+                () -> {
+                  adoption.onJobEnded(shard);
+                  advance();
+                }));
+  }
+
+  private boolean succeeds(int shard, Job job) {
+    try {
+      job.run();
+      return true;
+    } catch (IOException | RuntimeException failed) {
+      if (mayPass(failed)) {
+        LOG.warn("Shard {} cannot be opened or deleted now: {}", shard, failed.getMessage());
+      } else {
+        shards.failStop().fail("Shard " + shard + " cannot be opened or deleted", failed);
+      }
+      return false;
+    }
+  }
+
+  private static boolean mayPass(Exception failed) {
+    return Advice.isWantOfSpace(failed)
+        || failed instanceof StoreClosedException
+        || (failed instanceof StoreException refused && StoreWriter.mayPass(refused));
+  }
+}
