@@ -51,6 +51,10 @@ public final class Driver {
       names.addAll(Nemeses.possible());
     }
     boolean reshapes = names.remove(Reshaper.NAME);
+    if (all && reshapes) {
+      // These wait for a shape of the cluster that the reshaper would undo.
+      names.removeAll(List.of("split", "merge", "membership"));
+    }
     if (names.isEmpty()) {
       throw new IllegalArgumentException(Reshaper.NAME + " runs beside faults: name one too.");
     }
