@@ -81,28 +81,16 @@ class TransactionsOverShardsTest {
   private static void transfer(DistributedKVStore store) {
     int from = ThreadLocalRandom.current().nextInt(ACCOUNTS);
     int to = (from + 1 + ThreadLocalRandom.current().nextInt(ACCOUNTS - 1)) % ACCOUNTS;
-    try {
-      store.transact(
-          tx -> {
-            int left = Integer.parseInt(tx.get(account(from)));
-            int other = Integer.parseInt(tx.get(account(to)));
-            if (left > 0) {
-              tx.put(account(from), Integer.toString(left - 1));
-              tx.put(account(to), Integer.toString(other + 1));
-            }
-            return left;
-          });
-    } catch (CairnException failed) {
-      requireConflict(failed);
-    }
-  }
-
-  /**
-   * Accepts only failures caused by contention: a transaction may keep losing to others until the
-   * client's deadline.
-   */
-  private static void requireConflict(CairnException failed) {
-    assertThat(failed.reason()).isIn(Failure.TRANSACTION_CONFLICT, Failure.TRANSACTION_PENDING);
+    store.transact(
+        tx -> {
+          int left = Integer.parseInt(tx.get(account(from)));
+          int other = Integer.parseInt(tx.get(account(to)));
+          if (left > 0) {
+            tx.put(account(from), Integer.toString(left - 1));
+            tx.put(account(to), Integer.toString(other + 1));
+          }
+          return left;
+        });
   }
 
   private static DistributedKVStore connect(TestCluster cluster) {
@@ -246,38 +234,28 @@ class TransactionsOverShardsTest {
       cluster.awaitInSync(3);
       try (DistributedKVStore store = connect(cluster)) {
         store.put("seat/0", "");
-        AtomicInteger left = new AtomicInteger(40);
-        List<CompletableFuture<Void>> clients = new ArrayList<>();
-        for (int i = 0; i < 2; i++) {
-          clients.add(
-              CompletableFuture.runAsync(
-                  () -> {
-                    while (left.get() > 0) {
-                      assertThat(moveSeat(store)).isLessThanOrEqualTo(1);
-                      left.decrementAndGet();
-                    }
-                  }));
-        }
+        Runnable mover =
+            () -> {
+              for (int i = 0; i < 20; i++) {
+                assertThat(moveSeat(store)).isEqualTo(1);
+              }
+            };
+        List<CompletableFuture<Void>> clients = inThreads(4, mover);
         clients.forEach(CompletableFuture::join);
         assertThat(store.keys()).hasSize(1);
       }
     }
   }
 
-  /** Returns the number of seats that the scan found; 0 if the transaction kept conflicting. */
+  /** Returns the number of seats that the scan found. */
   private static int moveSeat(DistributedKVStore store) {
-    try {
-      return store.transact(
-          tx -> {
-            Set<String> seats = tx.scan("seat/").keySet();
-            seats.forEach(tx::delete);
-            tx.put("seat/" + ThreadLocalRandom.current().nextInt(1_000_000), "");
-            return seats.size();
-          });
-    } catch (CairnException failed) {
-      requireConflict(failed);
-      return 0;
-    }
+    return store.transact(
+        tx -> {
+          Set<String> seats = tx.scan("seat/").keySet();
+          seats.forEach(tx::delete);
+          tx.put("seat/" + ThreadLocalRandom.current().nextInt(1_000_000), "");
+          return seats.size();
+        });
   }
 
   @Test
@@ -289,17 +267,14 @@ class TransactionsOverShardsTest {
         store.txn(opening());
         AtomicInteger transfers = new AtomicInteger();
         AtomicInteger goal = new AtomicInteger(Integer.MAX_VALUE);
-        List<CompletableFuture<Void>> clients = new ArrayList<>();
-        for (int i = 0; i < 4; i++) {
-          clients.add(
-              CompletableFuture.runAsync(
-                  () -> {
-                    while (transfers.get() < goal.get()) {
-                      transfer(store);
-                      transfers.incrementAndGet();
-                    }
-                  }));
-        }
+        Runnable teller =
+            () -> {
+              while (transfers.get() < goal.get()) {
+                transfer(store);
+                transfers.incrementAndGet();
+              }
+            };
+        List<CompletableFuture<Void>> clients = inThreads(4, teller);
         for (int nodeId = 1; nodeId <= 3; nodeId++) {
           assertThat(sum(store)).isEqualTo(ACCOUNTS * BALANCE);
           cluster.stop(nodeId);

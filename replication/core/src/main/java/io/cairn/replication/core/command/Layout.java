@@ -37,13 +37,6 @@ public final class Layout {
     }
   }
 
-  /**
-   * @param byStart the number of each shard, by its first key; one of them has the empty key
-   */
-  Layout(Map<Key, Integer> byStart) {
-    this.byStart.putAll(byStart);
-  }
-
   private void addSplit(ShardKeys.@Nullable Origin origin) {
     if (origin != null) {
       splitOffsets.merge(origin.shard(), origin.endOffset(), Math::max);
