@@ -16,6 +16,12 @@ import org.jspecify.annotations.Nullable;
  * is locked meanwhile.
  */
 final class Transactions {
+  /**
+   * The longest pause, as a multiple of the run before it. Those who win never pause, so a loser
+   * needs many more runs before the deadline than a pause of up to a second would allow.
+   */
+  private static final int MAX_PAUSE_RUNS = 16;
+
   private final ClientState state;
   private final CairnClient client;
 
@@ -28,6 +34,7 @@ final class Transactions {
     long beganNanos = state.timer().nanoTime();
     NavigableMap<byte[], Transaction.Found> known = new TreeMap<>(Arrays::compareUnsigned);
     for (int conflicts = 0; ; conflicts++) {
+      long runNanos = state.timer().nanoTime();
       Transaction transaction = new Transaction(client, known);
       boolean returned = false;
       Supplier<T> result;
@@ -57,8 +64,11 @@ final class Transactions {
                 "The lock that guards the transaction is lost, so nothing was written."),
             null);
       }
-      known = transaction.learned(ended);
-      pause(conflicts, beganNanos);
+      // Every other run follows at once, and saves its reads by taking the values from the answer.
+      // After a pause those values would be out of date, and the run would be lost from its start.
+      boolean pauses = conflicts % 2 == 1;
+      known = pauses ? new TreeMap<>(Arrays::compareUnsigned) : transaction.learned(ended);
+      pause(pauses ? pauseNanos(conflicts / 2, runNanos) : 0, conflicts, beganNanos);
     }
   }
 
@@ -69,12 +79,14 @@ final class Transactions {
         : client.txn(transaction.request(withWrites));
   }
 
-  /**
-   * Pauses before the next run, or throws if the deadline would pass. The first conflict has no
-   * pause, because the same keys are rarely written again so soon.
-   */
-  private void pause(int conflicts, long beganNanos) {
-    long pauseNanos = conflicts == 0 ? 0 : Backoff.delayNanos(conflicts - 1, 0, state.random());
+  private long pauseNanos(int round, long runBeganNanos) {
+    long longestNanos = MAX_PAUSE_RUNS * (state.timer().nanoTime() - runBeganNanos);
+    double random = state.random();
+    return Math.min(Backoff.delayNanos(round, 0, random), (long) (longestNanos * random));
+  }
+
+  /** Pauses before the next run, or throws if the deadline would pass. */
+  private void pause(long pauseNanos, int conflicts, long beganNanos) {
     long spentNanos = state.timer().nanoTime() - beganNanos;
     long deadlineNanos = state.options().deadline().toNanos();
     if (spentNanos + pauseNanos >= deadlineNanos) {

@@ -324,6 +324,27 @@ class TransactionsTest {
     }
   }
 
+  /** Another writer changes the key in the first three runs, and again before each later run. */
+  @Test
+  void aRunAfterAPauseReadsItsKeysAgain() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node, true)) {
+      AtomicInteger runs = new AtomicInteger();
+      store.transact(
+          tx -> {
+            int run = runs.incrementAndGet();
+            store.increment("hot", 1);
+            tx.put("copy", "" + tx.get("hot"));
+            if (run <= 3) {
+              store.increment("hot", 1);
+            }
+            return null;
+          });
+      assertThat(runs).hasValue(5);
+      assertThat(store.get("copy")).isEqualTo(store.get("hot"));
+    }
+  }
+
   @Test
   void anExceptionWritesNothingAndCountsOnlyIfWhatItSawWasTrue() {
     try (CairnNode node = TestNodes.start(directory);
