@@ -5,7 +5,9 @@ import io.cairn.replication.core.command.Reply.Answer;
 import io.cairn.replication.core.command.Reply.Problem;
 import io.cairn.replication.core.command.Reply.Unconfirmed;
 import io.cairn.replication.core.command.Reply.Value;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
@@ -148,7 +150,7 @@ public final class CommandRun {
         }
         if (!command.scanned().isEmpty()) {
           int shard = host.shard();
-          look.compare(command.scannedKeys(), command.read(), shard, host.logOrNull(shard));
+          look.compare(command.scannedKeys(), trustedRead(), shard, host.logOrNull(shard));
         }
       } catch (RuntimeException failed) {
         reply(new Reply.Broken(failed));
@@ -159,6 +161,20 @@ public final class CommandRun {
       } else {
         propose();
       }
+    }
+
+    /**
+     * Returns nothing if a scan came before a forced leader, whose log may have other operations at
+     * the same offsets. The bounds of older clients have no epoch, and must be believed.
+     */
+    private Frontier trustedRead() {
+      ShardMetadata agreed = host.metadata().shards().get(host.shard());
+      long forced =
+          agreed == null || agreed.epoch() < look.epoch() ? look.epoch() : agreed.forcedEpoch();
+      boolean isOlder =
+          command.read().within(command.scannedKeys()).spans().stream()
+              .anyMatch(span -> span.bound().epoch() != 0 && span.bound().epoch() < forced);
+      return isOlder ? Frontier.EMPTY : command.read();
     }
 
     /** Drops the values beyond the size of an answer, to bound the memory. */

@@ -1,7 +1,6 @@
 package io.cairn.replication.core.command;
 
 import static io.cairn.replication.core.command.MemoryNode.key;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.command.Command.Check;

@@ -47,7 +47,8 @@ class CommandTest {
   }
 
   private void assertAborted(Reply reply, Problem.Kind kind) {
-    assertThat(reply).isInstanceOfSatisfying(Problem.class, p -> assertThat(p.kind()).isSameAs(kind));
+    assertThat(reply)
+        .isInstanceOfSatisfying(Problem.class, p -> assertThat(p.kind()).isSameAs(kind));
     ticks(10);
     assertThat(node.contents()).doesNotContainKeys(key("a"), key("z"));
     assertThat(node.locksNothing()).isTrue();
@@ -129,7 +130,9 @@ class CommandTest {
   private static boolean isChanged(Range scanned, Frontier read) {
     List<LogRecord> log =
         List.of(
-            epochStart(1, 10, Key.EMPTY), epochStart(2, 12, key("m")), epochStart(3, 14, Key.EMPTY));
+            epochStart(1, 10, Key.EMPTY),
+            epochStart(2, 12, key("m")),
+            epochStart(3, 14, Key.EMPTY));
     Look look = new Look(3, 16, new Key[0], new PendingTail.Entry[0]);
     look.compare(KeySelection.of(List.of(scanned)), read, 0, MemoryNode.logOf(log));
     return look.isRangeChanged();
@@ -152,6 +155,22 @@ class CommandTest {
     assertThat(isChanged(lower, 0, Long.MIN_VALUE)).as("no offset").isTrue();
     Frontier part = Frontier.of(new Range(key("a"), key("m")), new Bound(0, 3, 16));
     assertThat(isChanged(lower, part)).as("partly read").isTrue();
+  }
+
+  private boolean commitsAfter(Frontier read) {
+    Command command = new Command(List.of(), List.of(), List.of(), List.of(UPPER), read);
+    return ((Answer) node.run(command, WriteId.NONE)).done();
+  }
+
+  @Test
+  void aScanFromBeforeAForcedLeaderCountsAsChanged() {
+    Frontier before = node.scan(UPPER);
+    assertThat(commitsAfter(before)).isTrue();
+    node.force(1);
+    assertThat(commitsAfter(before)).isFalse();
+    assertThat(commitsAfter(node.scan(UPPER))).isTrue();
+    Bound withoutEpoch = new Bound(1, 0, node.shardOf(key("m")).status().appliedOffset());
+    assertThat(commitsAfter(Frontier.of(UPPER, withoutEpoch))).isTrue();
   }
 
   /** The node was split at offset 0. */

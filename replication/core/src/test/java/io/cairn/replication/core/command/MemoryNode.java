@@ -85,6 +85,23 @@ final class MemoryNode {
     metadata = ((ChangeResult.Applied) metadata.apply(change)).metadata();
   }
 
+  /** Begins a new epoch of a shard, as if an operator had forced its leader. */
+  void force(int shard) {
+    ShardMetadata old = agreed(shard);
+    long epoch = old.epoch() + 1;
+    long version = metadata.version() + 1;
+    TreeMap<Integer, ShardMetadata> all = new TreeMap<>(metadata.shards());
+    all.put(
+        shard,
+        new ShardMetadata(
+            shard, old.keys(), old.replicas(), null, 1, epoch, old.isr(), epoch, version, version));
+    metadata =
+        new ClusterMetadata(
+            version, 1, metadata.settings(), metadata.nodes(), all, metadata.forgotten());
+    shard(shard).step(new Input.MetadataChanged(metadata, 0, 0));
+    runTasks();
+  }
+
   Shard shardOf(Key key) {
     return shard(layout.shardOf(key));
   }
@@ -135,7 +152,9 @@ final class MemoryNode {
         (keys, shard) ->
             spans.add(
                 new Frontier.Span(
-                    keys, new Bound(shard, 1, shard(shard).status().appliedOffset()))));
+                    keys,
+                    new Bound(
+                        shard, agreed(shard).epoch(), shard(shard).status().appliedOffset()))));
     return Frontier.of(spans);
   }
 
@@ -296,7 +315,8 @@ final class MemoryNode {
     }
 
     @Override
-    public void whenCommitted(long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then) {
+    public void whenCommitted(
+        long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then) {
       tasks.add(
           offset < status().highWatermark()
               ? () -> then.accept(null)
