@@ -279,6 +279,7 @@ public final class CairnClient implements AutoCloseable {
    * @param candidate the name that {@link Election#leaderOrNull} reports
    * @param ttl the time from the leader's death until the next election; at least 1 s in practice
    * @param leads called when this candidate is elected; it leads until the callback returns
+   * @throws InvalidRequestException if the key is empty
    */
   public Election election(byte[] key, String candidate, Duration ttl, Consumer<Lock> leads) {
     return Election.begin(client, this, key, candidate, ttl, leads);

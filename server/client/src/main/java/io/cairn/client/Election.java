@@ -2,9 +2,13 @@ package io.cairn.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Chooses one of several programs, for example the one that runs a job:
@@ -15,11 +19,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each candidate waits for the same {@link Lock} on a thread of its own. The one that gets it is
  * elected, and its function is called on that thread. It leads until the function returns or
- * throws; then another candidate is elected, and this one waits for the lock again. If the lock is
- * lost meanwhile, the thread is interrupted: stop then, because somebody else may lead already.
+ * throws. It then rests for half a second, so that a waiting candidate is elected, and waits for
+ * the lock again. If the lock is lost meanwhile, the thread is interrupted: stop then, because
+ * somebody else may lead already.
+ *
+ * <p>An exception of the function goes to the thread's {@linkplain
+ * Thread#getUncaughtExceptionHandler handler of uncaught exceptions}. So does a refusal of the lock
+ * that waiting will not mend, such as a full disk; an {@link InvalidRequestException} also ends the
+ * candidacy. While no node answers, the candidate logs one warning and keeps trying.
  */
 public final class Election implements AutoCloseable {
-  private static final Duration REST = Duration.ofMillis(100);
+  /** Much longer than a waiting candidate needs to hear of a free lock and to ask for it. */
+  private static final Duration REST = Duration.ofMillis(500);
 
   private final ClientState state;
   private final CairnClient client;
@@ -56,29 +67,71 @@ public final class Election implements AutoCloseable {
       Duration ttl,
       Consumer<Lock> leads) {
     WriteOption.expireAfter(ttl); // rejects an invalid ttl on the caller's thread
-    Election election = new Election(state, client, key, candidate, ttl, leads);
+    if (key.length == 0) {
+      throw CairnException.of(
+          FailureStatus.ofRead(Failure.KEY_EMPTY, "The name of an election must not be empty."),
+          null);
+    }
+    Election election = new Election(state, client, key.clone(), candidate, ttl, leads);
     election.thread.start();
     return election;
   }
 
   private void run() {
-    while (!closed && !state.isClosed()) {
+    String lastRefusal = null; // a refusal that repeats is reported once
+    while (!isOver()) {
       try (Lock won = Lock.acquireOrNull(state, client, key, candidate, ttl, null)) {
-        if (won != null) {
-          lock = won;
-          var unused = won.whenLost().thenRun(thread::interrupt); // it does not fail
-          leads.accept(won);
+        lastRefusal = null;
+        lead(Objects.requireNonNull(won));
+      } catch (InvalidRequestException invalid) {
+        report(invalid);
+        return;
+      } catch (RuntimeException refused) {
+        String refusal = refused instanceof CairnException known ? known.reason().name() : "other";
+        if (!isOver() && !refusal.equals(lastRefusal)) {
+          onRefused(refused);
         }
-      } catch (CairnException noNode) {
-        rest();
-      } catch (RuntimeException failure) {
-        thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
-        rest();
-      } finally {
-        lock = null;
+        lastRefusal = refusal;
       }
       Thread.interrupted(); // clears an interrupt that was meant for the function
+      if (!isOver()) {
+        rest();
+      }
     }
+  }
+
+  private boolean isOver() {
+    return closed || state.isClosed();
+  }
+
+  private void lead(Lock won) {
+    lock = won;
+    try {
+      var unused = won.whenLost().thenRun(thread::interrupt); // it does not fail
+      leads.accept(won);
+    } catch (RuntimeException failure) {
+      boolean isCancelled =
+          failure instanceof CairnException known && known.reason() == Failure.CANCELLED;
+      boolean wasToldToStop = isOver() || !won.isHeld();
+      if (!isCancelled || !wasToldToStop) {
+        report(failure);
+      }
+    } finally {
+      lock = null;
+    }
+  }
+
+  private void onRefused(RuntimeException refused) {
+    if (refused instanceof UnavailableException || refused instanceof OutcomeUnknownException) {
+      LoggerFactory.getLogger(Election.class)
+          .warn("Candidate {} cannot ask for its lock now: {}", candidate, refused.getMessage());
+    } else {
+      report(refused);
+    }
+  }
+
+  private void report(RuntimeException failure) {
+    thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
   }
 
   private void rest() {

@@ -81,10 +81,11 @@ public final class Lock implements AutoCloseable {
   static @Nullable Lock acquireOrNull(
       ClientState state,
       CairnClient client,
-      byte[] key,
+      byte[] name,
       String holder,
       Duration ttl,
       @Nullable Duration wait) {
+    byte[] key = name.clone();
     WriteOption expires = WriteOption.expireAfter(ttl);
     long beganNanos = System.nanoTime();
     Changes releases = null;

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param reverse true to scan from the last key to the first
  * @param limit the most entries to return; 0 for all
  * @param level the consistency level; null for the client's default
- * @param after exclusive start of the scan, in its direction; empty for the start of the range; not
- *     copied, so do not change it
+ * @param after exclusive start of the scan, in its direction; empty for the start of the range
  */
 public record ScanOptions(
     KeyRange range, boolean reverse, long limit, @Nullable ConsistencyLevel level, byte[] after) {
@@ -27,6 +26,7 @@ public record ScanOptions(
     if (limit < 0) {
       throw new IllegalArgumentException("limit must be 0 (for all) or more, not " + limit);
     }
+    after = after.clone();
   }
 
   /** Every key, forward, at the client's default level. */

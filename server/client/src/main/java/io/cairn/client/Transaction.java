@@ -57,7 +57,7 @@ public final class Transaction {
     requireOpen();
     Pending own = writes.get(key);
     if (own instanceof Set set) {
-      return set.value;
+      return set.value == null ? null : set.value.clone();
     }
     byte[] stored = isCleared(key) ? null : read(key);
     return own instanceof Add add ? sum(stored, add.delta) : stored;
@@ -75,7 +75,7 @@ public final class Transaction {
       found = before == null ? new Found(client.get(key, ConsistencyLevel.STRONG)) : before;
       read.put(key.clone(), found);
     }
-    return found.value == null ? null : found.value.value();
+    return found.value == null ? null : found.value.value().clone();
   }
 
   /** Adds to a decimal value. Throws if the value is not a whole number or the sum overflows. */
@@ -128,7 +128,7 @@ public final class Transaction {
             if (value == null) {
               entries.remove(key);
             } else {
-              entries.put(key, value);
+              entries.put(key.clone(), value.clone());
             }
           }
         });

@@ -4,24 +4,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.Election;
+import io.cairn.client.InvalidRequestException;
 import io.cairn.client.KeptKey;
+import io.cairn.client.KeyRange;
 import io.cairn.client.Lock;
+import io.cairn.client.ScanOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Locks and elections of several clients on one node. */
 class LockTest {
   private static final Duration TTL = Duration.ofSeconds(2);
+  private static final Duration LONG = Duration.ofMinutes(10);
   private static final Duration SHORT = Duration.ofSeconds(1);
 
   @TempDir Path directory;
@@ -129,6 +138,104 @@ class LockTest {
       assertThat(leaders).containsExactly("ann", "bob");
       bob.close();
       assertThat(bob.leaderOrNull()).isNull();
+    }
+  }
+
+  @Test
+  void aLeaderThatReturnsLetsAWaitingCandidateGoFirst() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node)) {
+      CountDownLatch resigns = new CountDownLatch(1);
+      List<String> leaders = new CopyOnWriteArrayList<>();
+      Consumer<Lock> annLeads =
+          lock -> {
+            leaders.add("ann");
+            awaitQuietly(resigns);
+          };
+      try (Election ann = store.election("leader", "ann", LONG, annLeads)) {
+        await().until(ann::isLeader);
+        try (Election bob = store.election("leader", "bob", LONG, lock -> leaders.add("bob"))) {
+          await().until(() -> TestNodes.metric(node, "cairn_feeds_open") == 1);
+          assertThat(bob.isLeader()).isFalse();
+          resigns.countDown();
+          await().until(() -> leaders.size() > 1);
+          assertThat(leaders.get(1)).isEqualTo("bob");
+        }
+      }
+    }
+  }
+
+  @Test
+  void anElectionReportsWhatItsFunctionThrows() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node)) {
+      List<Throwable> reported = new CopyOnWriteArrayList<>();
+      Election election =
+          reportingTo(reported, () -> store.election("leader", "ann", LONG, lock -> store.get("")));
+      await().until(() -> reported.size() >= 2); // it is elected again
+      election.close();
+      assertThat(reported).allMatch(InvalidRequestException.class::isInstance);
+    }
+  }
+
+  @Test
+  void anElectionWithAnInvalidNameIsRefused() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node)) {
+      assertThatThrownBy(() -> store.election("", "ann", LONG, lock -> {}))
+          .isInstanceOf(InvalidRequestException.class);
+
+      List<Throwable> reported = new CopyOnWriteArrayList<>();
+      Election election =
+          reportingTo(reported, () -> store.election("x".repeat(70_000), "ann", LONG, lock -> {}));
+      await().until(() -> !reported.isEmpty());
+      election.close();
+      assertThat(reported).singleElement().isInstanceOf(InvalidRequestException.class);
+    }
+  }
+
+  /** Begins the election in a thread group, whose handler the election's thread inherits. */
+  private static Election reportingTo(List<Throwable> reported, Supplier<Election> begin) {
+    ThreadGroup group =
+        new ThreadGroup("candidates") {
+          @Override
+          public void uncaughtException(Thread thread, Throwable failure) {
+            reported.add(failure);
+          }
+        };
+    return CompletableFuture.supplyAsync(begin, task -> new Thread(group, task).start()).join();
+  }
+
+  @Test
+  void theCallerMayReuseItsArrays() {
+    try (CairnNode node = TestNodes.start(directory);
+        DistributedKVStore store = connect(node)) {
+      CairnClient client = store.client();
+      byte[] key = {'a'};
+      Lock lock = client.lock(key, LONG);
+      key[0] = 'b';
+      try (Election election =
+          client.election(key, "ann", LONG, won -> awaitQuietly(new CountDownLatch(1)))) {
+        await().until(election::isLeader);
+        ScanOptions after = ScanOptions.all().after(key);
+        key[0] = 'c';
+        client.transact(
+            tx -> {
+              tx.put(key, new byte[] {'1'});
+              Objects.requireNonNull(tx.get(key))[0] = '2';
+              tx.scan(KeyRange.prefix(key)).values().forEach(value -> value[0] = '3');
+              return true;
+            });
+        lock.close();
+
+        SoftAssertions.assertSoftly(
+            softly -> {
+              softly.assertThat(store.exists("a")).isFalse();
+              softly.assertThat(election.leaderOrNull()).isEqualTo("ann");
+              softly.assertThat(after.after()).containsExactly('b');
+              softly.assertThat(store.get("c")).isEqualTo("1");
+            });
+      }
     }
   }
 
