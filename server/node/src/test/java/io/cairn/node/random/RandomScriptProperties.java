@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.node.CairnNode;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.ReplicaChange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One random script gets the same answers from a sorted map, from one shard, and from shards that
- * split, merge and change their leaders meanwhile. The seed repeats the script, not its timing.
+ * split, merge and move meanwhile. The seed repeats the script, not its timing.
  */
 @Tag("cluster")
 class RandomScriptProperties {
@@ -39,6 +40,10 @@ class RandomScriptProperties {
         Map.of(),
         (cluster, nodes) -> {
           cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
+          // With two replicas on three nodes, no node can serve all keys by itself.
+          cluster.propose(
+              new ReplicaChange.RemoveReplica(
+                  0, cluster.metadata().shardsByKey().get(0).leader() % 3 + 1));
           Reshaper reshaper = new Reshaper(cluster);
           run(seed, script, nodes, reshaper);
           assertThat(reshaper.splits()).as("splits with seed %d", seed).isGreaterThanOrEqualTo(5);

@@ -3,7 +3,8 @@ package io.cairn.node.random;
 import java.util.List;
 
 /**
- * Splits a shard, merges two, or moves a leader. A store with one shard runs only the other steps.
+ * Splits a shard, merges two, or moves a leader or a replica. A store with one shard runs only the
+ * other steps.
  *
  * @param key the key of the split; otherwise a key of the shard
  * @param awaits false to continue the script while the change is under way
@@ -14,7 +15,8 @@ record Reshape(Kind kind, String key, boolean awaits, List<Step> meanwhile) impl
   enum Kind {
     SPLIT,
     MERGE,
-    TRANSFER
+    TRANSFER,
+    MOVE
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
@@ -23,6 +24,7 @@ final class Reshaper {
   private static final int MOST_SHARDS = 6;
 
   private final TestCluster cluster;
+  private int moves;
 
   Reshaper(TestCluster cluster) {
     this.cluster = cluster;
@@ -35,6 +37,11 @@ final class Reshaper {
   int merges() {
     ClusterMetadata metadata = cluster.metadata();
     return metadata.nextNumber() - metadata.shards().size();
+  }
+
+  /** Counts the changes after which the cluster may lack a part of some log. */
+  int lostLogs() {
+    return merges() + moves;
   }
 
   /**
@@ -52,11 +59,22 @@ final class Reshaper {
       List<Integer> replicas = shard.replicas();
       int next = replicas.get((replicas.indexOf(shard.leader()) + 1) % replicas.size());
       propose(new IsrChange.Transfer(shard.shard(), shard.epoch(), next));
+    } else if (kind == Reshape.Kind.MOVE) {
+      move(shard);
     } else if (shards.size() == 1 || (kind == Reshape.Kind.SPLIT && canSplit)) {
       propose(new SplitChange.PlanSplit(shard.shard(), key));
     } else {
       merge(shard, shards.get(index == 0 ? 1 : index - 1));
     }
+  }
+
+  /** Replaces the oldest replica by one on the node that has none. */
+  private void move(ShardMetadata shard) {
+    moves++;
+    cluster.metadata().nodes().keySet().stream()
+        .filter(nodeId -> !shard.involves(nodeId))
+        .map(nodeId -> new ReplicaChange.AddReplica(shard.shard(), nodeId, shard.replicas().get(0)))
+        .forEach(this::propose);
   }
 
   /** The shard with the longer log stays, because versions must not fall. */
@@ -128,6 +146,7 @@ final class Reshaper {
         .allMatch(
             shard ->
                 shard.hasLeader()
+                    && shard.pending() == null
                     && shard.isr().size() == shard.replicas().size()
                     && shard.keys().splitAt() == null
                     && shard.keys().mergePlan() == null);

@@ -80,7 +80,12 @@ final class Script {
   }
 
   private Step step() {
-    int kind = random.nextInt(1_000);
+    if (steps.size() % 50 == 25) {
+      // Not left to chance, because each run must split and merge. A write would cancel a merge.
+      Reshape.Kind certain = steps.size() % 100 == 25 ? Reshape.Kind.SPLIT : Reshape.Kind.MERGE;
+      return new Reshape(certain, bound(), true, some(1, 3, this::read));
+    }
+    int kind = random.nextInt(985);
     if (kind < 300) {
       return read();
     } else if (kind < 570) {
@@ -89,28 +94,30 @@ final class Script {
       return transaction();
     } else if (kind < 850) {
       return transact();
-    } else if (kind < 955) {
+    } else if (kind < 950) {
       return new Reads.Watch(
           random.nextInt(watched.size()),
           pick(List.of(1, 2, Integer.MAX_VALUE, Integer.MAX_VALUE)),
           random.nextBoolean(),
           pick(List.of(STRONG, STRONG, EVENTUAL)));
-    } else if (kind < 960) {
+    } else if (kind < 955) {
       return largestTransaction();
-    } else if (kind < 965) {
+    } else if (kind < 960) {
       return new Writes.Expire(
           key(), pick(List.of(1L, 100L)), some(0, 1, () -> reshape(true, List.of())));
     }
     List<Step> meanwhile = new ArrayList<>(some(1, 3, this::read));
-    if (oneIn(3)) {
+    if (random.nextBoolean()) {
       meanwhile.add(new Writes.Burst(puts()));
     }
-    return reshape(!oneIn(4), meanwhile);
+    return reshape(random.nextBoolean(), meanwhile);
   }
 
   private Reshape reshape(boolean awaits, List<Step> meanwhile) {
     Reshape.Kind kind =
-        oneIn(5) ? Reshape.Kind.TRANSFER : oneIn(3) ? Reshape.Kind.MERGE : Reshape.Kind.SPLIT;
+        random.nextBoolean()
+            ? pick(List.of(Reshape.Kind.TRANSFER, Reshape.Kind.MOVE))
+            : pick(List.of(Reshape.Kind.SPLIT, Reshape.Kind.SPLIT, Reshape.Kind.MERGE));
     return new Reshape(kind, bound(), awaits, meanwhile);
   }
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A watch that is closed and resumed again and again. It must get each write of its keys once, and
- * those of one key in order. Only a merge excuses a FEED_TRIMMED, after which it begins anew.
+ * those of one key in order. Only a merge or a move excuses a FEED_TRIMMED. It then begins anew.
  */
 final class Watcher {
   private final CairnClient client;
@@ -41,7 +41,7 @@ final class Watcher {
 
   private @Nullable Changes open;
   private byte @Nullable [] cursor;
-  private int mergesAtBegin;
+  private int lostLogsAtBegin;
   private int begins;
   private int resumes;
   private int changes;
@@ -89,7 +89,7 @@ final class Watcher {
         nextWithNews(false);
       }
     } catch (CairnException failed) {
-      if (failed.reason() != Failure.FEED_TRIMMED || merges() == mergesAtBegin) {
+      if (failed.reason() != Failure.FEED_TRIMMED || lostLogs() == lostLogsAtBegin) {
         throw failed;
       }
       forget();
@@ -100,8 +100,8 @@ final class Watcher {
     }
   }
 
-  private int merges() {
-    return reshaper == null ? 0 : reshaper.merges();
+  private int lostLogs() {
+    return reshaper == null ? 0 : reshaper.lostLogs();
   }
 
   /**
@@ -110,7 +110,7 @@ final class Watcher {
    * @param resumesCopy true to continue the copy from a cursor after each batch
    */
   private void begin(WatchOptions options, boolean resumesCopy) {
-    mergesAtBegin = merges();
+    lostLogsAtBegin = lostLogs();
     if (reshaper != null) {
       reshaper.awaitReplicas(); // otherwise a replica may rightly begin with older changes
     }

@@ -91,7 +91,9 @@ final class Writes {
     @Override
     public void run(Run run) {
       if (run.reshaper != null) {
-        run.reshaper.awaitReplicas(); // a leader that was just replaced may rightly lose the write
+        // A leader that is being replaced may rightly lose the write.
+        run.reshaper.awaitEnd(() -> {});
+        run.reshaper.awaitReplicas();
       }
       ConsistencyLevel level = ConsistencyLevel.EVENTUAL;
       if (value == null) {
