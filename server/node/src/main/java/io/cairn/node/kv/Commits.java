@@ -166,8 +166,17 @@ public final class Commits implements AutoCloseable {
     if (own == null) {
       answer.accept(Problem.ofPart(shard, Refusal.NOT_LEADER));
     } else {
-      new CommandRun(own, part, new Stage.Prepare(id), limits, answer).begin();
+      Consumer<Reply> vote = reply -> answer.accept(unlessHandedOver(reply, own.shard));
+      new CommandRun(own, part, new Stage.Prepare(id), limits, vote).begin();
     }
+  }
+
+  /** A full disk is no reason for the client to give up if another node is about to lead. */
+  private static Reply unlessHandedOver(Reply reply, Shard shard) {
+    boolean isFull = reply instanceof Problem problem && problem.kind() == Problem.Kind.DISK_FULL;
+    return isFull && shard.mayHandOver(System.nanoTime())
+        ? Problem.ofPart(shard.number(), Refusal.NOT_SERVING)
+        : reply;
   }
 
   private static CommitRequest.Builder request(int shard, TransactionId id) {

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Positions;
 import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
 import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.v1.Condition;
 import io.cairn.v1.IncrementRequest;
@@ -35,6 +37,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A shard is split while a transaction runs, or between two attempts of one. */
 @Tag("cluster")
@@ -192,16 +196,50 @@ class TransactionsAcrossSplitsTest {
     assertThat(runs).hasValue(1);
   }
 
+  private static io.cairn.v1.KeyRange prefix(String prefix) {
+    return io.cairn.v1.KeyRange.newBuilder().setPrefix(wire(prefix)).build();
+  }
+
+  private ScanResponse firstMessage(ScanRequest.Builder scan) {
+    return call(
+        kv -> {
+          List<ScanResponse> all = new ArrayList<>();
+          kv.scan(scan.build()).forEachRemaining(all::add);
+          return all.get(0);
+        });
+  }
+
+  /** Returns the request that checks a scan which was resumed after "x/5". */
+  private static TxnRequest resumed(Seen first, Seen rest) {
+    Frontier read =
+        Frontier.of(List.of(Positions.span(first)))
+            .with(Frontier.of(List.of(Positions.span(rest))));
+    return puts("y")
+        .addUnchanged(prefix("x/"))
+        .addAllRead(read.spans().stream().map(Positions::toWire).toList())
+        .build();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWriteBehindAResumedScanIsNoticed(boolean reverse) {
+    ScanRequest.Builder scan = ScanRequest.newBuilder().setRange(prefix("x/")).setReverse(reverse);
+    Seen first = firstMessage(scan).getRead();
+    scan.setAfter(wire("x/5"));
+    client.put(bytes(reverse ? "x/1" : "x/9"), bytes("ahead"));
+    TxnRequest fresh = resumed(first, firstMessage(scan).getRead());
+    assertThat(call(kv -> kv.txn(fresh)).getNotMet()).isFalse();
+
+    client.put(bytes(reverse ? "x/9" : "x/1"), bytes("behind"));
+    split(0, "m");
+    TxnRequest stale = resumed(first, firstMessage(scan).getRead());
+    assertThat(call(kv -> kv.txn(stale)).getNotMet()).isTrue();
+  }
+
   /** Scans as the first releases did, and adds the range and its shards to the request. */
   private void scanByShard(String prefix, TxnRequest.Builder request) {
-    io.cairn.v1.KeyRange range = io.cairn.v1.KeyRange.newBuilder().setPrefix(wire(prefix)).build();
-    ScanResponse first =
-        call(
-            kv -> {
-              List<ScanResponse> all = new ArrayList<>();
-              kv.scan(ScanRequest.newBuilder().setRange(range).build()).forEachRemaining(all::add);
-              return all.get(0);
-            });
+    io.cairn.v1.KeyRange range = prefix(prefix);
+    ScanResponse first = firstMessage(ScanRequest.newBuilder().setRange(range));
     request
         .addUnchanged(range)
         .addUnchangedSinceShards(
