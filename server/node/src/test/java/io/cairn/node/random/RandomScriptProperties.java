@@ -54,7 +54,7 @@ class RandomScriptProperties {
   private static void run(
       long seed, Script script, List<CairnNode> nodes, @Nullable Reshaper reshaper) {
     boolean pipelining = (seed % 2 == 0) == (reshaper == null);
-    try (Run run = new Run(Stores.endpoints(nodes), pipelining, script.watched, reshaper);
+    try (Run run = new Run(nodes, pipelining, script.watched, reshaper);
         StopAlarm alarm = new StopAlarm(nodes)) {
       for (int i = 0; i < script.steps.size(); i++) {
         Step step = script.steps.get(i);

@@ -9,6 +9,9 @@ import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
+import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
+import io.grpc.ManagedChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +26,7 @@ final class Run implements AutoCloseable {
 
   final Model model = new Model();
   final CairnClient client;
+  final List<ManagedChannel> channels;
   final List<Watcher> watchers = new ArrayList<>();
 
   /** Null if the store keeps its one shard. */
@@ -37,7 +41,13 @@ final class Run implements AutoCloseable {
    */
   final List<String> vagueAnswers = new ArrayList<>();
 
-  Run(String endpoints, boolean pipelining, List<List<Span>> watched, @Nullable Reshaper reshaper) {
+  Run(
+      List<CairnNode> nodes,
+      boolean pipelining,
+      List<List<Span>> watched,
+      @Nullable Reshaper reshaper) {
+    String endpoints = Stores.endpoints(nodes);
+    channels = nodes.stream().map(TestNodes::channel).toList();
     this.reshaper = reshaper;
     client =
         CairnClient.builder()
@@ -48,6 +58,14 @@ final class Run implements AutoCloseable {
             .build();
     watching = CairnClient.builder().endpoints(endpoints).deadline(PATIENCE).build();
     watched.forEach(spans -> watchers.add(new Watcher(watching, model, spans, reshaper)));
+  }
+
+  /** Waits until no shard is about to change its epoch. */
+  void awaitStableLeaders() {
+    if (reshaper != null) {
+      reshaper.awaitEnd(() -> {});
+      reshaper.awaitReplicas();
+    }
   }
 
   /**
@@ -101,5 +119,6 @@ final class Run implements AutoCloseable {
     watchers.forEach(Watcher::forget);
     watching.close();
     client.close();
+    channels.forEach(ManagedChannel::shutdownNow);
   }
 }

@@ -141,7 +141,8 @@ final class Script {
 
   private Step write() {
     return switch (random.nextInt(16)) {
-      case 0, 1, 2, 3 -> new Writes.Put(put());
+      case 0, 1, 2 -> new Writes.Put(put());
+      case 3 -> new Swap(key(), oneIn(3) ? null : value());
       case 4 -> new Writes.Delete(key());
       case 5 -> new Writes.Eventual(key(), oneIn(3) ? null : value());
       case 6, 7, 8, 9 -> new Writes.Conditional(check(), oneIn(3) ? null : value(), ttl());

@@ -90,11 +90,7 @@ final class Writes {
   record Eventual(String key, @Nullable String value) implements Step {
     @Override
     public void run(Run run) {
-      if (run.reshaper != null) {
-        // A leader that is being replaced may rightly lose the write.
-        run.reshaper.awaitEnd(() -> {});
-        run.reshaper.awaitReplicas();
-      }
+      run.awaitStableLeaders(); // a leader that is being replaced may rightly lose the write
       ConsistencyLevel level = ConsistencyLevel.EVENTUAL;
       if (value == null) {
         send(run, new Op.Delete(key), () -> run.client.delete(bytes(key), level));
@@ -260,9 +256,7 @@ final class Writes {
   record Expire(String key, long ttlMillis, List<Reshape> meanwhile) implements Step {
     @Override
     public void run(Run run) {
-      if (run.reshaper != null) {
-        run.reshaper.awaitEnd(() -> {}); // no later read could tell an unknown outcome
-      }
+      run.awaitStableLeaders(); // no later read could settle an unknown outcome
       long version = run.client.put(bytes(key), bytes("soon gone"), Op.ttl(ttlMillis));
       run.model.put(key, "soon gone", ttlMillis).requireVersion(version);
       meanwhile.forEach(reshape -> reshape.run(run));
