@@ -1,5 +1,6 @@
 package io.cairn.benchmarks;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -83,10 +84,6 @@ final class Planted {
   private static final class OtherThread {
     static final Executor EXECUTOR =
         Executors.newSingleThreadExecutor(
-            task -> {
-              Thread thread = new Thread(task, "planted-hand-off");
-              thread.setDaemon(true);
-              return thread;
-            });
+            new ThreadFactoryBuilder().setNameFormat("planted-hand-off").setDaemon(true).build());
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.DescribeRequest;
@@ -57,11 +58,7 @@ final class ClientState implements AutoCloseable {
           1,
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
-          task -> {
-            Thread thread = new Thread(task, "cairn-client-watch");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("cairn-client-watch").setDaemon(true).build());
 
   private volatile boolean closed;
 

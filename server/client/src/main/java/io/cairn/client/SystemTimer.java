@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -12,11 +13,7 @@ final class SystemTimer implements Timer {
     executor =
         new ScheduledThreadPoolExecutor(
             1,
-            task -> {
-              Thread thread = new Thread(task, "cairn-client-retry");
-              thread.setDaemon(true);
-              return thread;
-            },
+            new ThreadFactoryBuilder().setNameFormat("cairn-client-retry").setDaemon(true).build(),
             (task, closed) -> {}); // after close, ClientState fails the calls that wait
     executor.setKeepAliveTime(1, TimeUnit.SECONDS);
     executor.allowCoreThreadTimeOut(true);

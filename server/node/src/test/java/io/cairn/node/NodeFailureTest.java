@@ -7,12 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.record.Key;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.Consistency;
@@ -34,7 +40,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,6 +86,24 @@ class NodeFailureTest {
       engines().onDeadlines(bug);
       node.awaitTermination();
       assertThat(node.failureOrNull()).isEqualTo("cairn-expiry failed: planted");
+    }
+  }
+
+  /** Otherwise every later change of the metadata would fail, with no word in the log. */
+  @Test
+  void aViolationOnTheMetadataThreadStopsTheNode() throws Exception {
+    try (CairnNode node = start(Map.of())) {
+      MetadataQuorum quorum = node.metadataQuorum();
+      quorum.listen(
+          metadata ->
+              Invariant.check(
+                  metadata.shards().values().stream()
+                      .allMatch(each -> each.keys().splitAt() == null),
+                  "planted"));
+      assertThat(quorum.propose(new SplitChange.PlanSplit(0, Key.of(new byte[] {9}))))
+          .failsWithin(Duration.ofSeconds(60));
+      node.awaitTermination();
+      assertThat(node.failureOrNull()).startsWith("cairn-metadata failed: planted");
     }
   }
 
@@ -447,11 +470,8 @@ class NodeFailureTest {
       KvGrpc.newBlockingStub(channel).put(put("k", "v"));
       TestNodes.close(channel);
     }
-    try (Stream<Path> files = Files.walk(directory.resolve("shards/0/log"))) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    MoreFiles.deleteRecursively(
+        directory.resolve("shards/0/log"), RecursiveDeleteOption.ALLOW_INSECURE);
     assertThatThrownBy(() -> TestNodes.start(directory))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("ends at offset 0")

@@ -253,11 +253,22 @@ final class RatisSupervisor implements AutoCloseable {
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the tasks handle their failures
-  private void later(Runnable task, long millis) {
+  void later(Runnable task, long millis) {
     try {
-      timer.schedule(task, millis, TimeUnit.MILLISECONDS);
+      timer.schedule(() -> runOrStop(task), millis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("the member of the metadata quorum is being closed");
+    }
+  }
+
+  /** A restart that ends halfway would leave the node without its member, and nobody would know. */
+  private void runOrStop(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error failed) {
+      if (!closing) {
+        owner.onStopped(failed);
+      }
     }
   }
 

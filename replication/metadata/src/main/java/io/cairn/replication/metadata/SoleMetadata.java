@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,18 +29,13 @@ public final class SoleMetadata implements MetadataQuorum {
   private final Path file;
   private final Announcer announcer;
   private final PendingProposals pending = new PendingProposals();
-  private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "cairn-metadata");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ExecutorService thread;
 
   /** The failure that stopped all writing. Only {@code thread} uses it. */
   private @Nullable Throwable failure;
 
-  private SoleMetadata(int nodeId, Path file, ClusterMetadata metadata) {
+  private SoleMetadata(int nodeId, Path file, ClusterMetadata metadata, ThreadFactory threads) {
+    thread = Executors.newSingleThreadExecutor(threads);
     this.nodeId = nodeId;
     this.file = file;
     announcer = new Announcer(metadata);
@@ -50,9 +46,16 @@ public final class SoleMetadata implements MetadataQuorum {
    * @throws IOException if it cannot be read or is damaged; the message is for people
    */
   public static SoleMetadata open(int nodeId, Path file) throws IOException {
+    return open(nodeId, file, Executors.defaultThreadFactory());
+  }
+
+  /**
+   * @param threads makes the thread that applies changes. A violated invariant ends that thread.
+   */
+  public static SoleMetadata open(int nodeId, Path file, ThreadFactory threads) throws IOException {
     ClusterMetadata metadata =
         Files.notExists(file) ? ClusterMetadata.empty() : MetadataFile.read(file);
-    return new SoleMetadata(nodeId, file, metadata);
+    return new SoleMetadata(nodeId, file, metadata, threads);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.cairn.cli.shell.Shell;
 import io.cairn.cli.shell.Units;
 import java.util.Locale;
@@ -13,7 +14,8 @@ final class BenchProgress implements AutoCloseable {
   private final Shell shell;
   private final BenchRun run;
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(BenchProgress::thread);
+      Executors.newSingleThreadScheduledExecutor(
+          new ThreadFactoryBuilder().setNameFormat("cairn-bench-progress").setDaemon(true).build());
 
   // Used only by the timer's thread.
   private long second;
@@ -22,12 +24,6 @@ final class BenchProgress implements AutoCloseable {
   BenchProgress(Shell shell, BenchRun run) {
     this.shell = shell;
     this.run = run;
-  }
-
-  private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "cairn-bench-progress");
-    thread.setDaemon(true);
-    return thread;
   }
 
   void start() {

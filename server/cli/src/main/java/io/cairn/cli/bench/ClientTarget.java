@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
@@ -37,15 +38,14 @@ final class ClientTarget implements Target, AutoCloseable {
     this.scanLength = scanLength;
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
-            MAX_SCANS, MAX_SCANS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), this::thread);
+            MAX_SCANS,
+            MAX_SCANS,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new ThreadFactoryBuilder().setNameFormat("cairn-bench-scan").setDaemon(true).build());
     pool.allowCoreThreadTimeOut(true);
     this.scanners = pool;
-  }
-
-  private Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "cairn-bench-scan");
-    thread.setDaemon(true);
-    return thread;
   }
 
   @Override

@@ -71,7 +71,11 @@ public final class ClusterNode implements AutoCloseable {
         network = null;
         member = null;
         client = null;
-        quorum = SoleMetadata.open(directory.identity().nodeId(), directory.soleMetadata());
+        quorum =
+            SoleMetadata.open(
+                directory.identity().nodeId(),
+                directory.soleMetadata(),
+                NodeThread.factory("cairn-metadata", failStop));
         return;
       }
       PeerNetwork peers = new PeerNetwork(hello, config.network().tls(), timer, router);

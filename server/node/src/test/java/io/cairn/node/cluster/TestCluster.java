@@ -2,6 +2,8 @@ package io.cairn.node.cluster;
 
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.quorum.FoundingRecord;
@@ -153,11 +155,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Deletes the data directory of a stopped node. */
   void wipe(int nodeId) throws IOException {
-    try (Stream<Path> all = Files.walk(dataDirectory(nodeId))) {
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    }
+    MoreFiles.deleteRecursively(dataDirectory(nodeId), RecursiveDeleteOption.ALLOW_INSECURE);
   }
 
   /** Removes the vote of a member of the quorum, as a full disk may do. */
