@@ -93,6 +93,15 @@ class LibraryWallsTest {
         .check(PRODUCT);
   }
 
+  @Test
+  void thePartsOfTheKeyValueServiceHaveNoCycles() {
+    SlicesRuleDefinition.slices()
+        .matching("io.cairn.node.kv.(*)..")
+        .should()
+        .beFreeOfCycles()
+        .check(PRODUCT);
+  }
+
   /** Newer generated classes do not run with an older protobuf-java. */
   @Test
   void generatedClassesAskForNoVersionOfProtobuf() {

@@ -4,7 +4,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.kv.ReadPool;
+import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
 import io.cairn.node.shard.Shard;

@@ -1,6 +1,6 @@
 package io.cairn.node.cluster;
 
-import io.cairn.node.kv.Commits;
+import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.QuorumMember;

@@ -2,6 +2,16 @@ package io.cairn.node.kv;
 
 import com.google.protobuf.ByteString;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.kv.commit.CommandCalls;
+import io.cairn.node.kv.commit.Commits;
+import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.kv.read.MultiGetCall;
+import io.cairn.node.kv.read.ReadCall;
+import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.kv.read.ScanSink;
+import io.cairn.node.kv.read.Scans;
+import io.cairn.node.kv.write.ClearCall;
+import io.cairn.node.kv.write.WriteCall;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Call;

@@ -1,6 +1,9 @@
 package io.cairn.node.kv;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.kv.commit.Commits;
+import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.kv.read.ScanSink;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Caller;

@@ -1,0 +1,272 @@
+package io.cairn.node.kv.commit;
+
+import static io.cairn.node.kv.commit.CommandCodec.key;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.kv.write.KeySource;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Caller;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.Command.Write;
+import io.cairn.replication.core.command.CommandRun;
+import io.cairn.replication.core.command.CommandRun.Limits;
+import io.cairn.replication.core.command.Layout;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.Reply.Answer;
+import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.StoredNumber;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.v1.Condition;
+import io.cairn.v1.DeleteRequest;
+import io.cairn.v1.DeleteResponse;
+import io.cairn.v1.IncrementRequest;
+import io.cairn.v1.IncrementResponse;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.PutResponse;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.TxnRequest;
+import io.cairn.v1.TxnResponse;
+import io.cairn.v1.Value;
+import io.cairn.v1.WriteId;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The calls that are a {@link Command}: conditional writes, increments and transactions. */
+public final class CommandCalls {
+  private final Surroundings around;
+  private final DiskReads diskReads;
+  private final Commits commits;
+  private final Limits limits;
+
+  public CommandCalls(
+      Surroundings around, DiskReads diskReads, Commits commits, NodeConfig config) {
+    this.around = around;
+    this.diskReads = diskReads;
+    this.commits = commits;
+    limits =
+        new Limits(
+            config.limits().maxMessageBytes(),
+            config.log().maxRecordBytes() - LogRecord.HEADER_BYTES);
+  }
+
+  public void put(PutRequest request, long bytes, Caller<PutResponse> caller) {
+    Write put =
+        Write.put(key(request.getKey()), new KeySource(request.getValue()), request.getTtlMillis());
+    Command command = conditional(put, request.hasCondition() ? request.getCondition() : null);
+    BiConsumer<Call<PutResponse>, Answer> respond =
+        (call, answer) -> {
+          PutResponse.Builder response =
+              PutResponse.newBuilder()
+                  .setHeader(call.header())
+                  .setVersion(version(answer))
+                  .setNotMet(!answer.done());
+          Value found = foundOrNull(answer, request.getReturnFound());
+          call.answer((found == null ? response : response.setFound(found)).build());
+        };
+    new Call<>(command, bytes, caller, respond).run(request.getWriteId());
+  }
+
+  public void delete(DeleteRequest request, long bytes, Caller<DeleteResponse> caller) {
+    Write delete = Write.delete(key(request.getKey()));
+    Command command = conditional(delete, request.hasCondition() ? request.getCondition() : null);
+    BiConsumer<Call<DeleteResponse>, Answer> respond =
+        (call, answer) -> {
+          DeleteResponse.Builder response =
+              DeleteResponse.newBuilder()
+                  .setHeader(call.header())
+                  .setVersion(version(answer))
+                  .setNotMet(!answer.done());
+          Value found = foundOrNull(answer, request.getReturnFound());
+          call.answer((found == null ? response : response.setFound(found)).build());
+        };
+    new Call<>(command, bytes, caller, respond).run(request.getWriteId());
+  }
+
+  /** Without a condition the command gets the key, to return what it found. */
+  private static Command conditional(Write write, @Nullable Condition condition) {
+    return condition == null
+        ? new Command(List.of(), List.of(write.key()), List.of(write))
+        : new Command(
+            List.of(CommandCodec.check(write.key(), condition)), List.of(), List.of(write));
+  }
+
+  private static long version(Answer answer) {
+    return answer.written().isEmpty() ? 0 : answer.written().get(0).offset();
+  }
+
+  private static @Nullable Value foundOrNull(Answer answer, boolean isWanted) {
+    List<Reply.@Nullable Value> values =
+        answer.checked().isEmpty() ? answer.found() : answer.checked();
+    Reply.Value found = values.isEmpty() || (answer.done() && !isWanted) ? null : values.get(0);
+    return found == null ? null : CommandCodec.toWire(found);
+  }
+
+  public void increment(IncrementRequest request, long bytes, Caller<IncrementResponse> caller) {
+    Write write =
+        Write.increment(key(request.getKey()), request.getDelta(), request.getTtlMillis());
+    Command command = new Command(List.of(), List.of(), List.of(write));
+    new Call<>(command, bytes, caller, CommandCalls::respondToIncrement).run(request.getWriteId());
+  }
+
+  private static void respondToIncrement(Call<IncrementResponse> call, Answer answer) {
+    List<byte[]> logged = answer.written().get(0).operations(); // without a check it is done
+    Long sum =
+        logged.size() == 1 ? StoredNumber.sumOrNull(Operation.value(logged.get(0)), 0) : null;
+    if (logged.isEmpty()) {
+      call.fail(forgotten("its result has left the log: read the key."));
+    } else if (sum == null) {
+      call.onProblem(Reply.Problem.ID_IS_TAKEN);
+    } else {
+      call.answer(
+          IncrementResponse.newBuilder()
+              .setHeader(call.header())
+              .setVersion(version(answer))
+              .setValue(sum)
+              .build());
+    }
+  }
+
+  private static FailureStatus forgotten(String what) {
+    return FailureStatus.ofRead(
+        Failure.OUTSIDE_RETRY_WINDOW, "An earlier attempt was applied, but " + what);
+  }
+
+  public void txn(TxnRequest request, long bytes, Caller<TxnResponse> caller) {
+    Layout layout = commits.layout();
+    Command command = CommandCodec.command(request, layout);
+    Call<TxnResponse> call = new Call<>(command, bytes, caller, this::respondToTxn);
+    if (layout.isInOneShard(command)) {
+      call.run(request.getWriteId());
+    } else {
+      commits.begin(
+          call.shard,
+          command,
+          layout,
+          CommandCodec.writeId(request.getWriteId()),
+          reply -> {
+            call.onReply(reply);
+            call.flush();
+          });
+    }
+  }
+
+  private void respondToTxn(Call<TxnResponse> call, Answer answer) {
+    if (answer.done() && answer.repeated() && !call.command.gets().isEmpty()) {
+      call.fail(forgotten("what its gets found is no longer known: read the keys."));
+    } else {
+      call.answer(
+          CommandCodec.toWire(answer, call.header(), limits.answerBytes())
+              .addAllVersions(answer.versions(call.command))
+              .build());
+    }
+  }
+
+  /** One call. It holds its share of the node's memory budget until it is answered. */
+  private final class Call<R> extends ShardHost implements WriteResult.Handler, Reply.Handler {
+    private final Command command;
+    private final long bytes;
+    private final Caller<R> caller;
+    private final BiConsumer<Call<R>, Answer> respond;
+
+    Call(Command command, long bytes, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
+      super(decidingShard(command), around.shards(), diskReads, around.lanes().current());
+      this.command = command;
+      this.bytes = bytes;
+      this.caller = caller;
+      this.respond = respond;
+    }
+
+    void run(WriteId id) {
+      Stage whole = new Stage.Whole(CommandCodec.writeId(id));
+      new CommandRun(this, command, whole, limits, this::onReply).begin();
+    }
+
+    void onReply(Reply reply) {
+      reply.handTo(this);
+    }
+
+    @Override
+    public void onAnswer(Answer answer) {
+      respond.accept(this, answer);
+    }
+
+    @Override
+    public void onProblem(Reply.Problem problem) {
+      fail(CommandCodec.toWire(problem));
+    }
+
+    @Override
+    public void onUnconfirmed(Reply.Unconfirmed unconfirmed) {
+      unconfirmed.result().handTo(this);
+    }
+
+    @Override
+    public void onBroken(Reply.Broken broken) {
+      fail(Answers.of(broken.cause()));
+    }
+
+    @Override
+    public void onConfirmed(WriteResult.Confirmed confirmed) {
+      throw new IllegalArgumentException("a confirmed command has an answer");
+    }
+
+    @Override
+    public void onRefused(WriteResult.Refused refused) {
+      fail(around.answers().of(refused.reason(), shard));
+    }
+
+    @Override
+    public void onBelowLevel(WriteResult.BelowLevel below) {
+      fail(Answers.belowLevel(shard, below.offset()));
+    }
+
+    @Override
+    public void onUnknown(WriteResult.Unknown unknown) {
+      fail(Answers.of(unknown.reason()));
+    }
+
+    ResponseHeader header() {
+      return around.answers().header(shard);
+    }
+
+    void answer(R response) {
+      try {
+        caller.answer(response);
+      } finally {
+        around.admission().leave(bytes);
+      }
+    }
+
+    void fail(FailureStatus status) {
+      try {
+        around.answers().refuseWrite(caller, status);
+      } finally {
+        around.admission().leave(bytes);
+      }
+    }
+
+    @Override
+    long beganNanos() {
+      return caller.arrivedNanos();
+    }
+
+    @Override
+    void flush() {
+      caller.flush();
+    }
+  }
+
+  private Shard decidingShard(Command command) {
+    Key key = command.decidingKey();
+    return around.shards().of(key.array(), key.position(), key.length());
+  }
+}

@@ -1,0 +1,368 @@
+package io.cairn.node.kv.commit;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Checks;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.NodeThread;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.ShardTable;
+import io.cairn.peer.v1.Commit;
+import io.cairn.peer.v1.CommitAnswer;
+import io.cairn.peer.v1.CommitRequest;
+import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.CommandRun;
+import io.cairn.replication.core.command.CommandRun.Limits;
+import io.cairn.replication.core.command.Layout;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.Reply.Problem;
+import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.commit.DistributedCommand;
+import io.cairn.replication.core.commit.Outcome;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.replica.WriteResult.Refusal;
+import io.cairn.replication.core.transaction.TransactionId;
+import io.cairn.v1.ResponseHeader;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that commits transactions over several shards. It coordinates the transactions whose
+ * deciding shard (the shard of the first key) this node leads, and takes part in those that other
+ * nodes coordinate. It also finishes transactions that a failover left open. Transactions within a
+ * shard, and all other requests, never come here.
+ */
+public final class Commits implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
+
+  private final NodeThread thread;
+  private final Surroundings around;
+  private final DiskReads diskReads;
+  private final CommitLinks links;
+  private final CommitCalls calls;
+  private final Checks checks;
+  private final int maxTransactionBytes;
+  private final Limits limits;
+  private final ReplyLane lane;
+  private final Map<Integer, ShardCommit> shards = new ConcurrentHashMap<>();
+  private int nodeId;
+
+  /** The layout of a table of shards. */
+  private record KnownLayout(ShardTable table, Layout layout) {}
+
+  private volatile @Nullable KnownLayout known;
+
+  private Commits(Surroundings around, ReadPool pool, NodeConfig config, CommitLinks links) {
+    this.around = around;
+    this.links = links;
+    diskReads = pool.diskReads();
+    checks = new Checks(config.limits());
+    maxTransactionBytes = config.maxTransactionBytes();
+    // A part logs the keys that it depends on, too.
+    limits =
+        new Limits(
+            config.limits().maxMessageBytes(), maxTransactionBytes + maxTransactionBytes / 2);
+    thread = new NodeThread("cairn-commit", around.shards().failStop());
+    calls = new CommitCalls(links, thread);
+    lane = around.lanes().addThread(thread, thread::isCurrent);
+  }
+
+  public static Commits start(
+      Surroundings around, ReadPool pool, NodeConfig config, CommitLinks links) {
+    Commits commits = new Commits(around, pool, config, links);
+    around
+        .shards()
+        .whenHeld(
+            shard -> {
+              commits.nodeId = shard.nodeId();
+              commits.shards.computeIfAbsent(
+                  shard.number(),
+                  unused ->
+                      new ShardCommit(
+                          shard, around.shards(), commits.diskReads, commits.lane, commits));
+            });
+    around.shards().onTick(commits::tick);
+    return commits;
+  }
+
+  private void tick() {
+    if (around.shards().table().metadata().nextNumber() > 1) { // also if the others are merged
+      run(calls::onTick);
+      run(this::tickShards);
+    }
+  }
+
+  private void tickShards() {
+    shards.values().forEach(ShardCommit::onTick);
+    shards.values().removeIf(this::isGone);
+  }
+
+  /** True if the shard was merged, and no client waits for a transaction that it coordinates. */
+  private boolean isGone(ShardCommit commit) {
+    return !commit.shard.isHeld() && isMerged(commit.shard.number()) && commit.coordinator.isIdle();
+  }
+
+  /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
+  void run(Runnable task) {
+    thread.execute(task);
+  }
+
+  /** Returns the keys of the shards, as requests are routed now. Any thread. */
+  Layout layout() {
+    ShardTable table = around.shards().table();
+    KnownLayout last = known;
+    if (last == null || !last.table.equals(table)) {
+      last = new KnownLayout(table, new Layout(table.metadata()));
+      known = last;
+    }
+    return last.layout;
+  }
+
+  /** Begins a command over several shards. Any thread. */
+  void begin(Shard deciding, Command command, Layout layout, WriteId id, Consumer<Reply> caller) {
+    run(
+        () -> {
+          ShardCommit own = shards.get(deciding.number());
+          if (own == null || layout.shardOf(command.decidingKey()) != deciding.number()) {
+            caller.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
+          } else {
+            new DistributedCommand(own, own.coordinator, command, layout, id, limits, caller)
+                .begin();
+          }
+        });
+  }
+
+  // Requests to the leaders of other shards. Answers arrive on the commit thread.
+
+  void prepare(int shard, TransactionId id, Command part, Consumer<Reply> answer) {
+    int leader = links.leaderOf(shard);
+    if (leader == nodeId || leader == NodeMetadata.NONE) {
+      prepareHere(shard, id, part, reply -> run(() -> answer.accept(reply)));
+      return;
+    }
+    calls.ask(
+        leader,
+        request(shard, id).setPrepare(CommandCodec.toWire(part, shard)),
+        voted ->
+            answer.accept(
+                voted.hasPrepared()
+                    ? CommandCodec.answer(voted.getPrepared(), part)
+                    : CommandCodec.problem(FailureStatus.read(voted.getRefused()), shard)),
+        () -> answer.accept(Problem.ofPart(shard, Refusal.NOT_SERVING)));
+  }
+
+  private void prepareHere(int shard, TransactionId id, Command part, Consumer<Reply> answer) {
+    ShardCommit own = shards.get(shard);
+    if (own == null) {
+      answer.accept(Problem.ofPart(shard, Refusal.NOT_LEADER));
+    } else {
+      Consumer<Reply> vote = reply -> answer.accept(unlessHandedOver(reply, own.shard));
+      new CommandRun(own, part, new Stage.Prepare(id), limits, vote).begin();
+    }
+  }
+
+  /** A full disk is no reason for the client to give up if another node is about to lead. */
+  private static Reply unlessHandedOver(Reply reply, Shard shard) {
+    boolean isFull = reply instanceof Problem problem && problem.kind() == Problem.Kind.DISK_FULL;
+    return isFull && shard.mayHandOver(System.nanoTime())
+        ? Problem.ofPart(shard.number(), Refusal.NOT_SERVING)
+        : reply;
+  }
+
+  private static CommitRequest.Builder request(int shard, TransactionId id) {
+    return CommitRequest.newBuilder().setShard(shard).setTransaction(toWire(id));
+  }
+
+  /**
+   * True if the shard was merged into a neighbour. That happens only when it has no prepared
+   * transaction, and no decision that other shards still need.
+   */
+  private boolean isMerged(int shard) {
+    return around.shards().table().metadata().isMerged(shard);
+  }
+
+  void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
+    int leader = links.leaderOf(shard);
+    if (isMerged(shard)) {
+      done.accept(Written.UNKNOWN);
+    } else if (leader == nodeId) {
+      maybeWith(shard, own -> own.participant.end(id, commit, done));
+    } else if (leader != NodeMetadata.NONE) {
+      calls.ask(
+          leader,
+          request(shard, id).setEnd(commit),
+          ended -> done.accept(fromWire(ended.getWritten())),
+          () -> {});
+    }
+  }
+
+  void ask(TransactionId id, Consumer<Outcome> answer) {
+    int leader = links.leaderOf(id.shard());
+    if (isMerged(id.shard())) {
+      answer.accept(Outcome.ABORTED);
+    } else if (leader == nodeId) {
+      maybeWith(id.shard(), own -> answer.accept(own.coordinator.outcome(id)));
+    } else if (leader != NodeMetadata.NONE) {
+      calls.ask(
+          leader,
+          request(id.shard(), id).setAsk(true),
+          told -> answer.accept(fromWire(told.getOutcome())),
+          () -> {});
+    }
+  }
+
+  /** Does nothing if the shard is not open yet. Whoever waits for it asks again. */
+  private void maybeWith(int shard, Consumer<ShardCommit> task) {
+    ShardCommit own = shards.get(shard);
+    if (own != null) {
+      task.accept(own);
+    }
+  }
+
+  private static io.cairn.peer.v1.Written.Builder toWire(Written written) {
+    return io.cairn.peer.v1.Written.newBuilder()
+        .setShard(written.shard())
+        .setEpoch(written.epoch())
+        .setOffset(written.offset())
+        .addAllOperations(written.withoutValues().stream().map(ByteString::copyFrom).toList());
+  }
+
+  /** An older node sends nothing, which reads as {@link Written#UNKNOWN}. */
+  private static Written fromWire(io.cairn.peer.v1.Written written) {
+    return new Written(
+        written.getShard(),
+        written.getEpoch(),
+        written.getOffset(),
+        written.getOperationsList().stream().map(ByteString::toByteArray).toList());
+  }
+
+  private static io.cairn.peer.v1.TransactionId toWire(TransactionId id) {
+    return io.cairn.peer.v1.TransactionId.newBuilder()
+        .setShard(id.shard())
+        .setEpoch(id.epoch())
+        .setNumber(id.number())
+        .build();
+  }
+
+  private static TransactionId fromWire(io.cairn.peer.v1.TransactionId id) {
+    return new TransactionId(id.getShard(), id.getEpoch(), id.getNumber());
+  }
+
+  private static io.cairn.peer.v1.Outcome toWire(Outcome outcome) {
+    return switch (outcome) {
+      case COMMITTED -> io.cairn.peer.v1.Outcome.OUTCOME_COMMITTED;
+      case ABORTED -> io.cairn.peer.v1.Outcome.OUTCOME_ABORTED;
+      case UNDECIDED -> io.cairn.peer.v1.Outcome.OUTCOME_UNDECIDED;
+    };
+  }
+
+  private static Outcome fromWire(io.cairn.peer.v1.Outcome outcome) {
+    return switch (outcome) {
+      case OUTCOME_COMMITTED -> Outcome.COMMITTED;
+      case OUTCOME_ABORTED -> Outcome.ABORTED;
+      case OUTCOME_UNDECIDED, UNRECOGNIZED -> Outcome.UNDECIDED;
+    };
+  }
+
+  // From other nodes. Any thread.
+
+  /** Handles another node's requests, and its answers to this node's requests. */
+  public void onMessage(int from, Commit message) {
+    message.getAnswersList().forEach(answer -> run(() -> calls.onAnswer(answer)));
+    for (CommitRequest request : message.getRequestsList()) {
+      switch (request.getRequestCase()) {
+        case PREPARE -> prepare(from, request);
+        case END -> run(() -> end(from, request));
+        case ASK -> run(() -> tell(from, request));
+        case REQUEST_NOT_SET ->
+            LOG.warn("Node {} sent an unknown kind of request about a transaction", from);
+      }
+    }
+  }
+
+  /** A connection to or from the node broke. */
+  public void onLost(int lost) {
+    run(() -> calls.onLost(lost));
+  }
+
+  private void prepare(int from, CommitRequest request) {
+    long bytes = 2L * request.getSerializedSize();
+    FailureStatus invalid = checks.txn(request.getPrepare(), maxTransactionBytes);
+    Failure refused = invalid == null ? around.admission().enterOrRefuse(bytes) : null;
+    if (invalid != null) {
+      refuse(from, request, invalid);
+    } else if (refused != null) {
+      refuse(from, request, around.answers().notAdmitted(refused));
+    } else {
+      run(
+          () ->
+              prepareHere(
+                  request.getShard(),
+                  fromWire(request.getTransaction()),
+                  CommandCodec.command(request.getPrepare(), layout()),
+                  reply -> {
+                    around.admission().leave(bytes);
+                    vote(from, request, reply);
+                  }));
+    }
+  }
+
+  private void vote(int to, CommitRequest request, Reply reply) {
+    ShardCommit own = shards.get(request.getShard());
+    if (reply instanceof Reply.Answer answer && own != null) {
+      ResponseHeader header = around.answers().header(own.shard);
+      calls.answer(
+          to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
+    } else if (reply instanceof Reply.Broken broken) {
+      refuse(to, request, Answers.of(broken.cause()));
+    } else {
+      Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);
+      refuse(to, request, CommandCodec.toWire(reply instanceof Problem known ? known : silent));
+    }
+  }
+
+  private void refuse(int to, CommitRequest request, FailureStatus status) {
+    calls.answer(to, answerTo(request).setRefused(status.toAnswer()).build());
+  }
+
+  /** Answers once the end of the part is committed, and never if it cannot be ended now. */
+  private void end(int from, CommitRequest request) {
+    Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;
+    CommitAnswer.Builder answer = answerTo(request).setOutcome(toWire(wanted));
+    Consumer<Written> done =
+        written -> calls.answer(from, answer.setWritten(toWire(written)).build());
+    TransactionId id = fromWire(request.getTransaction());
+    maybeWith(request.getShard(), own -> own.participant.end(id, request.getEnd(), done));
+  }
+
+  private void tell(int from, CommitRequest request) {
+    maybeWith(
+        request.getShard(),
+        own -> {
+          Outcome outcome = own.coordinator.outcome(fromWire(request.getTransaction()));
+          calls.answer(from, answerTo(request).setOutcome(toWire(outcome)).build());
+        });
+  }
+
+  private static CommitAnswer.Builder answerTo(CommitRequest request) {
+    return CommitAnswer.newBuilder().setNumber(request.getNumber());
+  }
+
+  /** Stops the commit thread, and waits until it no longer reads any store. */
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,77 @@
+package io.cairn.node.kv.commit;
+
+import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.commit.CommitNode;
+import io.cairn.replication.core.commit.Coordinator;
+import io.cairn.replication.core.commit.DistributedCommand;
+import io.cairn.replication.core.commit.Outcome;
+import io.cairn.replication.core.commit.Participant;
+import io.cairn.replication.core.transaction.OpenTransactions;
+import io.cairn.replication.core.transaction.TransactionId;
+import java.util.function.Consumer;
+
+/**
+ * One shard's coordinator and participant for transactions over several shards. Used only on the
+ * thread of {@link Commits}.
+ */
+final class ShardCommit extends ShardHost implements CommitNode, DistributedCommand.Host {
+  final Coordinator coordinator;
+  final Participant participant;
+  private final Commits commits;
+
+  ShardCommit(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane, Commits commits) {
+    super(shard, shards, diskReads, lane);
+    this.commits = commits;
+    coordinator = new Coordinator(shard.number(), this);
+    participant = new Participant(shard.number(), this);
+  }
+
+  void onTick() {
+    coordinator.onTick();
+    participant.onTick();
+  }
+
+  @Override
+  public OpenTransactions transactions() {
+    return shard.transactions();
+  }
+
+  @Override
+  public void recall(long offset, Consumer<Written> answer) {
+    readLater(
+        () -> {
+          try {
+            Written written = Written.recall(this, offset);
+            execute(() -> answer.accept(written));
+          } catch (RuntimeException unreadable) { // the part has ended all the same
+            execute(() -> answer.accept(Written.UNKNOWN));
+          }
+        });
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    commits.run(task);
+  }
+
+  @Override
+  public void prepare(int other, TransactionId id, Command part, Consumer<Reply> reply) {
+    commits.prepare(other, id, part, reply);
+  }
+
+  @Override
+  public void end(int other, TransactionId id, boolean commit, Consumer<Written> done) {
+    commits.end(other, id, commit, done);
+  }
+
+  @Override
+  public void ask(TransactionId id, Consumer<Outcome> answer) {
+    commits.ask(id, answer);
+  }
+}

@@ -1,0 +1,142 @@
+package io.cairn.node.kv.commit;
+
+import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.kv.read.Lookup;
+import io.cairn.node.kv.write.OwnWrite;
+import io.cairn.node.shard.PendingRead;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.command.CommandHost;
+import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.PendingTail;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.ShardClock;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.StoredRecord;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Gives commands a shard of this node. Results arrive on one {@link ReplyLane}. */
+class ShardHost implements CommandHost {
+  final Shard shard;
+  private final Shards shards;
+  private final DiskReads diskReads;
+  private final ReplyLane lane;
+
+  ShardHost(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane) {
+    this.shard = shard;
+    this.shards = shards;
+    this.diskReads = diskReads;
+    this.lane = lane;
+  }
+
+  /** Returns when the request arrived, by {@link System#nanoTime}. */
+  long beganNanos() {
+    return System.nanoTime();
+  }
+
+  /** Sends the answer that a result or a read may have led to. */
+  void flush() {}
+
+  @Override
+  public int shard() {
+    return shard.number();
+  }
+
+  @Override
+  public ClusterMetadata metadata() {
+    return shards.table().metadata();
+  }
+
+  @Override
+  public ReplicaStatus status() {
+    return shard.status();
+  }
+
+  @Override
+  public PendingTail pendingTail() {
+    return shard.pendingTail();
+  }
+
+  @Override
+  public ShardClock clock() {
+    return shard.clock();
+  }
+
+  @Override
+  public long nowNanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public @Nullable ReplicaLog logOrNull(int number) {
+    Shard owner = shards.openOrNull(number);
+    return owner != null && owner.isHeld() ? owner.log() : null;
+  }
+
+  @Override
+  public PendingTail.@Nullable Entry storedOrNull(Key key) {
+    return Lookup.entryOrNull(shard.store().get(key.toByteArray()));
+  }
+
+  @Override
+  public PendingTail.@Nullable Entry cachedOrNull(Key key) {
+    StoredRecord stored = shard.store().getCached(key.toByteArray());
+    return stored != null && stored.isNotCached() ? NOT_CACHED : Lookup.entryOrNull(stored);
+  }
+
+  @Override
+  public boolean readLater(Runnable task) {
+    try {
+      diskReads.add(
+          new DiskReads.DiskRead() {
+            @Override
+            public void read() {
+              task.run();
+            }
+
+            @Override
+            public void flush() {
+              ShardHost.this.flush();
+            }
+          });
+      return true;
+    } catch (RejectedExecutionException full) {
+      return false;
+    }
+  }
+
+  @Override
+  public void propose(Guard guard, WriteId id, Consumer<WriteResult> result) {
+    shard.propose(id.proposal(guard, new OwnWrite(lane, beganNanos(), result, this::flush)), lane);
+  }
+
+  @Override
+  public void whenCommitted(long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then) {
+    shard.whenCommitted(
+        epoch,
+        offset,
+        new PendingRead(lane, beganNanos()) {
+          @Override
+          protected void onReadable() {
+            then.accept(null);
+          }
+
+          @Override
+          protected void onRefused(WriteResult.Refusal reason) {
+            then.accept(reason);
+          }
+
+          @Override
+          protected void flush() {
+            ShardHost.this.flush();
+          }
+        });
+  }
+}

@@ -1,0 +1,113 @@
+package io.cairn.node.kv.expiry;
+
+import io.cairn.node.kv.read.Lookup;
+import io.cairn.node.kv.write.OwnWrite;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.replica.ExpirySweep;
+import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.Deadline;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Connects the {@link ExpirySweep} of a shard with its replica and its store. */
+final class ShardExpiry implements ExpirySweep.Node {
+  private static final int BATCH_KEYS = 100;
+  private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+  private final Shard shard;
+  private final ReplyLane lane;
+  private final NodeMetrics metrics;
+  private final ExpirySweep sweep = new ExpirySweep(this, BATCH_KEYS, MARK_MILLIS);
+
+  /** The log end offset at which no key had a deadline. Sweeps are skipped until the log grows. */
+  private long nothingUntilOffset = -1;
+
+  private long dueNanos = System.nanoTime();
+  private long beganNanos;
+  private long batchNanos;
+  private boolean late;
+
+  ShardExpiry(Shard shard, ReplyLane lane, NodeMetrics metrics) {
+    this.shard = shard;
+    this.lane = lane;
+    this.metrics = metrics;
+  }
+
+  void turn() {
+    long end = shard.status().logEndOffset();
+    boolean needsMark = sweep.onClocks(System.currentTimeMillis(), System.nanoTime());
+    if (end == nothingUntilOffset && !needsMark) {
+      return;
+    }
+    beganNanos = System.nanoTime();
+    sweep.turn();
+    if (shard.status().appliedOffset() >= end && deadlines(null, Long.MAX_VALUE - 1, 1).isEmpty()) {
+      nothingUntilOffset = end;
+    }
+  }
+
+  Shard shard() {
+    return shard;
+  }
+
+  /** Returns when the shard's next sweep is due, by {@link System#nanoTime}. */
+  long dueNanos() {
+    return dueNanos;
+  }
+
+  void dueNanos(long nanos) {
+    dueNanos = nanos;
+  }
+
+  /** Returns how long the last batch took. */
+  long batchNanos() {
+    return batchNanos;
+  }
+
+  /** True if more keys had expired than the last batch could delete. */
+  boolean isLate() {
+    return late;
+  }
+
+  @Override
+  public ReplicaStatus status() {
+    return shard.status();
+  }
+
+  @Override
+  public List<ExpirySweep.Deadline> deadlines(
+      ExpirySweep.@Nullable Deadline after, long untilMillis, int limit) {
+    Deadline last = after == null ? null : new Deadline(after.millis(), after.key().toByteArray());
+    return shard.store().deadlines(last, untilMillis, limit).stream()
+        .map(next -> new ExpirySweep.Deadline(next.millis(), Key.of(next.key())))
+        .toList();
+  }
+
+  @Override
+  public Look look(Key key) {
+    Look look = Look.at(shard.status(), shard.pendingTail(), key);
+    return look.found(0) == null
+        ? look.inStore(0, Lookup.entryOrNull(shard.store().get(key.toByteArray())))
+        : look;
+  }
+
+  @Override
+  public void propose(Guard guard, Consumer<WriteResult> answer) {
+    OwnWrite.propose(shard, lane, guard, answer);
+  }
+
+  @Override
+  public void onBatch(int expired, long lateMillis) {
+    batchNanos = System.nanoTime() - beganNanos;
+    late = lateMillis > 0;
+    metrics.shard(shard.number()).expired(expired, lateMillis);
+  }
+}

@@ -1,0 +1,108 @@
+package io.cairn.node.kv.read;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Reads of single keys that may wait for the disk. A reader thread performs reads until none is
+ * left, and sends their answers in groups. One wake-up per read and one message per answer would
+ * cost more than a read from the system's file cache.
+ */
+public final class DiskReads {
+
+  /** A read, done on a reader thread. Neither method throws. */
+  public interface DiskRead {
+    void read();
+
+    /** Sends the answer. */
+    void flush();
+  }
+
+  /** The most answers that leave together. */
+  private static final int GROUP = 32;
+
+  /** A group of answers is sent once its reads have taken this long, even if it is not full. */
+  private static final long GROUP_NANOS = 200_000;
+
+  private final Executor readers;
+  private final int maxReaders;
+  private final int maxReads;
+  private final Queue<DiskRead> waiting = new ConcurrentLinkedQueue<>();
+
+  /** Reads that are not done yet. */
+  private final AtomicInteger reads = new AtomicInteger();
+
+  /** The number of reader threads that are running or scheduled. */
+  private final AtomicInteger atWork = new AtomicInteger();
+
+  /**
+   * @param readers has a thread for each of {@code maxReaders} tasks
+   * @param maxReads reads that may be under way or wait; more are refused
+   */
+  DiskReads(Executor readers, int maxReaders, int maxReads) {
+    this.readers = readers;
+    this.maxReaders = maxReaders;
+    this.maxReads = maxReads;
+  }
+
+  /**
+   * Adds a read. Any thread.
+   *
+   * @throws RejectedExecutionException if too many reads wait
+   */
+  public void add(DiskRead read) {
+    if (reads.incrementAndGet() > maxReads) {
+      reads.decrementAndGet();
+      throw new RejectedExecutionException("too many reads wait for the disk");
+    }
+    waiting.add(read);
+    if (mayBegin()) {
+      readers.execute(this::readAll);
+    }
+  }
+
+  /**
+   * Increments the count of reader threads if there is work for another thread. Returns true if it
+   * did.
+   */
+  private boolean mayBegin() {
+    int now = atWork.get();
+    while (now < Math.min(maxReaders, reads.get())) {
+      if (atWork.compareAndSet(now, now + 1)) {
+        return true;
+      }
+      now = atWork.get();
+    }
+    return false;
+  }
+
+  private void readAll() {
+    List<DiskRead> done = new ArrayList<>(GROUP);
+    do {
+      long beganNanos = System.nanoTime();
+      for (DiskRead read = waiting.poll(); read != null; read = waiting.poll()) {
+        read.read();
+        reads.decrementAndGet();
+        done.add(read);
+        if (done.size() == GROUP || System.nanoTime() - beganNanos > GROUP_NANOS) {
+          flush(done);
+          beganNanos = System.nanoTime();
+        }
+      }
+      flush(done);
+      atWork.decrementAndGet();
+      // Check the queue again: a read added just before the decrement may not have started a reader
+      // thread.
+    } while (!waiting.isEmpty() && mayBegin());
+  }
+
+  private static void flush(List<DiskRead> done) {
+    done.forEach(DiskRead::flush);
+    done.clear();
+  }
+}

@@ -1,0 +1,74 @@
+package io.cairn.node.kv.read;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.replica.PendingTail;
+import io.cairn.replication.core.replica.ShardClock;
+import io.cairn.storage.StoredRecord;
+import io.cairn.v1.Value;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts values of the pending tail and of the store for the wire. Copies no bytes, because
+ * neither the tail nor the store ever modifies them.
+ */
+public final class Lookup {
+
+  private Lookup() {}
+
+  static @Nullable Value valueOrNull(PendingTail.Entry entry, ShardClock clock) {
+    if (entry.deleted()) {
+      return null;
+    }
+    Key value = entry.value();
+    return value(
+        UnsafeByteOperations.unsafeWrap(value.array(), value.position(), value.length()),
+        entry,
+        clock);
+  }
+
+  /**
+   * @param data of the entry's value
+   */
+  static Value value(ByteString data, PendingTail.Entry entry, ShardClock clock) {
+    return Value.newBuilder()
+        .setData(data)
+        .setVersion(entry.offset())
+        .setModifiedMillis(entry.modifiedMillis())
+        .setTtlMillis(clock.timeLeft(entry.expiryMillis(), System.nanoTime()))
+        .build();
+  }
+
+  /** Converts a record of the store to an entry of the pending tail; null if the record is null. */
+  public static PendingTail.@Nullable Entry entryOrNull(@Nullable StoredRecord record) {
+    return record == null
+        ? null
+        : new PendingTail.Entry(
+            record.version(),
+            false,
+            record.modifiedMillis(),
+            record.expiryMillis(),
+            Key.of(record.value()));
+  }
+
+  static @Nullable Value valueOrNull(@Nullable StoredRecord record, ShardClock clock) {
+    return record == null ? null : value(record, clock);
+  }
+
+  static Value value(StoredRecord record, ShardClock clock) {
+    return Value.newBuilder()
+        .setData(UnsafeByteOperations.unsafeWrap(record.value()))
+        .setVersion(record.version())
+        .setModifiedMillis(record.modifiedMillis())
+        .setTtlMillis(clock.timeLeft(record.expiryMillis(), System.nanoTime()))
+        .build();
+  }
+
+  /** Selects one key. */
+  static KeySelection only(byte[] key) {
+    return KeySelection.of(List.of(KeySelection.Range.only(Key.of(key))));
+  }
+}

@@ -1,0 +1,378 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Caller;
+import io.cairn.node.request.Checks;
+import io.cairn.node.request.Share;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.PendingRead;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.ShardTable;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.PendingTail;
+import io.cairn.replication.core.replica.ReadBarrier;
+import io.cairn.replication.core.replica.ReadRule;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.SessionRead;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.OptionalValue;
+import io.cairn.v1.Value;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read of several keys, on all the shards that they belong to. It reads each key as a {@link
+ * ReadCall} does. Its share of the node's memory budget grows with each value that it finds.
+ */
+public final class MultiGetCall {
+
+  /** The keys of one shard. */
+  private static final class Part {
+    final Shard shard;
+
+    /** The positions of the keys in the request. */
+    final List<Integer> places = new ArrayList<>();
+
+    /** The newest offset that the call saw in the pending tail. */
+    long newestSeen = ReadBarrier.NOTHING_PENDING;
+
+    // Captured before the keys are read. ReadRule uses them to decide whether the read may answer
+    // at once.
+    long epoch;
+    boolean ledAlone;
+
+    /** Null unless the client asks for session reads. */
+    @Nullable SessionRead session;
+
+    private Key first = Key.EMPTY;
+    private Key last = Key.EMPTY;
+
+    Part(Shard shard) {
+      this.shard = shard;
+    }
+
+    void add(int place, Key key) {
+      first = places.isEmpty() || key.compareTo(first) < 0 ? key : first;
+      last = key.compareTo(last) > 0 ? key : last;
+      places.add(place);
+    }
+
+    /** Returns the smallest range with all the keys. */
+    Range keys() {
+      return new Range(first, Range.only(last).end());
+    }
+  }
+
+  private final MultiGetRequest request;
+  private final Caller<MultiGetResponse> caller;
+  private final Map<Shard, Part> parts = new LinkedHashMap<>();
+  private final Shards shards;
+  private final ReplyLane lane;
+  private final Share share;
+  private final Answers answers;
+  private final int maxAnswerBytes;
+  private final Consistency level;
+  private final AtomicBoolean answered = new AtomicBoolean();
+  private final AtomicInteger waitingShards = new AtomicInteger(1);
+
+  /**
+   * The number of shards whose transactions must end before the keys are read, plus one while they
+   * are being counted.
+   */
+  private final AtomicInteger locked = new AtomicInteger(1);
+
+  private final @Nullable Value[] values;
+  private long valueBytes;
+
+  public MultiGetCall(
+      Surroundings around,
+      MultiGetRequest request,
+      long bytes,
+      Caller<MultiGetResponse> caller,
+      int maxAnswerBytes) {
+    this.request = request;
+    this.caller = caller;
+    this.lane = around.lanes().current();
+    this.share = new Share(around.admission(), bytes);
+    this.answers = around.answers();
+    this.maxAnswerBytes = maxAnswerBytes;
+    level = Checks.level(request.getConsistency());
+    values = new Value[request.getKeysCount()];
+    shards = around.shards();
+    ShardTable table = shards.table();
+    for (int i = 0; i < values.length; i++) {
+      byte[] key = request.getKeys(i).toByteArray();
+      parts.computeIfAbsent(table.of(key), Part::new).add(i, Key.of(key));
+    }
+    caller.whenEnded(share::end);
+  }
+
+  public void begin(Executor readers) {
+    parts.values().forEach(part -> part.shard.countReads(part.places.size(), anyKey(part)));
+    if (level == Consistency.STRONG || isSession()) {
+      parts.values().forEach(part -> awaitWriters(part, readers));
+    }
+    mayRead(readers);
+  }
+
+  private byte[] anyKey(Part part) {
+    int place = part.places.get(ThreadLocalRandom.current().nextInt(part.places.size()));
+    return request.getKeys(place).toByteArray();
+  }
+
+  /** Waits for transactions over several shards that may write a key, as {@link ReadCall} does. */
+  private void awaitWriters(Part part, Executor readers) {
+    Shard shard = part.shard;
+    if (shard.transactions().lockNothing()) {
+      return;
+    }
+    List<KeySelection.Range> keys = new ArrayList<>();
+    for (int place : part.places) {
+      byte[] key = request.getKeys(place).toByteArray();
+      if (shard.transactions().mayWrite(Key.of(key))) {
+        keys.addAll(Lookup.only(key).ranges());
+      }
+    }
+    if (!keys.isEmpty()) {
+      locked.incrementAndGet();
+      shard.whenApplied(KeySelection.of(keys), new Committed(shard, () -> mayRead(readers)));
+    }
+  }
+
+  private void mayRead(Executor readers) {
+    if (locked.decrementAndGet() > 0 || answered.get()) {
+      return;
+    }
+    try {
+      readers.execute(this::read);
+    } catch (RejectedExecutionException full) {
+      refuse(
+          FailureStatus.ofRead(
+              Failure.OVERLOADED, "All reader threads are busy: try again later."));
+    }
+  }
+
+  /** Reads all keys. Runs on a reader thread. */
+  private void read() {
+    try {
+      if (noteWhoLeads()) {
+        for (Part part : parts.values()) {
+          readFromStore(part.shard, lookInTail(part));
+        }
+        refuseIfMoved();
+      }
+    } catch (RuntimeException failed) {
+      refuse(Answers.of(failed));
+    }
+    if (!answered.get()) {
+      awaitCommitted();
+    }
+    caller.flush();
+  }
+
+  /**
+   * Notes each shard's epoch and leadership. Refuses the call and returns false if one of the
+   * shards cannot be read here.
+   */
+  private boolean noteWhoLeads() {
+    for (Part part : parts.values()) {
+      ReplicaStatus status = part.shard.status();
+      part.epoch = status.epoch();
+      part.ledAlone = status.leadsAlone();
+      WriteResult.Refusal refusal = status.readRefusalOrNull(level);
+      if (refusal == null && isSession()) {
+        part.session =
+            new SessionBounds(
+                    shards.table().metadata(),
+                    part.shard,
+                    part.keys(),
+                    request.getSeenList(),
+                    request.getMaxStalenessMillis())
+                .beginOrNull();
+        refusal = part.session == null ? WriteResult.Refusal.NOT_LEADER : null;
+      }
+      if (refusal != null) {
+        refuse(answers.of(refusal, part.shard));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isSession() {
+    return request.getConsistency() == io.cairn.v1.Consistency.CONSISTENCY_SESSION;
+  }
+
+  /**
+   * Refuses the call if a key now belongs to another shard. A shard may have been divided before or
+   * while its keys were read.
+   */
+  private void refuseIfMoved() {
+    ShardTable now = shards.table();
+    for (Part part : parts.values()) {
+      for (int place : part.places) {
+        if (!now.of(request.getKeys(place).toByteArray()).equals(part.shard)) {
+          refuse(answers.of(WriteResult.Refusal.MOVED, part.shard));
+          return;
+        }
+      }
+    }
+  }
+
+  /** Reads the keys that are in the pending tail. Returns the positions of the other keys. */
+  private List<Integer> lookInTail(Part part) {
+    List<Integer> toStore = new ArrayList<>();
+    for (int place : part.places) {
+      Key key = Key.of(request.getKeys(place).toByteArray());
+      PendingTail.Entry entry = part.shard.pendingTail().newestOrNull(key);
+      if (entry == null) {
+        toStore.add(place);
+      } else {
+        part.newestSeen = Math.max(part.newestSeen, entry.offset());
+        if (!keep(place, Lookup.valueOrNull(entry, part.shard.clock()))) {
+          break;
+        }
+      }
+    }
+    return toStore;
+  }
+
+  private void readFromStore(Shard shard, List<Integer> indexes) {
+    if (indexes.isEmpty() || answered.get()) {
+      return;
+    }
+    List<byte[]> keys = indexes.stream().map(i -> request.getKeys(i).toByteArray()).toList();
+    shard
+        .store()
+        .multiGet(
+            keys, (i, record) -> keep(indexes.get(i), Lookup.valueOrNull(record, shard.clock())));
+  }
+
+  /**
+   * Keeps a value for the answer. If the values exceed the answer's size limit or the node's memory
+   * budget, refuses the call and returns false. The remaining keys then need not be read.
+   */
+  private boolean keep(int index, @Nullable Value value) {
+    if (value != null) {
+      values[index] = value;
+      valueBytes += value.getSerializedSize();
+      if (valueBytes > maxAnswerBytes) {
+        refuseAsTooLarge();
+      } else if (!share.tryGrow(value.getSerializedSize())) {
+        refuse(answers.notAdmitted(Failure.OVERLOADED));
+      }
+    }
+    return !answered.get();
+  }
+
+  private void awaitCommitted() {
+    if (level == Consistency.STRONG || isSession()) {
+      for (Part part : parts.values()) {
+        SessionRead session = part.session;
+        boolean certain =
+            session != null
+                ? session.mayAnswer(part.newestSeen)
+                : ReadRule.mayAnswer(
+                    part.shard.status(),
+                    part.epoch,
+                    part.ledAlone,
+                    part.newestSeen,
+                    System::nanoTime);
+        if (!certain) {
+          waitingShards.incrementAndGet();
+          part.shard.whenCommitted(
+              part.epoch, part.newestSeen, new Committed(part.shard, this::countDown));
+        }
+      }
+    }
+    countDown();
+  }
+
+  private final class Committed extends PendingRead {
+    private final Shard shard;
+    private final Runnable then;
+
+    Committed(Shard shard, Runnable then) {
+      super(lane, System.nanoTime());
+      this.shard = shard;
+      this.then = then;
+    }
+
+    @Override
+    protected void onReadable() {
+      then.run();
+    }
+
+    @Override
+    protected void onRefused(WriteResult.Refusal reason) {
+      refuse(answers.of(reason, shard));
+    }
+
+    @Override
+    protected void flush() {
+      caller.flush();
+    }
+  }
+
+  private void countDown() {
+    if (waitingShards.decrementAndGet() == 0) {
+      respond();
+    }
+  }
+
+  private void respond() {
+    MultiGetResponse.Builder response =
+        MultiGetResponse.newBuilder().setHeader(answers.header(List.copyOf(parts.keySet())));
+    for (Value value : values) {
+      response.addValues(
+          value == null
+              ? OptionalValue.getDefaultInstance()
+              : OptionalValue.newBuilder().setValue(value).build());
+    }
+    parts.values().forEach(part -> response.addSeen(Answers.seen(part.shard, part.keys())));
+    MultiGetResponse built = response.build();
+    if (built.getSerializedSize() > maxAnswerBytes) {
+      // The keys in the positions must not make an answer too large. The shards say less, safely.
+      response.getSeenBuilderList().forEach(seen -> seen.clearStart().clearEnd());
+      built = response.build();
+    }
+    if (built.getSerializedSize() > maxAnswerBytes) {
+      refuseAsTooLarge();
+    } else if (answered.compareAndSet(false, true)) {
+      caller.answer(built);
+    }
+  }
+
+  private void refuseAsTooLarge() {
+    refuse(
+        FailureStatus.ofRead(
+            Failure.ANSWER_TOO_LARGE,
+            "The values have more than "
+                + maxAnswerBytes
+                + " bytes together, which is limits.max-message of this node: ask for fewer keys,"
+                + " or scan."));
+  }
+
+  private void refuse(FailureStatus status) {
+    if (answered.compareAndSet(false, true) && !caller.isGone()) {
+      answers.refuseRead(caller, status);
+    }
+  }
+}

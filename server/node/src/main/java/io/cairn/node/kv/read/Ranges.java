@@ -1,0 +1,56 @@
+package io.cairn.node.kv.read;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.KeyRanges;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.storage.ScanRange;
+import io.cairn.v1.KeyRange;
+import java.util.Arrays;
+import java.util.List;
+
+/** Converts the key ranges of validated requests to ranges of the store. */
+public final class Ranges {
+
+  private Ranges() {}
+
+  public static ScanRange of(KeyRange range) {
+    return range.getPrefix().isEmpty()
+        ? new ScanRange(range.getStart().toByteArray(), range.getEnd().toByteArray(), false, false)
+        : new ScanRange(
+            range.getPrefix().toByteArray(),
+            KeyRanges.endOfPrefix(range.getPrefix().toByteArray()),
+            false,
+            false);
+  }
+
+  /** Returns the part of a range after a key; in reverse, the part before it. */
+  static ScanRange of(KeyRange range, boolean reverse, ByteString after, boolean keysOnly) {
+    ScanRange whole = of(range);
+    byte[] start = whole.start();
+    byte[] end = whole.end();
+    if (!after.isEmpty() && reverse) {
+      byte[] before = after.toByteArray();
+      end = end.length == 0 || Arrays.compareUnsigned(before, end) < 0 ? before : end;
+    } else if (!after.isEmpty()) {
+      byte[] next = Arrays.copyOf(after.toByteArray(), after.size() + 1);
+      start = Arrays.compareUnsigned(next, start) > 0 ? next : start;
+    }
+    return new ScanRange(start, end, reverse, keysOnly);
+  }
+
+  public static KeyRange toWire(ScanRange range) {
+    return KeyRange.newBuilder()
+        .setStart(ByteString.copyFrom(range.start()))
+        .setEnd(ByteString.copyFrom(range.end()))
+        .build();
+  }
+
+  static KeySelection selection(ScanRange range) {
+    return KeySelection.of(List.of(keys(range)));
+  }
+
+  public static KeySelection.Range keys(ScanRange range) {
+    return new KeySelection.Range(Key.of(range.start()), Key.of(range.end()));
+  }
+}

@@ -1,0 +1,302 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.Failure;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Caller;
+import io.cairn.node.request.Checks;
+import io.cairn.node.request.Share;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.PendingRead;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.PendingTail;
+import io.cairn.replication.core.replica.ReadBarrier;
+import io.cairn.replication.core.replica.ReadRule;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.SessionRead;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.StoredRecord;
+import io.cairn.v1.ExistsRequest;
+import io.cairn.v1.ExistsResponse;
+import io.cairn.v1.GetRequest;
+import io.cairn.v1.GetResponse;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.Seen;
+import io.cairn.v1.Value;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read of one key. It looks into the pending tail first, then into the store's memory, then on
+ * the store's disk. It changes threads only for the disk, or to wait.
+ *
+ * <p>A STRONG read waits until what it saw is committed, so that its answer can never be lost.
+ */
+public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
+  private final Answers answers;
+  private final Shards shards;
+  private final DiskReads diskReads;
+  private final Shard shard;
+  private final byte[] key;
+  private final Consistency level;
+
+  /** For a session read: what the client has seen. Null for any other read. */
+  private final @Nullable List<Seen> seen;
+
+  private final int maxStalenessMillis;
+
+  private final Share share;
+  private final Caller<R> caller;
+
+  // Captured before the key is read. ReadRule uses them to decide whether the read may answer at
+  // once.
+  private long epoch;
+  private boolean ledAlone;
+
+  private @Nullable SessionRead session;
+  private boolean waited;
+  private @Nullable Value found;
+
+  private ReadCall(
+      Surroundings around,
+      DiskReads diskReads,
+      byte[] key,
+      io.cairn.v1.Consistency level,
+      List<Seen> allSeen,
+      int maxStalenessMillis,
+      long bytes,
+      Caller<R> caller) {
+    super(around.lanes().current(), caller.arrivedNanos());
+    this.answers = around.answers();
+    this.diskReads = diskReads;
+    this.shards = around.shards();
+    this.shard = shards.of(key);
+    this.key = key;
+    this.level = Checks.level(level);
+    this.seen = level == io.cairn.v1.Consistency.CONSISTENCY_SESSION ? allSeen : null;
+    this.maxStalenessMillis = maxStalenessMillis;
+    this.share = new Share(around.admission(), bytes);
+    this.caller = caller;
+  }
+
+  /** Answers with the value. */
+  public static final class Get extends ReadCall<GetResponse> {
+    public Get(
+        Surroundings around,
+        DiskReads diskReads,
+        GetRequest request,
+        long bytes,
+        Caller<GetResponse> caller) {
+      super(
+          around,
+          diskReads,
+          request.getKey().toByteArray(),
+          request.getConsistency(),
+          request.getSeenList(),
+          request.getMaxStalenessMillis(),
+          bytes,
+          caller);
+    }
+
+    @Override
+    GetResponse response(ResponseHeader header, @Nullable Value value) {
+      GetResponse.Builder response = GetResponse.newBuilder().setHeader(header);
+      if (value != null) {
+        response.setValue(value);
+      }
+      return response.build();
+    }
+
+    @Override
+    long answerBytes(@Nullable Value value) {
+      return value == null ? 0 : value.getData().size();
+    }
+  }
+
+  /** Answers only whether the key exists. */
+  public static final class Exists extends ReadCall<ExistsResponse> {
+    public Exists(
+        Surroundings around,
+        DiskReads diskReads,
+        ExistsRequest request,
+        long bytes,
+        Caller<ExistsResponse> caller) {
+      super(
+          around,
+          diskReads,
+          request.getKey().toByteArray(),
+          request.getConsistency(),
+          request.getSeenList(),
+          request.getMaxStalenessMillis(),
+          bytes,
+          caller);
+    }
+
+    @Override
+    ExistsResponse response(ResponseHeader header, @Nullable Value value) {
+      return ExistsResponse.newBuilder().setHeader(header).setExists(value != null).build();
+    }
+
+    @Override
+    long answerBytes(@Nullable Value value) {
+      return 0;
+    }
+  }
+
+  abstract R response(ResponseHeader header, @Nullable Value value);
+
+  abstract long answerBytes(@Nullable Value value);
+
+  /**
+   * Starts the read. Runs on the thread that received the request, before the service's method
+   * returns.
+   */
+  public void begin() {
+    caller.whenEnded(share::end);
+    shard.countReads(1, key);
+    look();
+  }
+
+  private void look() {
+    ReplicaStatus status = shard.status();
+    epoch = status.epoch();
+    ledAlone = status.leadsAlone();
+    WriteResult.Refusal refusal = status.readRefusalOrNull(level);
+    if (refusal != null) {
+      onRefused(refusal);
+      return;
+    }
+    if (seen != null) {
+      Range keys = Range.only(Key.of(key));
+      session =
+          new SessionBounds(shards.table().metadata(), shard, keys, seen, maxStalenessMillis)
+              .beginOrNull();
+      if (session == null) {
+        onRefused(WriteResult.Refusal.NOT_LEADER);
+        return;
+      }
+    }
+    if (mustWait()) {
+      waited = true;
+      shard.whenApplied(Lookup.only(key), new Unlocked());
+      return;
+    }
+    try {
+      PendingTail.Entry entry = shard.pendingTail().newestOrNull(Key.of(key));
+      if (entry != null) {
+        found = Lookup.valueOrNull(entry, shard.clock());
+        respondWhenCertain(entry.offset());
+        return;
+      }
+      StoredRecord record = shard.store().getCached(key);
+      if (record != null && record.isNotCached()) {
+        diskReads.add(this);
+      } else {
+        found = Lookup.valueOrNull(record, shard.clock());
+        respondWhenCertain(ReadBarrier.NOTHING_PENDING);
+      }
+    } catch (RejectedExecutionException full) {
+      onRefused(WriteResult.Refusal.OVERLOADED);
+    } catch (RuntimeException failed) {
+      fail(failed);
+    }
+  }
+
+  /**
+   * True if the read must wait for a prepared transaction over several shards that may write the
+   * key. A client may already know that it committed. The read waits only once, because
+   * transactions prepared later do not matter.
+   */
+  private boolean mustWait() {
+    return !shard.transactions().lockNothing()
+        && !waited
+        && (session != null || level == Consistency.STRONG)
+        && shard.transactions().mayWrite(Key.of(key));
+  }
+
+  /** Restarts the read when the transaction has ended. Only the leader waits. */
+  private final class Unlocked extends PendingRead {
+    Unlocked() {
+      super(ReadCall.this.lane(), caller.arrivedNanos());
+    }
+
+    @Override
+    protected void onReadable() {
+      look();
+    }
+
+    @Override
+    protected void onRefused(WriteResult.Refusal reason) {
+      ReadCall.this.onRefused(reason);
+    }
+
+    @Override
+    protected void flush() {
+      caller.flush();
+    }
+  }
+
+  /** Reads from the disk. Runs on a reader thread. */
+  @Override
+  public void read() {
+    try {
+      found = Lookup.valueOrNull(shard.store().get(key), shard.clock());
+      respondWhenCertain(ReadBarrier.NOTHING_PENDING);
+    } catch (RuntimeException failed) {
+      fail(failed);
+    }
+  }
+
+  /**
+   * Answers an EVENTUAL read at once, a STRONG read if {@link ReadRule} allows it, and a session
+   * read if {@link SessionRead} does. Otherwise the replica first confirms that it still leads and
+   * that what the read saw is committed. A follower cannot confirm that, and refuses the read.
+   */
+  private void respondWhenCertain(long pendingOffset) {
+    if (!shards.of(key).equals(shard)) { // the shard was divided before or during the read
+      onRefused(WriteResult.Refusal.MOVED);
+      return;
+    }
+    boolean certain =
+        session != null
+            ? session.mayAnswer(pendingOffset)
+            : level == Consistency.EVENTUAL
+                || ReadRule.mayAnswer(
+                    shard.status(), epoch, ledAlone, pendingOffset, System::nanoTime);
+    if (certain) {
+      onReadable();
+    } else {
+      shard.whenCommitted(epoch, pendingOffset, this);
+    }
+  }
+
+  @Override
+  protected void onReadable() {
+    if (caller.isGone()) {
+      return;
+    }
+    if (!share.tryGrowByValue(answerBytes(found))) {
+      answers.refuseRead(caller, answers.notAdmitted(Failure.OVERLOADED));
+      return;
+    }
+    caller.answer(response(answers.header(shard), found));
+  }
+
+  @Override
+  protected void onRefused(WriteResult.Refusal reason) {
+    answers.refuseRead(caller, answers.of(reason, shard));
+  }
+
+  private void fail(RuntimeException failed) {
+    answers.refuseRead(caller, Answers.of(failed));
+  }
+
+  @Override
+  public void flush() {
+    caller.flush();
+  }
+}

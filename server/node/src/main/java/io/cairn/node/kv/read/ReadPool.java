@@ -1,0 +1,65 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Threads for reads that may wait for the disk. Reads of single keys, reads of several keys, and
+ * scans have separate threads, so that a get never waits for the others. A full queue refuses
+ * requests.
+ */
+public final class ReadPool implements AutoCloseable {
+  private static final int WAITING_READS_PER_THREAD = 256;
+
+  private final ThreadPoolExecutor readers;
+  private final ThreadPoolExecutor multiReaders;
+  private final ThreadPoolExecutor scanners;
+  private final DiskReads diskReads;
+
+  public ReadPool(NodeConfig config, FailStop failStop) {
+    int threads = config.storage().readThreads();
+    int waitingReads = threads * WAITING_READS_PER_THREAD;
+    readers = pool(NodeThread.factory("cairn-read-%d", failStop), threads, threads);
+    diskReads = new DiskReads(readers, threads, waitingReads);
+    multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, waitingReads);
+    // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
+    // one for the scan that lost it.
+    scanners =
+        pool(
+            NodeThread.factory("cairn-scan-%d", failStop),
+            threads,
+            2 * config.limits().maxScans() + 1);
+  }
+
+  private static ThreadPoolExecutor pool(ThreadFactory factory, int threads, int queue) {
+    return new ThreadPoolExecutor(
+        threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(queue), factory);
+  }
+
+  /** Reads single keys. */
+  public DiskReads diskReads() {
+    return diskReads;
+  }
+
+  /** Runs reads of several keys, and requests for the status. */
+  public Executor multiReaders() {
+    return multiReaders;
+  }
+
+  public Executor scanners() {
+    return scanners;
+  }
+
+  /** Waits until all reads have ended. Afterwards, no reader uses a store. */
+  @Override
+  public void close() {
+    List.of(readers, multiReaders, scanners).forEach(pool -> NodeThread.end(pool, 60));
+  }
+}

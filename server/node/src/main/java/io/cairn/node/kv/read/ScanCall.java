@@ -1,0 +1,374 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Share;
+import io.cairn.node.shard.PendingRead;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.ShardTable;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.ScanRange;
+import io.cairn.v1.Seen;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open scan. It reads one shard after the other, in key order. It uses a scan thread only while
+ * the client takes messages. So a slow client costs a slot in {@link OpenScans} and a snapshot, but
+ * no thread and no memory. If another scan needs the slot, the slow scan loses it. The scan runs in
+ * short tasks, called turns, which never overlap.
+ */
+final class ScanCall {
+
+  /** The data of a shard that a scan sees. */
+  enum View {
+    /** Everything that was in the leader's log when the scan reached the shard. */
+    NEWEST,
+    /** The store and the pending tail, which may not be committed. */
+    PENDING_TOO,
+    /** Only the store. */
+    STORED
+  }
+
+  /**
+   * The entries that a scan returns.
+   *
+   * @param limit the greatest number of entries
+   * @param view chosen when the scan comes to a shard
+   * @param partial true if the client asks other nodes for shards that this one cannot read
+   */
+  record Selection(
+      ScanRange range, long limit, Function<ShardTable.Part, View> view, boolean partial) {}
+
+  /** The number of messages after which another scan gets the thread. */
+  private static final int MESSAGES_PER_TURN = 16;
+
+  private final Supplier<ShardTable> table;
+  private final Selection selection;
+  private final ReplyLane lane;
+  private final ScanSink<?> sink;
+  private final Answers answers;
+  private final Executor scanners;
+  private final Share share;
+  private final OpenScans.Place place;
+
+  /** Why the scan must end early. */
+  private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
+
+  /**
+   * Counts the requests to run this scan since its last run began. The thread that raises the count
+   * from 0 schedules the next run.
+   */
+  private final AtomicInteger asked = new AtomicInteger();
+
+  /** True when the scan no longer has to wait for the current shard. */
+  private volatile boolean mayRead;
+
+  /** Why the current shard cannot be read here. */
+  private volatile @Nullable FailureStatus unreadable;
+
+  // Used only in turns, and before the first
+  private @Nullable ScanRange rest;
+  private ShardTable.@Nullable Part part;
+  private View view = View.NEWEST;
+  private @Nullable ShardCursor cursor;
+  private boolean sentAny;
+  private long remaining;
+  private boolean ended;
+
+  /**
+   * @param table returns the newest table of shards, which is replaced when the cluster changes
+   */
+  ScanCall(
+      Supplier<ShardTable> table,
+      Selection selection,
+      ReplyLane lane,
+      ScanSink<?> sink,
+      Answers answers,
+      Executor scanners,
+      Share share,
+      OpenScans.Place place) {
+    this.table = table;
+    this.selection = selection;
+    this.lane = lane;
+    this.sink = sink;
+    this.answers = answers;
+    this.scanners = scanners;
+    this.share = share;
+    this.place = place;
+    this.rest = selection.range().isEmpty() ? null : selection.range();
+    this.remaining = selection.limit();
+  }
+
+  /**
+   * Starts the scan. Runs on the thread that received the request, before the service's method
+   * returns.
+   */
+  void begin() {
+    sink.observer().setOnReadyHandler(this::askForTurn);
+    sink.observer().setOnCancelHandler(this::askForTurn);
+    place.onLost(this::askForTurn);
+    if (!selection.partial()) {
+      refusal.set(problemOrNull());
+    }
+    if (refusal.get() == null) {
+      enterShard();
+    }
+    askForTurn();
+  }
+
+  /** Returns why this node cannot read the whole range, or null if it can. */
+  private @Nullable FailureStatus problemOrNull() {
+    for (ShardTable.Part each : table.get().parts(selection.range())) {
+      FailureStatus problem = problemOrNull(each.shard(), selection.view().apply(each));
+      if (problem != null) {
+        return problem;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable FailureStatus problemOrNull(Shard shard, View wanted) {
+    WriteResult.Refusal reason =
+        shard
+            .status()
+            .readRefusalOrNull(wanted == View.NEWEST ? Consistency.STRONG : Consistency.EVENTUAL);
+    return reason == null ? null : answers.of(reason, shard);
+  }
+
+  /** Moves to the shard that has the next keys, and waits until it can be read. */
+  private void enterShard() {
+    ScanRange left = rest;
+    if (left == null) {
+      mayRead = true;
+      return;
+    }
+    ShardTable.Part next = table.get().firstPart(left);
+    part = next;
+    view = selection.view().apply(next);
+    unreadable = problemOrNull(next.shard(), view);
+    mayRead = unreadable != null || view != View.NEWEST;
+    if (!mayRead) {
+      next.shard().whenApplied(Ranges.selection(next.range()), new Applied(next.shard()));
+    }
+  }
+
+  /** Resumes the scan once everything that was in the shard's log is in the store. */
+  private final class Applied extends PendingRead {
+    private final Shard shard;
+
+    Applied(Shard shard) {
+      super(lane, System.nanoTime());
+      this.shard = shard;
+    }
+
+    @Override
+    protected void onReadable() {
+      mayRead = true;
+      askForTurn();
+    }
+
+    @Override
+    protected void onRefused(WriteResult.Refusal reason) {
+      unreadable = answers.of(reason, shard);
+      onReadable();
+    }
+  }
+
+  private void askForTurn() {
+    if (asked.getAndIncrement() == 0) {
+      schedule();
+    }
+  }
+
+  /**
+   * Schedules the scan's next run on a scan thread. If the node is stopping and those threads are
+   * gone, a last run on the calling thread ends the scan.
+   */
+  private void schedule() {
+    try {
+      scanners.execute(this::turn);
+    } catch (RejectedExecutionException stopped) {
+      refusal.compareAndSet(
+          null, FailureStatus.ofRead(Failure.SHUTTING_DOWN, "The node is shutting down."));
+      turn();
+    }
+  }
+
+  private void turn() {
+    int seen = asked.get();
+    boolean more = false;
+    try {
+      more = step();
+    } catch (RuntimeException failed) {
+      end();
+      answers.refuseRead(sink, Answers.of(failed));
+    }
+    if (ended) {
+      // The scan's slot in OpenScans may belong to another scan by now, so it must never be
+      // scheduled again. Leaving the counter "asked" above 0 ensures that.
+      return;
+    }
+    // If work remains or another run was requested meanwhile, queue this scan behind the others.
+    if (more || asked.addAndGet(-seen) != 0) {
+      schedule();
+    }
+  }
+
+  /** Returns true if there is more to do at once. */
+  private boolean step() {
+    if (sink.observer().isCancelled()) {
+      end();
+      return false;
+    }
+    FailureStatus refused = place.isLost() ? placeLost() : refusal.get();
+    if (refused != null) {
+      refuse(refused);
+      return false;
+    }
+    if (!mayRead) {
+      return false;
+    }
+    FailureStatus elsewhere = unreadable;
+    if (elsewhere != null) {
+      endBefore(elsewhere);
+      return false;
+    }
+    if (cursor == null && !open()) {
+      return false;
+    }
+    for (int message = 0; message < MESSAGES_PER_TURN; message++) {
+      if (!sink.observer().isReady()) {
+        place.onIdle();
+        return false;
+      }
+      place.onRead();
+      if (!fill()) {
+        return leaveShard();
+      }
+    }
+    return true;
+  }
+
+  private static FailureStatus placeLost() {
+    return FailureStatus.ofRead(
+        Failure.OVERLOADED,
+        "This scan was not read for a second or more, and another one needed its place: continue"
+            + " after its last key, and close scans that you do not read to their end.");
+  }
+
+  private void refuse(FailureStatus status) {
+    end();
+    answers.refuseRead(sink, status);
+  }
+
+  /**
+   * Ends the scan at a shard that cannot be read here. A partial scan that has already read a shard
+   * returns the remaining range, so that the client can continue elsewhere. Any other scan fails.
+   */
+  private void endBefore(FailureStatus why) {
+    ScanRange left = rest;
+    if (selection.partial() && sentAny && left != null) {
+      end();
+      sink.complete(Ranges.toWire(left));
+    } else {
+      refuse(why);
+    }
+  }
+
+  /**
+   * Opens the current shard. Returns false if the scan has ended, or if the shard was divided and
+   * the scan must try again in its next run.
+   */
+  private boolean open() {
+    ShardTable.Part next = part;
+    if (next == null) { // the range can have no key
+      sink.sendHeader(answers.header(List.of()), Seen.getDefaultInstance());
+      end();
+      sink.complete();
+      return false;
+    }
+    Shard shard = next.shard();
+    TailCopy tail = null;
+    if (view == View.PENDING_TOO) {
+      tail = TailCopy.takeOrNull(shard, next.range(), share);
+      if (tail == null) {
+        refuse(answers.notAdmitted(Failure.OVERLOADED));
+        return false;
+      }
+    }
+    shard.countReads(1, next.range().start());
+    ShardCursor opened =
+        new ShardCursor(
+            next.range().reverse(), shard.store().scan(next.range()), shard.clock(), tail);
+    if (!table.get().has(next)) { // it was divided before or while the snapshot was made
+      opened.close();
+      enterShard();
+      askForTurn();
+      return false;
+    }
+    cursor = opened;
+    sentAny = true;
+    Seen read = Answers.seen(shard, Ranges.keys(next.range()));
+    sink.sendHeader(
+        answers.header(shard), read.toBuilder().setOffset(opened.appliedOffset()).build());
+    return true;
+  }
+
+  /** Sends one message. Returns false if it was the last of the shard, or of the scan. */
+  private boolean fill() {
+    ShardCursor entries = cursor;
+    while (!sink.isFull()) {
+      if (remaining == 0 || entries == null || !entries.next()) {
+        sink.flush();
+        return false;
+      }
+      remaining--;
+      sink.add(entries.key(), entries.value());
+    }
+    sink.flush();
+    return true;
+  }
+
+  /** Continues with the next shard, if there is one. Returns true if it can be read at once. */
+  private boolean leaveShard() {
+    closeCursor();
+    ScanRange whole = rest;
+    ShardTable.Part read = part;
+    rest = whole == null || read == null ? null : ShardTable.restOrNull(whole, read);
+    if (rest == null || remaining == 0) {
+      end();
+      sink.complete();
+      return false;
+    }
+    enterShard();
+    return mayRead;
+  }
+
+  private void closeCursor() {
+    ShardCursor open = cursor;
+    cursor = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+
+  private void end() {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    closeCursor();
+    share.end();
+    place.giveBack();
+  }
+}

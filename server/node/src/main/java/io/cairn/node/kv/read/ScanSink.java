@@ -1,0 +1,175 @@
+package io.cairn.node.kv.read;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.request.Refusable;
+import io.cairn.v1.Entry;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.KeysResponse;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.ScanResponse;
+import io.cairn.v1.Seen;
+import io.cairn.v1.Value;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.micrometer.core.instrument.Timer;
+import java.util.concurrent.TimeUnit;
+
+/** Gathers entries into the messages of a scan. One thread at a time. */
+public abstract class ScanSink<R> implements Refusable {
+  /** The approximate size of an entry in a message, without its key and value. */
+  private static final int ENTRY_OVERHEAD_BYTES = 24;
+
+  private final ServerCallStreamObserver<R> observer;
+  private final Timer timer;
+  private final int chunkBytes;
+  private final long beganNanos = System.nanoTime();
+  private long gatheredBytes;
+
+  /**
+   * @param timer counts the scan when it completes
+   * @param chunkBytes a message is sent when it has this size
+   */
+  private ScanSink(StreamObserver<R> observer, Timer timer, int chunkBytes) {
+    this.observer = (ServerCallStreamObserver<R>) observer;
+    this.timer = timer;
+    this.chunkBytes = chunkBytes;
+  }
+
+  @Override
+  public final void fail(FailureStatus status) {
+    observer.onError(status.toException());
+  }
+
+  final void complete() {
+    observer.onCompleted();
+    timer.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
+  }
+
+  final ServerCallStreamObserver<R> observer() {
+    return observer;
+  }
+
+  abstract boolean keysOnly();
+
+  abstract R headerMessage(ResponseHeader header, Seen read);
+
+  abstract R lastMessage(KeyRange rest);
+
+  abstract void addEntry(ByteString key, Value value);
+
+  abstract R takeMessage();
+
+  /**
+   * Sends the header that precedes the entries of a shard.
+   *
+   * @param read the keys that the scan reads there, and the offset below which it sees everything
+   */
+  final void sendHeader(ResponseHeader header, Seen read) {
+    observer.onNext(headerMessage(header, read));
+  }
+
+  /**
+   * Ends the scan early, and sends the remaining range, which the client reads from another node.
+   */
+  final void complete(KeyRange rest) {
+    observer.onNext(lastMessage(rest));
+    complete();
+  }
+
+  /** Adds an entry to the message. The key's array must not change afterwards. */
+  final void add(byte[] key, Value value) {
+    addEntry(UnsafeByteOperations.unsafeWrap(key), value);
+    gatheredBytes +=
+        ENTRY_OVERHEAD_BYTES + (long) key.length + (keysOnly() ? 0 : value.getData().size());
+  }
+
+  /** Returns true if the message is to be sent before more is added. */
+  final boolean isFull() {
+    return gatheredBytes >= chunkBytes;
+  }
+
+  final void flush() {
+    if (gatheredBytes > 0) {
+      gatheredBytes = 0;
+      observer.onNext(takeMessage());
+    }
+  }
+
+  /** Entries with their values. */
+  public static final class Entries extends ScanSink<ScanResponse> {
+    private ScanResponse.Builder message = ScanResponse.newBuilder();
+
+    public Entries(StreamObserver<ScanResponse> observer, Timer timer, int chunkBytes) {
+      super(observer, timer, chunkBytes);
+    }
+
+    @Override
+    boolean keysOnly() {
+      return false;
+    }
+
+    @Override
+    ScanResponse headerMessage(ResponseHeader header, Seen read) {
+      return ScanResponse.newBuilder()
+          .setHeader(header)
+          .setReadOffset(read.getOffset())
+          .setRead(read)
+          .build();
+    }
+
+    @Override
+    ScanResponse lastMessage(KeyRange rest) {
+      return ScanResponse.newBuilder().setRest(rest).build();
+    }
+
+    @Override
+    void addEntry(ByteString key, Value value) {
+      message.addEntries(Entry.newBuilder().setKey(key).setValue(value));
+    }
+
+    @Override
+    ScanResponse takeMessage() {
+      ScanResponse taken = message.build();
+      message = ScanResponse.newBuilder();
+      return taken;
+    }
+  }
+
+  /** Keys alone. */
+  public static final class Keys extends ScanSink<KeysResponse> {
+    private KeysResponse.Builder message = KeysResponse.newBuilder();
+
+    public Keys(StreamObserver<KeysResponse> observer, Timer timer, int chunkBytes) {
+      super(observer, timer, chunkBytes);
+    }
+
+    @Override
+    boolean keysOnly() {
+      return true;
+    }
+
+    @Override
+    KeysResponse headerMessage(ResponseHeader header, Seen read) {
+      return KeysResponse.newBuilder().setHeader(header).setRead(read).build();
+    }
+
+    @Override
+    KeysResponse lastMessage(KeyRange rest) {
+      return KeysResponse.newBuilder().setRest(rest).build();
+    }
+
+    @Override
+    void addEntry(ByteString key, Value value) {
+      message.addKeys(key);
+    }
+
+    @Override
+    KeysResponse takeMessage() {
+      KeysResponse taken = message.build();
+      message = KeysResponse.newBuilder();
+      return taken;
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.request.ScanQuery;
+import io.cairn.node.request.Share;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.ShardTable;
+import io.cairn.v1.Consistency;
+import java.util.concurrent.Executor;
+
+/**
+ * Opens scans, if one of the few slots in {@link OpenScans} is free. Each {@link ScanCall} then
+ * runs on the scan threads.
+ */
+public final class Scans {
+  private final Surroundings around;
+  private final Executor scanners;
+  private final int maxScans;
+  private final OpenScans openScans;
+
+  public Scans(Surroundings around, Executor scanners, NodeMetrics metrics, int maxScans) {
+    this.around = around;
+    this.scanners = scanners;
+    this.maxScans = maxScans;
+    openScans = new OpenScans(maxScans, System::nanoTime);
+    metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
+  }
+
+  /** Decides what a scan must see of a shard that it is about to read. */
+  private ScanCall.View view(ShardTable.Part part, ScanQuery query) {
+    if (query.consistency() == Consistency.CONSISTENCY_SESSION) {
+      SessionBounds bounds =
+          new SessionBounds(
+              around.shards().table().metadata(),
+              part.shard(),
+              Ranges.keys(part.range()),
+              query.seen(),
+              query.maxStalenessMillis());
+      return bounds.areInStore() ? ScanCall.View.STORED : ScanCall.View.NEWEST;
+    }
+    return query.consistency() == Consistency.CONSISTENCY_EVENTUAL
+        ? ScanCall.View.PENDING_TOO
+        : ScanCall.View.NEWEST;
+  }
+
+  /**
+   * @param bytes the memory reserved for two of the scan's messages in the node's budget. The
+   *     copies that a scan makes when it opens are charged in addition.
+   */
+  public void begin(ScanQuery query, long bytes, ScanSink<?> sink) {
+    Share share = new Share(around.admission(), bytes);
+    OpenScans.Place place = openScans.takeOrNull();
+    if (place == null) {
+      share.end();
+      around
+          .answers()
+          .refuseRead(
+              sink,
+              FailureStatus.ofRead(
+                  Failure.OVERLOADED,
+                  maxScans
+                      + " scans are being read, as many as limits.max-scans allows: try again"
+                      + " later."));
+      return;
+    }
+    ScanCall.Selection selection =
+        new ScanCall.Selection(
+            Ranges.of(query.range(), query.reverse(), query.after(), sink.keysOnly()),
+            query.maxEntries(),
+            part -> view(part, query),
+            query.partial());
+    new ScanCall(
+            around.shards()::table,
+            selection,
+            around.lanes().current(),
+            sink,
+            around.answers(),
+            scanners,
+            share,
+            place)
+        .begin();
+  }
+}

@@ -1,0 +1,104 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.replication.core.replica.ShardClock;
+import io.cairn.storage.StoreCursor;
+import io.cairn.v1.Value;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over one shard in key order. It shows a snapshot of the store. For an EVENTUAL scan, it
+ * also shows the operations that were pending when the scan began. Reads nothing before the first
+ * step, so that nothing can fail before the caller is able to close it. One thread at a time.
+ */
+final class ShardCursor implements AutoCloseable {
+  private final boolean reverse;
+  private final StoreCursor stored;
+  private final ShardClock clock;
+  private final @Nullable TailCopy tail;
+  private final Deque<TailCopy.Pending> pending;
+  private boolean started;
+  private boolean storedAtRecord;
+  private byte[] key = new byte[0];
+  private @Nullable Value value;
+
+  /**
+   * @param clock gives the remaining time to live of keys
+   * @param tail null to show only the store; otherwise copied before the snapshot was made.
+   *     Operations that reached the store in between are in both, and are recognised by their
+   *     offsets.
+   */
+  ShardCursor(boolean reverse, StoreCursor stored, ShardClock clock, @Nullable TailCopy tail) {
+    this.clock = clock;
+    this.reverse = reverse;
+    this.stored = stored;
+    this.tail = tail;
+    if (tail == null) {
+      pending = new ArrayDeque<>();
+    } else {
+      tail.forgetBelow(stored.appliedOffset());
+      pending = tail.entries();
+    }
+  }
+
+  /** Everything below this offset is in the snapshot. */
+  long appliedOffset() {
+    return stored.appliedOffset();
+  }
+
+  /** Steps to the next entry; false at the end. */
+  boolean next() {
+    if (!started) {
+      started = true;
+      storedAtRecord = stored.next();
+    }
+    while (true) {
+      TailCopy.Pending newer = pending.peekFirst();
+      if (newer == null && !storedAtRecord) {
+        return false;
+      }
+      int order = newer == null ? 1 : storedAtRecord ? compare(newer.key(), stored.key()) : -1;
+      if (order <= 0 && newer != null) {
+        pending.removeFirst();
+        if (order == 0) {
+          storedAtRecord = stored.next();
+        }
+        value = newer.value();
+        if (value != null) {
+          key = newer.key();
+          return true;
+        }
+      } else if (takeStored()) {
+        return true;
+      }
+    }
+  }
+
+  private boolean takeStored() {
+    key = stored.key();
+    boolean deleted = tail != null && tail.isDeleted(key, Long.MIN_VALUE);
+    value = deleted ? null : Lookup.value(stored.record(), clock);
+    storedAtRecord = stored.next();
+    return !deleted;
+  }
+
+  private int compare(byte[] a, byte[] b) {
+    int order = Arrays.compareUnsigned(a, b);
+    return reverse ? -order : order;
+  }
+
+  byte[] key() {
+    return key;
+  }
+
+  Value value() {
+    return value == null ? Value.getDefaultInstance() : value;
+  }
+
+  @Override
+  public void close() {
+    stored.close();
+  }
+}

@@ -1,0 +1,150 @@
+package io.cairn.node.kv.write;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Caller;
+import io.cairn.node.request.Checks;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.PendingWrite;
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.v1.DeleteRequest;
+import io.cairn.v1.DeleteResponse;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.PutResponse;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.WriteId;
+
+/**
+ * A put or delete of one key. The thread that read the request from the network also encodes it and
+ * sends the answer. The call holds its share of the node's memory budget until it is answered.
+ */
+public abstract class WriteCall<R> extends PendingWrite {
+  private static final WriteId NO_ID = WriteId.getDefaultInstance();
+
+  private final Surroundings around;
+  private final Shard shard;
+  private final long bytes;
+  private final Caller<R> caller;
+
+  private WriteCall(Surroundings around, Shard shard, long bytes, Caller<R> caller) {
+    super(around.lanes().current(), caller.arrivedNanos());
+    this.around = around;
+    this.shard = shard;
+    this.bytes = bytes;
+    this.caller = caller;
+  }
+
+  public static void put(
+      Surroundings around, PutRequest request, long bytes, Caller<PutResponse> caller) {
+    WriteId id = request.hasWriteId() ? request.getWriteId() : NO_ID;
+    byte[] operation =
+        Operation.put(
+            new KeySource(request.getKey()),
+            new KeySource(request.getValue()),
+            -request.getTtlMillis(),
+            id.getClientId(),
+            id.getSequence());
+    Shard shard = shardOf(around, operation, request.getKey(), request.getValue());
+    new Put(around, shard, bytes, caller)
+        .propose(operation, Checks.level(request.getConsistency()), id);
+  }
+
+  public static void delete(
+      Surroundings around, DeleteRequest request, long bytes, Caller<DeleteResponse> caller) {
+    WriteId id = request.hasWriteId() ? request.getWriteId() : NO_ID;
+    byte[] operation =
+        Operation.delete(new KeySource(request.getKey()), id.getClientId(), id.getSequence());
+    Shard shard = shardOf(around, operation, request.getKey(), ByteString.EMPTY);
+    new Delete(around, shard, bytes, caller)
+        .propose(operation, Checks.level(request.getConsistency()), id);
+  }
+
+  private static final class Put extends WriteCall<PutResponse> {
+    Put(Surroundings around, Shard shard, long bytes, Caller<PutResponse> caller) {
+      super(around, shard, bytes, caller);
+    }
+
+    @Override
+    PutResponse response(ResponseHeader header, long version) {
+      return PutResponse.newBuilder().setHeader(header).setVersion(version).build();
+    }
+  }
+
+  private static final class Delete extends WriteCall<DeleteResponse> {
+    Delete(Surroundings around, Shard shard, long bytes, Caller<DeleteResponse> caller) {
+      super(around, shard, bytes, caller);
+    }
+
+    @Override
+    DeleteResponse response(ResponseHeader header, long version) {
+      return DeleteResponse.newBuilder().setHeader(header).setVersion(version).build();
+    }
+  }
+
+  abstract R response(ResponseHeader header, long version);
+
+  /** Finds the shard by the key in the encoded operation, which ends with the key and the value. */
+  private static Shard shardOf(
+      Surroundings around, byte[] operation, ByteString key, ByteString value) {
+    int position = operation.length - value.size() - key.size();
+    return around.shards().of(operation, position, key.size());
+  }
+
+  final void propose(byte[] operation, Consistency level, WriteId id) {
+    if (level == Consistency.EVENTUAL) {
+      Operation.markOfferable(operation);
+    }
+    shard.propose(
+        new Proposal(
+            operation,
+            level,
+            id.getClientId(),
+            id.getSequence(),
+            id.getSeenOffset(),
+            id.getAttempt() <= 1,
+            this),
+        lane());
+  }
+
+  @Override
+  public void onConfirmed(WriteResult.Confirmed confirmed) {
+    try {
+      caller.answer(response(around.answers().header(shard), confirmed.offset()));
+    } finally {
+      around.admission().leave(bytes);
+    }
+  }
+
+  @Override
+  public void onRefused(WriteResult.Refused refused) {
+    fail(around.answers().of(refused.reason(), shard));
+  }
+
+  @Override
+  public void onBelowLevel(WriteResult.BelowLevel below) {
+    fail(Answers.belowLevel(shard, below.offset()));
+  }
+
+  @Override
+  public void onUnknown(WriteResult.Unknown unknown) {
+    fail(Answers.of(unknown.reason()));
+  }
+
+  private void fail(FailureStatus status) {
+    try {
+      around.answers().refuseWrite(caller, status);
+    } finally {
+      around.admission().leave(bytes);
+    }
+  }
+
+  @Override
+  protected void flush() {
+    caller.flush();
+  }
+}

@@ -1,0 +1,5 @@
+/** Puts, deletes and clears that depend on nothing. */
+@NullMarked
+package io.cairn.node.kv.write;
+
+import org.jspecify.annotations.NullMarked;

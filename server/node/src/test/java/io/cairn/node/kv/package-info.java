@@ -1,4 +1,0 @@
-@NullMarked
-package io.cairn.node.kv;
-
-import org.jspecify.annotations.NullMarked;
