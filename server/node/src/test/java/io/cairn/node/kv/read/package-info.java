@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.kv.read;
+
+import org.jspecify.annotations.NullMarked;
