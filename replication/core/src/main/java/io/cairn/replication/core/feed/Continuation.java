@@ -149,6 +149,13 @@ public final class Continuation {
         all.put(shard, saved.withKeys(keys));
       }
     }
+    if (!cursor.namesKeys() && !lineage.isComplete() && cursor.places().size() > named.size()) {
+      // This is the whole cursor. Keys without a place may have left with a forgotten shard.
+      KeySelection placed = KeySelection.of(all.values().stream().map(Place::keys).toList());
+      if (!placed.containsAll(watched)) {
+        return FeedRefusal.gone(FeedRefusal.NO_SHARD);
+      }
+    }
     all.values().stream().filter(p -> isNamed(p.shard())).forEach(p -> own.put(p.shard(), p));
     Frontier frontier = new Cursor(0, List.copyOf(own.values())).frontierOrNull(watched);
     if (frontier == null) {
@@ -161,9 +168,6 @@ public final class Continuation {
         named.isEmpty()
             ? frontier.keys().containsAll(watched)
             : cursor.places().stream().filter(p -> isNamed(p.shard())).count() == named.size();
-    if (!isWhole && !cursor.namesKeys() && !lineage.isComplete()) {
-      return FeedRefusal.gone(cursor.places().get(0).shard());
-    }
     return isWhole && !own.isEmpty()
         ? null
         : FeedRefusal.invalid(

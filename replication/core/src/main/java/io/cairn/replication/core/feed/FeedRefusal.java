@@ -78,9 +78,8 @@ public record FeedRefusal(Reason reason, int shard, String message) implements O
   static FeedRefusal gone(int shard) {
     return trimmed(
         shard,
-        "The changes after the cursor in shard "
-            + shard
-            + " went through a log that is gone, because its shard was merged with a neighbour");
+        "Changes after the cursor were in a log that is gone, because its shard was merged with a"
+            + " neighbour");
   }
 
   static FeedRefusal diverged(int shard) {
