@@ -7,12 +7,17 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Session;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +31,7 @@ class WatchTest {
 
   private final List<AutoCloseable> open = new ArrayList<>();
   private FakeCluster cluster;
+  private ClientState state;
   private CairnClient client;
 
   /** Connects with a cluster whose first node leads all shards. */
@@ -33,28 +39,28 @@ class WatchTest {
     cluster = ClientFixture.cluster(nodes, shards);
     SystemTimer timer = new SystemTimer();
     List<Node> known = cluster.nodes.stream().map(node -> target(node, timer)).toList();
-    client =
-        new CairnClient(
-            new ClientState(
-                new Nodes(
-                    known,
-                    address ->
-                        known.stream()
-                            .filter(node -> node.name().equals(address))
-                            .findFirst()
-                            .orElse(null),
-                    Network.shared()),
-                new ClientOptions(
-                    ConsistencyLevel.STRONG,
-                    Duration.ofSeconds(5),
-                    Duration.ofSeconds(1),
-                    Integer.MAX_VALUE,
-                    100,
-                    true,
-                    Duration.ZERO),
-                timer,
-                () -> 0.5,
-                7));
+    state =
+        new ClientState(
+            new Nodes(
+                known,
+                address ->
+                    known.stream()
+                        .filter(node -> node.name().equals(address))
+                        .findFirst()
+                        .orElse(null),
+                Network.shared()),
+            new ClientOptions(
+                ConsistencyLevel.STRONG,
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(1),
+                Integer.MAX_VALUE,
+                100,
+                true,
+                Duration.ZERO),
+            timer,
+            () -> 0.5,
+            7);
+    client = new CairnClient(state);
     open.add(client);
     open.addAll(cluster.nodes);
   }
@@ -167,6 +173,19 @@ class WatchTest {
       assertThat(cluster.nodes.get(shard).feed.open()).isEqualTo(1);
       assertThat(cluster.nodes.get(1 - shard).feed.open()).isZero();
       assertThat(changes.next(Duration.ofMillis(1))).isNull();
+    }
+  }
+
+  /** A session read that follows a change must not be older than it. */
+  @Test
+  void aChangeAdvancesTheSession() throws IOException {
+    connect(1, 1);
+    try (Changes changes = client.watch(WatchOptions.all())) {
+      write("a", "1");
+      read(changes, 1);
+      Session session = Objects.requireNonNull(state.cluster().mapOrNull()).session();
+      Bound seen = session.seen(KeySelection.ALL).boundOrNull(Key.of(bytes("a")));
+      assertThat(Objects.requireNonNull(seen).offset()).isEqualTo(cluster.log.size());
     }
   }
 

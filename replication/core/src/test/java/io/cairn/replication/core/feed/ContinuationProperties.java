@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -193,13 +194,28 @@ class ContinuationProperties {
     }
   }
 
-  @Property(tries = 2_000, shrinking = ShrinkingMode.OFF)
-  void aWatchHasEveryChangeOnceOrFailsForAReason(@ForAll long seed) {
+  private static Run run(long seed) {
     Run run = new Run(seed);
     for (int i = 0; i < 150; i++) {
       run.step();
     }
     run.settle();
+    return run;
+  }
+
+  @Example
+  void twoShardsThatWereMergedIntoOneDoNotContinueInTwoStreams() {
+    assertThat(run(133_907).watch.isComplete()).isTrue();
+  }
+
+  @Example
+  void anOldCursorWhoseKeysLeftWithAForgottenShardIsTrimmed() {
+    assertThat(run(8_858_655_820_499_714_558L).watch.isComplete()).isTrue();
+  }
+
+  @Property(tries = 2_000, shrinking = ShrinkingMode.OFF)
+  void aWatchHasEveryChangeOnceOrFailsForAReason(@ForAll long seed) {
+    Run run = run(seed);
     Statistics.collect(run.mergesFollowed > 1);
     Statistics.coverage(checker -> checker.check(true).percentage(share -> share > 20));
   }
