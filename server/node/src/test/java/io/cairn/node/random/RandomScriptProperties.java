@@ -40,6 +40,7 @@ class RandomScriptProperties {
         Map.of(),
         (cluster, nodes) -> {
           cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
+          cluster.propose(new ChangeSetting(ClusterSetting.READ_LEASE, seed % 3 == 0 ? 200 : 0));
           // With two replicas on three nodes, no node can serve all keys by itself.
           cluster.propose(
               new ReplicaChange.RemoveReplica(
