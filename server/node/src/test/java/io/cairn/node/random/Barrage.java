@@ -51,6 +51,7 @@ final class Barrage implements AutoCloseable {
   private final long seed;
   private final Random random;
   private final List<CairnNode> nodes;
+  private final NodeConfig.Limits limits;
   private final List<ManagedChannel> channels;
   private final StopAlarm alarm;
   private final List<ByteString> cursors = new ArrayList<>();
@@ -62,6 +63,7 @@ final class Barrage implements AutoCloseable {
   Barrage(long seed, List<CairnNode> nodes) {
     this.seed = seed;
     this.nodes = nodes;
+    limits = nodes.get(0).config().limits();
     random = new Random(seed);
     channels = nodes.stream().map(TestNodes::channel).toList();
     alarm = new StopAlarm(nodes);
@@ -103,7 +105,7 @@ final class Barrage implements AutoCloseable {
   private RawCall call(MethodDescriptor method) {
     // The real cursors differ from run to run. They must not change the later requests.
     Random own = new Random(random.nextLong());
-    Shapes shapes = new Shapes(own, nodes.get(0).config().limits(), cursors);
+    Shapes shapes = new Shapes(own, limits, cursors);
     List<ByteString> requests = new ArrayList<>();
     do {
       ByteString request = shapes.message(method.getInputType()).toByteString();
@@ -114,7 +116,7 @@ final class Barrage implements AutoCloseable {
 
   private void finishOldest() {
     try {
-      boolean isAnswered = underWay.element().finish(cursors);
+      boolean isAnswered = underWay.element().finish(cursors, limits.maxMessageBytes());
       alarm.requireSilence();
       (isAnswered ? answered : refused).add(underWay.remove().name());
     } catch (Exception | AssertionError failed) {
@@ -127,7 +129,6 @@ final class Barrage implements AutoCloseable {
 
   /** Gives each shard entries of the largest size. Random requests rarely manage that. */
   void putLargestEntries() {
-    NodeConfig.Limits limits = nodes.get(0).config().limits();
     try (CairnClient client = connect()) {
       for (String key : Shapes.KEYS) {
         client.put(

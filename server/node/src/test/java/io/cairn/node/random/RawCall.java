@@ -105,7 +105,7 @@ final class RawCall extends ClientCall.Listener<ByteString> {
    * @param cursors receives a watch's newest cursor
    * @return true for an answer
    */
-  boolean finish(List<ByteString> cursors)
+  boolean finish(List<ByteString> cursors, int maxMessageBytes)
       throws InterruptedException,
           ExecutionException,
           TimeoutException,
@@ -118,11 +118,15 @@ final class RawCall extends ClientCall.Listener<ByteString> {
       return true;
     }
     End ended = end.get(Run.PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    if (!ended.status.isOk()) {
+    boolean isOversized = requests.stream().anyMatch(request -> request.size() > maxMessageBytes);
+    if (isOversized) {
+      // The node never sees such a message. gRPC ends the call, and its reset may come first.
+      assertThat(ended.status.getCode())
+          .as("%s", ended.status)
+          .isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.CANCELLED, Status.Code.INVALID_ARGUMENT);
+    } else if (!ended.status.isOk()) {
       assertThat(ended.status.getCode()).as("%s", ended.status).isNotIn(FAULTS);
-      if (!String.valueOf(ended.status.getDescription()).contains("exceeds maximum size")) {
-        requireClear(FailureStatus.read(ended.status, ended.trailers));
-      }
+      requireClear(FailureStatus.read(ended.status, ended.trailers));
     }
     if (method.isClientStreaming()) {
       requireOperationsAnswered(ended.status.isOk());

@@ -138,6 +138,7 @@ final class Shapes {
       case "condition" -> field.getContainingType().getName().equals("TxnCheck") || oneIn(3);
       case "max_staleness_millis", "heartbeat_millis", "prefix", "shards" -> oneIn(8);
       case "checks", "unchanged" -> oneIn(3);
+      case "start" -> field.hasPresence() ? !oneIn(8) : oneIn(2);
       default -> NEEDED.contains(field.getName()) || oneIn(2);
     };
   }
@@ -150,7 +151,7 @@ final class Shapes {
     int count =
         isOdd() && oneIn(3)
             ? pick(List.of(17, 100, limits.maxKeysPerRequest(), limits.maxKeysPerRequest() + 1))
-            : random.nextInt(1, 4);
+            : pick(List.of(1, 1, 1, 2, 3));
     for (int i = 0; i < count && values < MOST_VALUES; i++) {
       message.addRepeatedField(field, value(field));
     }
@@ -165,7 +166,12 @@ final class Shapes {
       case DOUBLE -> (double) number(field);
       case BOOLEAN -> !isOdd();
       case STRING -> text(field);
-      case BYTE_STRING -> field.getName().equals("cursor") ? cursor() : bytes();
+      case BYTE_STRING ->
+          switch (field.getName()) {
+            case "cursor" -> cursor();
+            case "start" -> oneIn(2) ? ByteString.EMPTY : bytes(); // so ranges cover each other
+            default -> bytes();
+          };
       case ENUM ->
           isOdd()
               ? field.getEnumType().findValueByNumberCreatingIfUnknown(pick(NUMBERS).intValue())
