@@ -166,6 +166,16 @@ class RequestChecksTest {
     refusedWrite(Failure.KEY_TOO_LARGE, () -> ClusterGrpc.newBlockingStub(channel).change(split));
   }
 
+  /** Only a first attempt may be told that it is not applied. No window reaches this offset. */
+  @Test
+  void theLargestAttemptIsARetry() {
+    WriteId.Builder id =
+        WriteId.newBuilder().setClientId(77).setSeenOffset(Long.MIN_VALUE).setAttempt(-1);
+    PutRequest put = TestNodes.put("late", "1").toBuilder().setWriteId(id).build();
+    assertThat(TestNodes.failureOf(() -> kv.put(put)).failure())
+        .isEqualTo(Failure.OUTSIDE_RETRY_WINDOW);
+  }
+
   @Test
   void aLongKeyIsRefusedOnEveryPath() {
     KeyRange range = KeyRange.newBuilder().setStart(LONG).build();

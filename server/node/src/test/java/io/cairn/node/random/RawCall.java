@@ -123,7 +123,8 @@ final class RawCall extends ClientCall.Listener<ByteString> {
       // The node never sees such a message. gRPC ends the call, and its reset may come first.
       assertThat(ended.status.getCode())
           .as("%s", ended.status)
-          .isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.CANCELLED, Status.Code.INVALID_ARGUMENT);
+          .isIn(
+              Status.Code.RESOURCE_EXHAUSTED, Status.Code.CANCELLED, Status.Code.INVALID_ARGUMENT);
     } else if (!ended.status.isOk()) {
       assertThat(ended.status.getCode()).as("%s", ended.status).isNotIn(FAULTS);
       requireClear(FailureStatus.read(ended.status, ended.trailers));

@@ -106,7 +106,7 @@ public abstract class WriteCall<R> extends PendingWrite {
             id.getClientId(),
             id.getSequence(),
             id.getSeenOffset(),
-            id.getAttempt() <= 1,
+            Integer.compareUnsigned(id.getAttempt(), 1) <= 0,
             this),
         lane());
   }
