@@ -143,7 +143,9 @@ public final class Adoption {
       }
       // A disk restored from an old copy lacks records. The new shard's leader notices that.
       Invariant.check(
-          !agreed.isr().contains(self.member()) || parent.role() == Role.RECOVERING,
+          !agreed.isr().contains(self.member())
+              || parent.role() == Role.RECOVERING
+              || !newest.isChecked(agreed),
           "I13: an in-sync replica has the log up to the split; origin, log end",
           origin,
           parent.logEndOffset());

@@ -137,6 +137,15 @@ class AdoptionTest {
         .startsWith("open 2");
   }
 
+  /** Its disk may be an old copy, and the leader may split before it has seen that. */
+  @Test
+  void aNodeThatHasRestartedUnseenMayLackTheParentsLog() {
+    ShardMetadata part = led(2, 2, new Origin(0, 1, 9, 0));
+    ShardMetadata unchecked =
+        new ShardMetadata(2, part.keys(), List.of(1), null, 1, 2, part.isr(), 0, 0, 1);
+    assertThat(agree(2, led(0, 2, null), led(1, 1, null), unchecked)).startsWith("open 2");
+  }
+
   @Test
   void aReplicaThatMustGoIsDeletedEvenIfItsShardComesBackMeanwhile() {
     assertThat(agree(2, led(0, 1, null), elsewhere(1, null))).endsWith("Withdraw 1");
