@@ -1,73 +1,96 @@
 package io.cairn.replication.simulator;
 
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.record.LogRecord;
-import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.record.OperationCursor;
-import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
-import io.cairn.replication.simulator.history.Answer;
-import io.cairn.replication.simulator.history.ConvergenceChecker;
-import io.cairn.replication.simulator.history.Invocation;
-import io.cairn.replication.simulator.history.LinearizabilityChecker;
-import io.cairn.replication.simulator.history.OperationRecord;
-import io.cairn.replication.simulator.history.SerializabilityChecker;
-import io.cairn.replication.simulator.history.SessionChecker;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
+import io.cairn.replication.simulator.check.HistoryChecks;
+import io.cairn.replication.simulator.node.Cluster;
+import io.cairn.replication.simulator.node.Folder;
+import io.cairn.replication.simulator.node.RunningReplica;
+import io.cairn.replication.simulator.node.SimulatedNode;
+import io.cairn.replication.simulator.node.SimulatedProcess;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Failure;
+import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import io.cairn.replication.simulator.world.World;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides when a run may end, and checks the cluster then. */
 final class FinalChecks {
-  private static final int MAX_CONFIGURATIONS = 200_000;
+  private final Cluster cluster;
+  private final World world;
 
-  private final Simulation simulation;
-
-  FinalChecks(Simulation simulation) {
-    this.simulation = simulation;
+  FinalChecks(Cluster cluster) {
+    this.cluster = cluster;
+    world = cluster.world;
   }
 
   /**
-   * Returns why the run may not end yet, or null. At the end there is a leader, all replicas are in
-   * sync and hold the same data, and nothing is under way.
+   * Returns why the run may not end yet, or null. At the end each shard has a leader, all its
+   * replicas are in sync and hold the same data, and nothing is under way.
    */
   @Nullable String whatIsMissingOrNull() {
-    ShardMetadata shard = simulation.shardOrNull();
-    if (shard == null || !shard.hasLeader()) {
-      return "the shard has no leader";
+    ClusterMetadata metadata = cluster.metadata();
+    for (ShardMetadata shard : metadata.shards().values()) {
+      String missing = whatIsMissingOrNull(shard);
+      if (missing != null) {
+        return missing + " (shard " + shard.shard() + ")";
+      }
     }
-    SimulatedProcess leader = simulation.node(shard.leader()).processOrNull();
-    if (leader == null
-        || !leader.isReady()
-        || leader.replica().machine().status().role() != Role.LEADER
-        || leader.replica().machine().status().epoch() != shard.epoch()) {
-      return "node " + shard.leader() + " should lead, but does not serve";
+    for (SimulatedNode node : cluster.nodes()) {
+      for (int number : node.disk().folders.keySet()) {
+        ShardMetadata shard = metadata.shards().get(number);
+        if (shard == null || !shard.involves(node.id())) {
+          return "node " + node.id() + " has not deleted shard " + number;
+        }
+      }
     }
-    if (simulation.operatorFaults.hasSecondProcess()) {
+    if (cluster.second.runningOrNull() != null) {
       return "two processes run as one node";
     }
-    if (leader.disk().store.entries().values().stream().anyMatch(v -> v.expiryMillis() != 0)) {
+    if (Keys.ALL.stream()
+        .map(cluster.truth.ledger::newest)
+        .anyMatch(value -> value != null && value.expiryMillis() != 0)) {
       return "some keys have not expired";
     }
-    long end = leader.replica().machine().status().logEndOffset();
+    return cluster.authority.isAtRest() ? null : "placement has not come to an end";
+  }
+
+  private @Nullable String whatIsMissingOrNull(ShardMetadata shard) {
+    if (!shard.hasLeader()) {
+      return "the shard has no leader";
+    }
+    if (shard.pending() != null
+        || shard.keys().splitAt() != null
+        || shard.keys().mergePlan() != null) {
+      return "a planned change has not happened";
+    }
+    RunningReplica leader = replicaOrNull(shard.leader(), shard);
+    if (leader == null
+        || leader.status().role() != Role.LEADER
+        || leader.status().epoch() != shard.epoch()) {
+      return "node " + shard.leader() + " should lead, but does not serve";
+    }
+    if (!leader.folder().store.transactions().isEmpty()) {
+      return "a transaction has not ended";
+    }
+    long end = leader.status().logEndOffset();
     for (int nodeId : shard.replicas()) {
       IsrMember member = shard.memberOrNull(nodeId);
-      if (member == null || !simulation.node(nodeId).holds(member)) {
+      if (member == null || !cluster.holds(member, shard.shard())) {
         return "node " + nodeId + " is not in sync";
       }
-      SimulatedProcess process = simulation.node(nodeId).processOrNull();
-      if (process == null || !process.isReady()) {
+      RunningReplica replica = replicaOrNull(nodeId, shard);
+      if (replica == null) {
         return "node " + nodeId + " is not ready";
       }
-      ReplicaStatus status = process.replica().machine().status();
+      ReplicaStatus status = replica.status();
       if (status.appliedOffset() != end || status.logEndOffset() != end) {
         return "node "
             + nodeId
@@ -78,156 +101,45 @@ final class FinalChecks {
             + ", but the leader's log ends at "
             + end;
       }
-      String open = process.replica().checks().openOrNull();
+      String open = replica.checks().openOrNull();
       if (open != null) {
         return open + " by node " + nodeId;
-      }
-    }
-    for (SimulatedFeed feed : simulation.feeds()) {
-      String missing = feed.whatIsMissingOrNull(end);
-      if (missing != null) {
-        return missing;
       }
     }
     return null;
   }
 
+  private @Nullable RunningReplica replicaOrNull(int nodeId, ShardMetadata shard) {
+    SimulatedProcess process = cluster.node(nodeId).processOrNull();
+    return process == null || !process.isReady()
+        ? null
+        : process.shards().replicaOrNull(shard.shard());
+  }
+
   void check() {
-    Map<Integer, Map<String, ConvergenceChecker.Entry>> states = new HashMap<>();
-    ShardMetadata shard = simulation.shardOrNull();
-    for (int nodeId : shard == null ? List.<Integer>of() : shard.replicas()) {
-      NodeDisk disk = simulation.node(nodeId).disk();
-      disk.truth.checkStore(disk.store);
-      Map<String, ConvergenceChecker.Entry> state = new HashMap<>();
-      disk.store
-          .entries()
-          .forEach((k, v) -> state.put(k, new ConvergenceChecker.Entry(v.value(), v.offset())));
-      states.put(nodeId, state);
-      SimulatedProcess process = simulation.node(nodeId).processOrNull();
-      if (process != null && process.machineOrNull() != null) {
-        process.replica().checks().onOver("at the end:");
-      }
-    }
-    ConvergenceChecker.Result convergence = ConvergenceChecker.check(states);
-    if (!convergence.isOk()) {
-      throw new Failure(convergence.toString());
-    }
-    if (simulation.counts.forced == 0) {
-      checkHistory();
-      if (simulation.counts.lostDisks() == 0) {
-        simulation
-            .truth
-            .cutOff()
-            .requireNothingIsLost(simulation.history.operations(), simulation.truth.logs());
+    cluster.metadata().shards().values().forEach(this::checkStores);
+    if (!world.hasHappened(Event.FORCED_LEADERS)) {
+      new HistoryChecks(cluster.truth).check();
+      if (Stream.of(Event.WIPES, Event.RESTORES, Event.TAKEOVERS, Event.UNMOUNTS)
+          .noneMatch(world::hasHappened)) {
+        cluster.truth.requireNothingIsLost();
       }
     }
   }
 
-  private void checkHistory() {
-    List<OperationRecord> history = simulation.history.operations();
-    List<SessionChecker.Violation> violations = SessionChecker.check(history);
-    if (!violations.isEmpty()) {
-      throw new Failure(violations.get(0).toString());
-    }
-    checkTransactions(history);
-    boolean ledOnce = simulation.truth.leaderships() == 1;
-    LinearizabilityChecker.Result result =
-        new LinearizabilityChecker(MAX_CONFIGURATIONS).check(ledOnce ? asStrong(history) : history);
-    if (result.verdict() == LinearizabilityChecker.Verdict.VIOLATION) {
-      throw new Failure(result.explanation());
-    }
-    if (result.verdict() == LinearizabilityChecker.Verdict.UNDECIDED) {
-      simulation.counts.undecided++;
-    }
-  }
-
-  /**
-   * Checks that all STRONG requests are serializable. A single read or write counts as a
-   * transaction too.
-   */
-  private void checkTransactions(List<OperationRecord> history) {
-    SerializabilityChecker.Changes changes = new SerializabilityChecker.Changes();
-    OperationCursor cursor = new OperationCursor();
-    for (LogRecord record : simulation.truth.committed().all()) {
-      cursor.wrap(record);
-      while (cursor.next()) {
-        if (cursor.isJoined()) {
-          changes.join(cursor.offset() + 1);
-        }
-        for (String key : SimulatedClient.KEYS) {
-          if (CutOffTruth.changes(cursor, key)) {
-            changes.add(key, cursor.offset(), cursor.kind() == Operation.Kind.PUT);
-          }
+  /** Fails unless each replica has the newest values of the shard's keys, and no other keys. */
+  private void checkStores(ShardMetadata shard) {
+    List<String> own = Keys.within(cluster.metadata().keysOf(shard));
+    for (int nodeId : shard.replicas()) {
+      Folder folder = Invariant.checkPresent(replicaOrNull(nodeId, shard), "a replica").folder();
+      folder.truth.checkStore(folder.store);
+      for (String key : Keys.ALL) {
+        Versioned expected = own.contains(key) ? cluster.truth.ledger.newest(key) : null;
+        if (!Versioned.isSame(folder.store.get(key), expected)) {
+          throw new Failure(
+              "a replica holds " + key + "=" + folder.store.get(key) + " instead of " + expected);
         }
       }
     }
-    Set<Integer> inTransactions = new HashSet<>();
-    List<SerializabilityChecker.Transaction> transactions = new ArrayList<>();
-    for (List<Integer> operations : simulation.transactions) {
-      inTransactions.addAll(operations);
-      addTransaction(operations.stream().map(history::get).toList(), transactions);
-    }
-    for (OperationRecord operation : history) {
-      if (!inTransactions.contains(operation.id())) {
-        addTransaction(List.of(operation), transactions);
-      }
-    }
-    String violation = SerializabilityChecker.violationOrNull(changes, transactions);
-    if (violation != null) {
-      throw new Failure(violation);
-    }
-  }
-
-  /**
-   * Adds a STRONG request as a transaction, with those reads and writes whose offset the client has
-   * learned. Adds nothing if there are none.
-   */
-  private static void addTransaction(
-      List<OperationRecord> operations, List<SerializabilityChecker.Transaction> to) {
-    long invokeTime = Long.MIN_VALUE;
-    long returnTime = OperationRecord.OPEN;
-    SortedMap<String, Long> reads = new TreeMap<>();
-    long place = SerializabilityChecker.NOWHERE;
-    int writes = 0;
-    for (OperationRecord operation : operations) {
-      Answer.Source source = operation.answer().source();
-      if (operation.invocation().level() == Consistency.EVENTUAL) {
-        return;
-      }
-      invokeTime = Math.max(invokeTime, operation.invokeTime());
-      if (source != null) {
-        returnTime = Math.min(returnTime, operation.returnTime());
-        if (operation.isConfirmedWrite()) {
-          place = writes++ == 0 ? source.offset() : place;
-        } else {
-          reads.put(operation.invocation().key(), source.offset());
-        }
-      }
-    }
-    if (writes > 0 || !reads.isEmpty()) {
-      to.add(new SerializabilityChecker.Transaction(invokeTime, returnTime, reads, place, writes));
-    }
-  }
-
-  /** Without a failover, later reads must see confirmed EVENTUAL writes as if they were STRONG. */
-  private static List<OperationRecord> asStrong(List<OperationRecord> history) {
-    List<OperationRecord> strong = new ArrayList<>();
-    for (OperationRecord operation : history) {
-      Invocation asked = operation.invocation();
-      boolean read =
-          asked.action().kind() == io.cairn.replication.simulator.history.Action.Kind.READ;
-      Invocation level =
-          read
-              ? asked
-              : new Invocation(asked.client(), asked.key(), asked.action(), Consistency.STRONG);
-      strong.add(
-          new OperationRecord(
-              operation.id(),
-              level,
-              operation.invokeTime(),
-              operation.returnTime(),
-              operation.answer()));
-    }
-    return strong;
   }
 }

@@ -1,12 +1,10 @@
 /**
- * A simulated cluster: replicas of one shard with their logs, stores and clients, in one thread and
- * in virtual time. All faults come from one seed, and the same seed gives the same run, byte for
- * byte. Never shipped.
+ * A whole cluster in one thread and in virtual time. All faults come from one seed, and the same
+ * seed gives the same run, byte for byte. Never shipped. Begin with {@link
+ * io.cairn.replication.simulator.Simulation}.
  *
- * <p>{@code Simulation} runs the events. A {@code SimulatedNode} has a {@code NodeDisk} and a new
- * {@code SimulatedProcess} for each start, which runs the production replica code. {@code Nemesis},
- * {@code OldCopies} and {@code OperatorFaults} inject faults. {@code ReplicaChecks}, {@code
- * DiskTruth} and {@code ClusterTruth} check the results.
+ * <p>Each of these packages uses only those before it: {@code history}, {@code world}, {@code
+ * check}, {@code node}, {@code workload}.
  */
 @NullMarked
 package io.cairn.replication.simulator;

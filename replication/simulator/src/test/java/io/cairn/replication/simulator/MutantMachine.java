@@ -1,42 +1,31 @@
 package io.cairn.replication.simulator;
 
-import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Input;
-import io.cairn.replication.core.replica.Look;
-import io.cairn.replication.core.replica.PendingTail;
-import io.cairn.replication.core.replica.ReadBarrier;
-import io.cairn.replication.core.replica.Replica;
-import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.replication.core.replica.SessionRead;
-import io.cairn.replication.core.replica.Start;
-import io.cairn.replication.core.transaction.OpenTransactions;
+import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.simulator.node.Parts;
+import io.cairn.replication.simulator.world.Machine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** A replica into which a subclass plants a bug. */
-class MutantMachine implements Machine {
+class MutantMachine extends Machine {
+  /** The same replica without the bug. */
   final Machine real;
 
   /** How often the replica has truncated its log. */
   private int cuts;
 
-  /** Makes a replica with a bug. */
-  interface Maker {
-    Machine make(ProcessId self, ReplicaOptions options, Start start);
-  }
-
   /** Returns {@link Parts} that create each replica with this maker, and so with its bug. */
-  static Parts parts(Maker maker) {
+  static Parts parts(Function<Setup, Machine> maker) {
     return new Parts() {
       @Override
-      public Machine machine(ProcessId self, ReplicaOptions options, Start start) {
-        return maker.make(self, options, start);
+      public Machine machine(Setup setup) {
+        return maker.apply(setup);
       }
     };
   }
@@ -48,8 +37,36 @@ class MutantMachine implements Machine {
         : List.of(input);
   }
 
-  MutantMachine(ProcessId self, ReplicaOptions options, Start start) {
-    real = Machine.of(new Replica(self, Simulation.SHARD, options, start));
+  /** Returns parts whose replicas get changed inputs. */
+  static Parts inputs(UnaryOperator<Input> bug) {
+    return parts(
+        setup ->
+            new MutantMachine(setup) {
+              @Override
+              public void step(Input input, Consumer<Effect> effects) {
+                super.step(bug.apply(input), effects);
+              }
+            });
+  }
+
+  /** Returns the input with each of its proposals changed. */
+  static Input changed(Input input, UnaryOperator<Proposal> change) {
+    return input instanceof Input.Propose propose
+        ? new Input.Propose(
+            propose.proposals().stream().map(change).toList(),
+            propose.nowMillis(),
+            propose.nowNanos())
+        : input;
+  }
+
+  static Proposal withGuard(Proposal of, Guard guard) {
+    return new Proposal(
+        guard, of.clientId(), of.sequence(), of.seenOffset(), of.firstAttempt(), of.context());
+  }
+
+  MutantMachine(Setup setup) {
+    super(setup);
+    real = new Machine(setup, replica);
   }
 
   @Override
@@ -76,60 +93,5 @@ class MutantMachine implements Machine {
   /** Returns a made-up report from the log that everything below the offset is durable. */
   Input durable(long endOffset) {
     return new Input.LogDurable(cuts, endOffset, 0);
-  }
-
-  @Override
-  public ReplicaStatus status() {
-    return real.status();
-  }
-
-  @Override
-  public PendingTail.@Nullable Entry newestPendingOrNull(Key key) {
-    return real.newestPendingOrNull(key);
-  }
-
-  @Override
-  public Look look(Key... keys) {
-    return real.look(keys);
-  }
-
-  @Override
-  public @Nullable SessionRead sessionReadOrNull(Request.Seen seen, LongSupplier clock) {
-    return real.sessionReadOrNull(seen, clock);
-  }
-
-  @Override
-  public OpenTransactions transactions() {
-    return real.transactions();
-  }
-
-  @Override
-  public boolean transactionMayWrite(Key key) {
-    return real.transactionMayWrite(key);
-  }
-
-  @Override
-  public int pendingRanges() {
-    return real.pendingRanges();
-  }
-
-  @Override
-  public boolean mayAnswer(ReadBarrier barrier, boolean ledAlone, LongSupplier clock) {
-    return real.mayAnswer(barrier, ledAlone, clock);
-  }
-
-  @Override
-  public long recoverFromOffset() {
-    return real.recoverFromOffset();
-  }
-
-  @Override
-  public long highWatermark() {
-    return real.highWatermark();
-  }
-
-  @Override
-  public long seenOffset() {
-    return real.seenOffset();
   }
 }

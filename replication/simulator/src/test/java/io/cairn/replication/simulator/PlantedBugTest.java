@@ -2,95 +2,77 @@ package io.cairn.replication.simulator;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import io.cairn.replication.simulator.elastic.ElasticBug;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Arrays;
+import io.cairn.replication.simulator.world.Transcript;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.Properties;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each planted bug must be found within its number of seeds, and by the check that is meant for it.
- * The search begins with the seed that found it last. {@code -Dcairn.record=true} records the seeds
- * again. Use it when many have changed and the search takes long.
+ * Each planted bug must be found by the check that is meant for it, in the kind of run that it
+ * names.
  */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class PlantedBugTest {
+  /**
+   * Most bugs are found within 10 seeds, and all within about 300. The limit leaves room, because
+   * each change of the product changes the runs.
+   */
+  private static final int SEEDS = 2_000;
 
-  private static final String SEEDS = "planted-bugs.properties";
-  private static final Map<String, String> CAUGHT = new ConcurrentSkipListMap<>();
-
-  private static Properties seeds;
-
-  @BeforeAll
-  static void readSeeds() throws IOException {
-    seeds = new Properties();
-    try (InputStream file = PlantedBugTest.class.getResourceAsStream(SEEDS)) {
-      seeds.load(file);
+  static List<Named<PlantedBug>> bugs() throws IllegalAccessException {
+    List<Named<PlantedBug>> bugs = new ArrayList<>();
+    for (Class<?> family :
+        List.of(
+            ReplicaBug.class,
+            AnswerBug.class,
+            ReadBug.class,
+            ConditionBug.class,
+            TransactionBug.class,
+            CommitBug.class,
+            ExpiryBug.class,
+            DiskBug.class,
+            PeerBug.class,
+            ClusterBug.class,
+            ReshapingBug.class,
+            OperatorBug.class,
+            FeedBug.class)) {
+      for (Field field : family.getDeclaredFields()) {
+        if (field.getType() == PlantedBug.class) {
+          bugs.add(Named.of(field.getName(), (PlantedBug) field.get(null)));
+        }
+      }
     }
-  }
-
-  @AfterAll
-  static void maybeRecord() throws IOException {
-    if (Boolean.getBoolean("cairn.record")) {
-      Path file = Path.of("src/test/resources/io/cairn/replication/simulator").resolve(SEEDS);
-      Files.write(file, CAUGHT.entrySet().stream().map(String::valueOf).toList());
-    }
-  }
-
-  static Stream<PlantedBug> bugs() {
-    return Stream.of(
-            ReplicaBug.values(),
-            AnswerBug.values(),
-            ReadBug.values(),
-            ConditionBug.values(),
-            TransactionBug.values(),
-            CommitBug.values(),
-            ExpiryBug.values(),
-            DiskBug.values(),
-            PeerBug.values(),
-            ClusterBug.values(),
-            ElasticBug.values(),
-            OperatorBug.values(),
-            FeedBug.values())
-        .flatMap(Arrays::stream);
+    return bugs;
   }
 
   @ParameterizedTest
   @MethodSource("bugs")
-  void isCaughtByItsCheck(PlantedBug bug) {
+  void isCaughtByItsCheck(PlantedBug bug, TestInfo test) {
     Set<String> otherwise = new LinkedHashSet<>();
-    int first = Integer.parseInt(seeds.getProperty(bug.name(), "1"));
-    int last = first + bug.seeds() - 1;
-    for (int seed = first; seed <= last; seed++) {
+    for (int seed = 1; seed <= SEEDS; seed++) {
       try {
-        bug.run(seed);
+        new Simulation(seed, bug.bias(), bug.parts(), Transcript.none()).run();
       } catch (AssertionError found) {
         String message = String.valueOf(found.getMessage());
         if (message.startsWith(bug.expected())) {
-          System.out.printf("%s: seed %d: %s%n", bug, seed, message);
-          CAUGHT.put(bug.name(), String.valueOf(seed));
+          System.out.printf("%s: seed %d: %s%n", test.getDisplayName(), seed, message);
           return;
         }
         otherwise.add(message);
       }
     }
     fail(
-        "%s was not caught: one of the seeds %d to %d must fail with \"%s...\". Other failures: %s",
-        bug, first, last, bug.expected(), otherwise);
+        "None of %d seeds fails with \"%s...\". Other failures: %s",
+        SEEDS, bug.expected(), otherwise.stream().limit(10).toList());
   }
 }

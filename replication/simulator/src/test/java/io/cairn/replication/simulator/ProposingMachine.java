@@ -8,9 +8,6 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PeerMessage;
-import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.replication.core.replica.ReplicaStatus.Role;
-import io.cairn.replication.core.replica.Start;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -21,12 +18,11 @@ import org.jspecify.annotations.Nullable;
  * A {@link MutantMachine} that can pass made-up metadata to the real replica, as if it were agreed.
  */
 class ProposingMachine extends MutantMachine {
-  private final ProcessId self;
+
   @Nullable ClusterMetadata metadata;
 
-  ProposingMachine(ProcessId self, ReplicaOptions options, Start start) {
-    super(self, options, start);
-    this.self = self;
+  ProposingMachine(Setup setup) {
+    super(setup);
   }
 
   @Override
@@ -43,14 +39,10 @@ class ProposingMachine extends MutantMachine {
     }
   }
 
-  boolean leads() {
-    return status().role() == Role.LEADER || status().role() == Role.OPENING_EPOCH;
-  }
-
   void onAck(ProcessId from, PeerMessage.Ack ack, Consumer<Effect> effects) {}
 
   private @Nullable ShardMetadata shardOrNull() {
-    return metadata == null ? null : metadata.shards().get(Simulation.SHARD);
+    return metadata == null ? null : metadata.shards().get(setup.shard());
   }
 
   /** Proposes the agreed ISR plus one more member. */
@@ -66,7 +58,8 @@ class ProposingMachine extends MutantMachine {
     isr.add(added);
     effects.accept(
         new Effect.ProposeIsr(
-            new AlterIsr(Simulation.SHARD, self.nodeId(), shard.epoch(), shard.version(), isr)));
+            new AlterIsr(
+                setup.shard(), setup.self().nodeId(), shard.epoch(), shard.version(), isr)));
   }
 
   /** Shows the replica this ISR as if it were agreed, with the next version. */
@@ -88,7 +81,7 @@ class ProposingMachine extends MutantMachine {
             shard.checkedAtVersion(),
             shard.version() + 1);
     TreeMap<Integer, ShardMetadata> shards = new TreeMap<>(metadata.shards());
-    shards.put(Simulation.SHARD, other);
+    shards.put(setup.shard(), other);
     super.step(
         new Input.MetadataChanged(
             new ClusterMetadata(

@@ -1,9 +1,20 @@
 package io.cairn.replication.simulator;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
+import io.cairn.replication.simulator.node.Parts;
+import io.cairn.replication.simulator.world.Bias;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Failure;
+import io.cairn.replication.simulator.world.Trait;
+import io.cairn.replication.simulator.world.Transcript;
 import java.io.IOException;
-import java.util.function.LongFunction;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -11,45 +22,121 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Simulates the product under faults. {@code -Dcairn.seeds=N} runs another number of seeds, and
- * {@code -Dcairn.seed=S} a single one with its transcript.
+ * Simulates the product under faults. {@code -Dcairn.seeds=N} runs another number of seeds, {@code
+ * -Dcairn.first.seed=S} begins them elsewhere, and {@code -Dcairn.seed=S} runs a single one with
+ * its transcript.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class SimulationTest {
   private static final int SEEDS = Integer.getInteger("cairn.seeds", 2_000);
+  private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
 
   @Test
-  void nothingIsLostOrDoneTwiceInTheFixedBatch() {
-    Totals totals = new Totals();
-    LongStream.rangeClosed(1, SEEDS)
-        .parallel()
-        .mapToObj(SimulationTest::run)
-        .toList()
-        .forEach(totals::add);
-    System.out.println(SEEDS + " seeds: " + totals);
-    totals.requireThatMuchHappened(SEEDS);
+  void everyPromiseHoldsInTheBatch() {
+    Map<Event, Long> totals = runAll(LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS));
+    System.out.println(SEEDS + " seeds from " + FIRST_SEED + ": " + totals);
+    assertThat(totals.getOrDefault(Event.UNDECIDED, 0L)).isLessThan(1 + SEEDS / 100);
+    for (Event event : Event.values()) {
+      assertThat(totals.getOrDefault(event, 0L))
+          .as(event.name())
+          .isGreaterThanOrEqualTo((long) SEEDS * fewestPerThousandSeeds(event) / 1_000);
+    }
+  }
+
+  /** A batch in which too little has happened proves nothing. */
+  private static int fewestPerThousandSeeds(Event event) {
+    return switch (event) {
+      case CONFIRMED_WRITES, FEED_MESSAGES -> 50_000;
+      case SCANS -> 10_000;
+      case CONDITIONS_MET, CONDITIONS_NOT_MET -> 3_000;
+      case LEADERSHIPS -> 2_000;
+      case TRANSACTIONS_DONE,
+          TRANSACTIONS_OVER_SHARDS,
+          INCREMENTS,
+          CRASHES,
+          PARTITIONS,
+          OVERLOADS,
+          LEASE_READS ->
+          1_000;
+      case TRANSACTIONS_NOT_DONE, PAUSES, SESSION_READS, CLOCK_JUMPS, SPLITS, MOVES -> 500;
+      case FEED_RESTARTS -> 250;
+      case EXPIRIES -> 200;
+      case TRANSACTIONS_REFUSED, TRANSACTIONS_UNKNOWN -> 125;
+      case STOPS,
+          WIPES,
+          RESTORES,
+          SECOND_PROCESSES,
+          REBUILDS,
+          CUTS,
+          OFFERS_SUPERSEDED,
+          FRESH_READS,
+          LOCKS_TAKEN ->
+          100;
+      case OFFERS_PLACED -> 71;
+      case UNMOUNTS, MISSING_FOLDERS -> 50;
+      case MERGES, KEYS_COPIED -> 40;
+      case MERGES_GIVEN_UP -> 25;
+      case OLD_COPIES, TAKEOVERS, FORCED_LEADERS, FEEDS_TRIMMED -> 10;
+      case DELETED_SHARDS_REOPENED, UNDECIDED -> 0;
+    };
   }
 
   @Test
-  void nothingIsLostOrDoneTwiceInTheSeedOfThisCommit() throws IOException {
-    long seed = CommitSeed.get();
-    for (long i = 0; i < 100; i++) {
-      run(seed + i);
+  void everyPromiseHoldsInTheSeedsOfThisCommit() throws IOException {
+    long first = CommitSeed.get();
+    runAll(LongStream.range(first, first + 100));
+  }
+
+  @Test
+  void everyPromiseHoldsInTheSeedsThatOnceFailed() throws IOException {
+    try (InputStream file = SimulationTest.class.getResourceAsStream("failed-seeds.txt")) {
+      runAll(
+          new String(file.readAllBytes(), UTF_8)
+              .lines()
+              .filter(line -> !line.startsWith("#"))
+              .mapToLong(line -> Long.parseLong(line.split(" ", 2)[0])));
     }
+  }
+
+  /**
+   * A node deletes a shard, restarts, and gets older metadata that still assigns the shard to it.
+   */
+  @Test
+  void oldMetadataAboutADeletedShardDoesNoHarm() {
+    Bias bias =
+        Bias.NONE.with(
+            Trait.ONE_SHARD,
+            Trait.SPARE_NODES,
+            Trait.RESTLESS_OPERATOR,
+            Trait.CRASHES,
+            Trait.LAGGING_QUORUM);
+    LongStream seeds =
+        LongStream.rangeClosed(1, 1_000)
+            .filter(
+                seed ->
+                    new Simulation(seed, bias, new Parts(), Transcript.none())
+                        .run()
+                        .containsKey(Event.DELETED_SHARDS_REOPENED));
+    assertThat(seeds.limit(3).count()).isEqualTo(3);
   }
 
   @Test
   void theSameSeedPrintsTheSameTranscript() {
-    LongFunction<String> transcript =
-        seed -> {
-          Transcript whole = Transcript.whole();
-          new Simulation(seed, new Parts(), whole).run();
-          return whole.text();
-        };
     for (long seed = 1; seed <= 10; seed++) {
-      assertThat(transcript.apply(seed)).isEqualTo(transcript.apply(seed));
+      Bias bias =
+          seed % 2 == 0
+              ? Bias.NONE
+              : Bias.NONE.with(Trait.RESHAPING, Trait.MERGING, Trait.TRANSACTIONS);
+      assertIterableEquals(
+          transcript(seed, bias).lines().toList(), transcript(seed, bias).lines().toList());
     }
-    assertThat(transcript.apply(1)).isNotEqualTo(transcript.apply(2));
+    assertThat(transcript(1, Bias.NONE)).isNotEqualTo(transcript(2, Bias.NONE));
+  }
+
+  private static String transcript(long seed, Bias bias) {
+    Transcript whole = Transcript.whole();
+    new Simulation(seed, bias, new Parts(), whole).run();
+    return whole.text();
   }
 
   @Test
@@ -57,26 +144,45 @@ class SimulationTest {
   void oneSeed() {
     Transcript whole = Transcript.whole();
     try {
-      new Simulation(Long.getLong("cairn.seed", 0), new Parts(), whole).run();
+      run(Long.getLong("cairn.seed", 0), whole);
     } finally {
       System.out.println(whole.text());
     }
   }
 
-  private static Summary run(long seed) {
-    try {
-      return new Simulation(seed, new Parts(), Transcript.none()).run();
-    } catch (RuntimeException | AssertionError failure) {
-      throw new AssertionError(
-          "seed "
-              + seed
-              + ": "
-              + (failure instanceof Failure ? failure.getMessage() : failure)
-              + "\nRepeat it, and see all its events, with\n"
-              + "./mvnw -q -pl replication/simulator -am test -Dtest=SimulationTest#oneSeed"
-              + " -Dsurefire.failIfNoSpecifiedTests=false -Dcairn.seed="
-              + seed,
-          failure);
-    }
+  /** Runs all seeds, also after one has failed, and returns how often each event has happened. */
+  private static Map<Event, Long> runAll(LongStream seeds) {
+    Map<Event, Long> totals = new ConcurrentSkipListMap<>();
+    Map<Long, String> failures = new ConcurrentSkipListMap<>();
+    seeds
+        .parallel()
+        .forEach(
+            seed -> {
+              try {
+                run(seed, Transcript.none())
+                    .forEach((event, count) -> totals.merge(event, (long) count, Long::sum));
+              } catch (RuntimeException | AssertionError failure) {
+                failures.put(
+                    seed,
+                    failure instanceof Failure
+                        ? String.valueOf(failure.getMessage())
+                        : failure.toString());
+              }
+            });
+    assertThat(failures)
+        .withFailMessage(
+            () ->
+                failures.entrySet().stream()
+                        .map(each -> "seed " + each.getKey() + ": " + each.getValue() + "\n")
+                        .collect(Collectors.joining())
+                    + "Repeat a seed, and see all its events, with\n"
+                    + "./mvnw -q -pl replication/simulator -am test -Dtest=SimulationTest#oneSeed"
+                    + " -Dsurefire.failIfNoSpecifiedTests=false -Dcairn.seed=SEED")
+        .isEmpty();
+    return totals;
+  }
+
+  private static Map<Event, Integer> run(long seed, Transcript transcript) {
+    return new Simulation(seed, Bias.NONE, new Parts(), transcript).run();
   }
 }

@@ -1,81 +1,149 @@
 package io.cairn.replication.simulator;
 
+import static io.cairn.replication.simulator.PlantedBug.PLAIN;
+import static io.cairn.replication.simulator.PlantedBug.RESHAPED;
+import static io.cairn.replication.simulator.world.Trait.CALM;
+import static io.cairn.replication.simulator.world.Trait.DELAYS;
+import static io.cairn.replication.simulator.world.Trait.HOT_KEYS;
+import static io.cairn.replication.simulator.world.Trait.TRANSACTIONS;
+
+import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Look;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.simulator.check.Waiter;
+import io.cairn.replication.simulator.node.Parts;
+import io.cairn.replication.simulator.world.Keys;
 import java.util.AbstractList;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Bugs in checking the conditions of transactions, and in writing them to the log. */
-enum TransactionBug implements PlantedBug {
+final class TransactionBug {
   /** The operations are accepted one by one, so that a record may end between them. */
-  HALF_A_TRANSACTION_IN_A_RECORD(
-      1_000,
-      "T3: the record has only a part",
-      guard -> newest -> parted(guard.judge().operationsOrNull(newest))),
+  static final PlantedBug HALF_A_TRANSACTION_IN_A_RECORD =
+      new PlantedBug(
+          "T3: ",
+          PLAIN.with(TRANSACTIONS),
+          judging(guard -> newest -> parted(guard.judge().operationsOrNull(newest))));
+
   /** Only the first key is checked for changes made since the keys were looked up. */
-  ONLY_ONE_KEY_IS_BROUGHT_UP_TO_DATE(
-      500,
-      "T1: a write of ",
-      guard -> {
-        Look looked = copy(guard.look(), guard.look(), 0);
-        return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
-      }),
+  static final PlantedBug ONLY_ONE_KEY_IS_BROUGHT_UP_TO_DATE =
+      new PlantedBug(
+          "T1: a write of ",
+          PLAIN.with(TRANSACTIONS),
+          judging(
+              guard -> {
+                Look looked = copy(guard.look(), guard.look(), 0);
+                return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
+              }));
+
   /** A scanned range is checked for changes up to the lookup, but not for later ones. */
-  RANGE_IS_COMPARED_UP_TO_THE_LOOK(
-      2_000,
-      "T1: a write rests on a scan",
-      guard -> {
-        boolean changed = guard.look().isRangeChanged();
-        return newest ->
-            changed ? null : guard.judge().operationsOrNull(copy(newest, newest, newest.count()));
-      });
+  static final PlantedBug RANGE_IS_COMPARED_UP_TO_THE_LOOK =
+      new PlantedBug(
+          "T1: a write rests on a scan",
+          PLAIN.with(TRANSACTIONS, HOT_KEYS, DELAYS),
+          judging(
+              guard -> {
+                boolean changed = guard.look().isRangeChanged();
+                return newest ->
+                    changed
+                        ? null
+                        : guard.judge().operationsOrNull(copy(newest, newest, newest.count()));
+              }));
+
+  /** An increment after a clear that begins with its key gets the write id too. */
+  static final PlantedBug FIRST_WRITE_FOUND_BY_ITS_KEY =
+      new PlantedBug(
+          "a write is in the log twice",
+          PLAIN.with(TRANSACTIONS),
+          new Parts() {
+            @Override
+            public Guard guard(Guard guard, Command command, @Nullable Stage stage) {
+
+              return new Guard(
+                  guard.look(),
+                  withIdByKey(guard.largest()),
+                  guard.holdsLocks(),
+                  newest -> {
+                    List<byte[]> operations = guard.judge().operationsOrNull(newest);
+                    return operations == null ? null : withIdByKey(operations);
+                  });
+            }
+          });
+
+  /**
+   * The client keeps one offset for each shard. After a split, the first scan's keys get the offset
+   * of the second.
+   */
+  static final PlantedBug ONE_SCAN_OFFSET_FOR_EACH_SHARD =
+      new PlantedBug(
+          "T1: a write rests on a scan",
+          RESHAPED.with(TRANSACTIONS, CALM),
+          new Parts() {
+            @Override
+            public Frontier scanned(Frontier earlier, Frontier next) {
+              Bound bound = next.spans().get(0).bound();
+              return next.with(
+                  Frontier.of(
+                      earlier.spans().stream()
+                          .map(
+                              span ->
+                                  span.bound().shard() == bound.shard()
+                                      ? span
+                                      : new Frontier.Span(
+                                          span.keys(),
+                                          bound.shard() > span.bound().shard()
+                                              ? bound
+                                              : span.bound()))
+                          .toList()));
+            }
+          });
+
+  private static List<byte[]> withIdByKey(List<byte[]> operations) {
+    List<byte[]> changed = new ArrayList<>(operations);
+    for (int i = 1; i < changed.size(); i++) {
+      byte[] first = changed.get(0);
+      byte[] other = changed.get(i);
+      if (Keys.COUNTERS.contains(Keys.text(Operation.key(other)))
+          && Operation.key(other).equals(Operation.key(first))) {
+        changed.set(
+            i,
+            Operation.put(
+                Operation.key(other),
+                Operation.value(other),
+                Operation.clientId(first),
+                Operation.sequence(first)));
+      }
+    }
+    return changed;
+  }
 
   /** Makes a judge with a bug. */
   private interface Maker {
     Guard.Judge judge(Guard guard);
   }
 
-  private final int seeds;
-  private final String expected;
+  private TransactionBug() {}
 
-  @SuppressWarnings("ImmutableEnumChecker") // it only makes things
-  private final Parts parts;
-
-  TransactionBug(int seeds, String expected, Maker maker) {
-    this.seeds = seeds;
-    this.expected = expected;
-    parts =
-        MutantMachine.parts(
-            (self, options, start) ->
-                new MutantMachine(self, options, start) {
-                  @Override
-                  public void step(Input input, Consumer<Effect> effects) {
-                    super.step(ConditionBug.changed(input, each -> with(maker, each)), effects);
-                  }
-                });
+  private static Parts judging(Maker maker) {
+    return MutantMachine.inputs(input -> MutantMachine.changed(input, each -> with(maker, each)));
   }
 
   private static Proposal with(Maker maker, Proposal proposal) {
     Guard guard = proposal.guard();
-    if (guard == null
-        || !(proposal.context() instanceof PendingWrite write)
-        || !write.terms().isTransaction()) {
-      return proposal;
-    }
-    return new Proposal(
-        new Guard(guard.look(), guard.largest(), maker.judge(guard)),
-        proposal.clientId(),
-        proposal.sequence(),
-        proposal.seenOffset(),
-        proposal.firstAttempt(),
-        proposal.context());
+    return guard == null || !((Waiter) proposal.context()).name().equals(Waiter.COMMAND)
+        ? proposal
+        : MutantMachine.withGuard(
+            proposal,
+            new Guard(guard.look(), guard.largest(), guard.holdsLocks(), maker.judge(guard)));
   }
 
   /**
@@ -112,20 +180,5 @@ enum TransactionBug implements PlantedBug {
       found[i] = entry == null || entry.deleted() ? null : entry;
     }
     return new Look(first.epoch(), first.endOffset(), keys, found);
-  }
-
-  @Override
-  public int seeds() {
-    return seeds;
-  }
-
-  @Override
-  public String expected() {
-    return expected;
-  }
-
-  @Override
-  public Parts parts() {
-    return parts;
   }
 }

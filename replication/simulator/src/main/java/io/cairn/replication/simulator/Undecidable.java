@@ -1,9 +1,0 @@
-package io.cairn.replication.simulator;
-
-/**
- * Ends a run: an operator has forced leaders in such an order that the checks can no longer
- * determine the correct state.
- */
-final class Undecidable extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-}

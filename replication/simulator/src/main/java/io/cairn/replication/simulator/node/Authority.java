@@ -1,0 +1,220 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FailureDetector;
+import io.cairn.replication.core.metadata.IsrBatch;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.metadata.IsrChange.ForceLeader;
+import io.cairn.replication.core.metadata.IsrChange.Transfer;
+import io.cairn.replication.core.metadata.LogEnd;
+import io.cairn.replication.core.metadata.MergeChange;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeChange.Register;
+import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.simulator.check.FolderTruth;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Network;
+import io.cairn.replication.simulator.world.Trait;
+import io.cairn.replication.simulator.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The metadata quorum and its controller, simulated as one network endpoint. It orders and persists
+ * changes, notifies the nodes, and decides which nodes have failed. While the controller is away it
+ * does nothing.
+ */
+public final class Authority {
+  private static final int TICK_MICROS = 50_000;
+  private static final int RECENT_VERSIONS = 8;
+
+  private final Cluster cluster;
+  private final Placer placer;
+  private final World world;
+  private ClusterMetadata metadata = ClusterMetadata.empty();
+
+  /** The latest versions, newest first. */
+  private final List<ClusterMetadata> recent = new ArrayList<>(List.of(metadata));
+
+  private final FailureDetector detector;
+  private long awayUntilMicros;
+  private boolean away;
+  private Consumer<MetadataChange> onAgreed = change -> {};
+
+  Authority(Cluster cluster) {
+    this.cluster = cluster;
+    world = cluster.world;
+    placer = new Placer(world);
+    detector = new FailureDetector(world.shape.timeoutTicks(), world.shape.hintTicks());
+  }
+
+  ClusterMetadata metadata() {
+    return metadata;
+  }
+
+  /** Returns one of the latest versions, as a member of the quorum that lags behind would. */
+  ClusterMetadata anyRecent() {
+    return world.chance.pick(recent);
+  }
+
+  /** True unless placement still moves or merges shards. */
+  public boolean isAtRest() {
+    return placer.isAtRest();
+  }
+
+  /**
+   * @param onAgreed gets each change that has taken effect
+   */
+  public void start(Consumer<MetadataChange> onAgreed) {
+    this.onAgreed = onAgreed;
+    world.schedule(world.chance.between(1, TICK_MICROS), this::tick);
+  }
+
+  /** Makes the controller unavailable for the given time. */
+  public void goAway(long micros) {
+    away = true;
+    awayUntilMicros = Math.max(awayUntilMicros, world.nowMicros() + micros);
+    world.log(() -> "controller is away");
+  }
+
+  public void endFaults() {
+    awayUntilMicros = 0;
+  }
+
+  private boolean isAway() {
+    if (away && world.nowMicros() >= awayUntilMicros) {
+      away = false;
+      world.log(() -> "a controller is there");
+      detector.onController(metadata);
+    }
+    return away;
+  }
+
+  private void tick() {
+    world.schedule(TICK_MICROS, this::tick);
+    if (!isAway()) {
+      for (MetadataChange change : detector.tick()) {
+        apply(change);
+      }
+      placer
+          .tick(metadata)
+          .forEach(change -> world.network.deliver(() -> onProposal(change, result -> {})));
+    }
+  }
+
+  // Messages from nodes
+
+  public void onProposal(MetadataChange change, Consumer<ChangeResult> answer) {
+    if (change instanceof MergeChange.Merge merge && maybeMoveHeir(merge)) {
+      world.schedule(world.chance.between(1, 30_000), () -> onProposal(change, answer));
+    } else if (!isAway()) {
+      answer.accept(apply(change));
+    }
+  }
+
+  /** Sometimes the neighbour begins another epoch just before a merge would be agreed. */
+  private boolean maybeMoveHeir(MergeChange.Merge merge) {
+    ShardMetadata shard = metadata.shards().get(merge.shard());
+    ShardKeys.MergePlan plan = shard == null ? null : shard.keys().mergePlan();
+    ShardMetadata heir = plan == null ? null : metadata.heirOrNull(plan);
+    if (heir == null
+        || isAway()
+        || !world.shape.has(Trait.STRIKES_AT_RESHAPING)
+        || !world.chance.perMille(300)) {
+      return false;
+    }
+    apply(new Transfer(heir.shard(), heir.epoch(), world.chance.pick(heir.isr()).nodeId()));
+    return true;
+  }
+
+  void onHeartbeat(
+      SimulatedProcess process,
+      boolean ready,
+      boolean diskFull,
+      List<LogEnd> ends,
+      Map<Integer, Placement.ShardUsage> led,
+      long knownVersion) {
+    ProcessId from = process.self();
+    detector.onHeartbeat(from.nodeId(), from.storeId(), from.incarnation(), ready, ends);
+    detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), diskFull);
+    placer.onHeartbeat(from.nodeId(), led);
+    if (!isAway() && knownVersion < metadata.version()) {
+      tell(process.node());
+    }
+  }
+
+  void onHint(int reporter, ProcessId of) {
+    detector.onHint(reporter, of.nodeId(), of.storeId(), of.incarnation());
+  }
+
+  void onLeaving(ProcessId from) {
+    detector.onLeaving(from.nodeId(), from.storeId(), from.incarnation());
+  }
+
+  public ChangeResult apply(MetadataChange change) {
+    ChangeResult result = cluster.parts.apply(metadata, change);
+    if (change instanceof Register register
+        && result instanceof ChangeResult.Applied
+        && cluster.second.isHarmful(register)) {
+      return new ChangeResult.Refused(ChangeResult.Refusal.NODE_RUNS, "an operator has noticed");
+    }
+    if (change instanceof RemoveReplica remove
+        && result instanceof ChangeResult.Applied removed
+        && !world.shape.has(Trait.FORCED_LEADERS)
+        && !hasADisk(removed.metadata(), remove.shard())) {
+      return result; // no operator would remove the last replica with an intact disk
+    }
+    if (result instanceof ChangeResult.Applied applied
+        && applied.metadata().version() > metadata.version()) {
+      if (change instanceof Register register) {
+        cluster.second.onRegistered(register, metadata.nodes().get(register.nodeId()));
+      }
+      metadata = applied.metadata();
+      recent.add(0, metadata);
+      recent.subList(Math.min(RECENT_VERSIONS, recent.size()), recent.size()).clear();
+      world.log(() -> "agreed " + change + ": " + Descriptions.metadata(metadata));
+      cluster.truth.onMetadata(metadata);
+      world.countIf(
+          change instanceof MergeChange.PlanMerge merge && merge.plan() == null,
+          Event.MERGES_GIVEN_UP);
+      if (change instanceof ForceLeader force) {
+        world.count(Event.FORCED_LEADERS);
+        NodeDisk disk = cluster.node(force.target()).disk();
+        Folder folder = disk.folders.get(force.shard());
+        cluster
+            .truth
+            .shard(force.shard())
+            .onForced(
+                folder == null
+                    ? new FolderTruth(cluster.truth.shard(force.shard()))
+                    : folder.truth);
+      }
+      detector.onMetadata(metadata);
+      cluster.machines().forEach(this::tell);
+      onAgreed.accept(change);
+    } else if (result instanceof ChangeResult.Refused refused
+        && !(change instanceof AlterIsr || change instanceof IsrBatch)) {
+      world.log(() -> "refused " + change + ": " + refused.refusal());
+    }
+    return result;
+  }
+
+  /** True if an in-sync replica still has its disk. */
+  private boolean hasADisk(ClusterMetadata after, int number) {
+    ShardMetadata shard = after.shards().get(number);
+    return shard == null || shard.isr().stream().anyMatch(member -> cluster.holds(member, number));
+  }
+
+  private void tell(SimulatedNode node) {
+    ClusterMetadata newest = metadata;
+    world.network.deliver(
+        Network.AUTHORITY, node.place(), () -> node.run(process -> process.onMetadata(newest)));
+  }
+}

@@ -1,0 +1,131 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrMember;
+import io.cairn.replication.core.metadata.PendingMembership;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.simulator.check.ClusterTruth;
+import io.cairn.replication.simulator.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The machines of a run, their connections and their metadata quorum. */
+public final class Cluster {
+  public final World world;
+  public final Parts parts;
+  public final ClusterTruth truth;
+  public final Authority authority;
+  public final Connections connections;
+  public final SecondMachine second;
+
+  private final List<SimulatedNode> nodes = new ArrayList<>();
+  private int disks;
+  private long starts;
+
+  public Cluster(World world, Parts parts) {
+    this.world = world;
+    this.parts = parts;
+    truth = new ClusterTruth(world);
+    authority = new Authority(this);
+    connections = new Connections(this);
+    second = new SecondMachine(this);
+    for (int id = 1; id <= world.shape.nodes(); id++) {
+      nodes.add(new SimulatedNode(this, id));
+    }
+  }
+
+  public List<SimulatedNode> nodes() {
+    return nodes;
+  }
+
+  public SimulatedNode node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  /** Returns all machines on which processes run. */
+  public List<SimulatedNode> machines() {
+    SimulatedNode copy = second.runningOrNull();
+    return copy == null ? nodes : Stream.concat(nodes.stream(), Stream.of(copy)).toList();
+  }
+
+  /** Returns the machine that a client reaches under a node id. */
+  public SimulatedNode machine(int id) {
+    SimulatedNode copy = second.runningOrNull();
+    return copy != null && copy.id() == id && world.chance.coin() ? copy : node(id);
+  }
+
+  /** Replaces the machine that has the same node id with the given one. Returns the old machine. */
+  SimulatedNode replace(SimulatedNode machine) {
+    return nodes.set(machine.id() - 1, machine);
+  }
+
+  /** Returns the newest agreed metadata. */
+  public ClusterMetadata metadata() {
+    return authority.metadata();
+  }
+
+  int nextDiskNumber() {
+    return disks++;
+  }
+
+  long nextIncarnation() {
+    return ++starts;
+  }
+
+  /**
+   * True if the node may lose its disk, or get an old copy of it: each possible ISR of each shard
+   * has another intact disk.
+   */
+  public boolean mayLose(SimulatedNode node) {
+    for (ShardMetadata shard : metadata().shards().values()) {
+      List<List<IsrMember>> isrs = new ArrayList<>(truth.shard(shard.shard()).possibleIsrs());
+      if (shard.pending() != null) {
+        isrs.add(onceReplaced(shard.isr(), shard.pending()));
+      }
+      for (List<IsrMember> isr : isrs) {
+        if (isr.stream()
+            .noneMatch(member -> member.nodeId() != node.id() && holds(member, shard.shard()))) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  /** True if the member's node still has that disk, and the disk is not an old copy. */
+  public boolean holds(IsrMember member, int shard) {
+    NodeDisk disk = node(member.nodeId()).disk();
+    return member.storeId().equals(disk.storeId)
+        && !disk.isOld(shard)
+        && (disk.accepted || !disk.isCopy);
+  }
+
+  /**
+   * Returns the ISR after the pending membership change. The change may be agreed at the moment the
+   * disk is lost.
+   */
+  private List<IsrMember> onceReplaced(List<IsrMember> isr, PendingMembership pending) {
+    List<IsrMember> after = new ArrayList<>(isr);
+    after.removeIf(member -> member.nodeId() == pending.removing());
+    after.add(new IsrMember(pending.adding(), node(pending.adding()).disk().storeId));
+    return after;
+  }
+
+  /**
+   * True if the node may get an old copy as its disk. No other may have one, because two old copies
+   * among three replicas could outvote the newest log.
+   */
+  public boolean mayGoBack(SimulatedNode node) {
+    return mayLose(node)
+        && metadata().shards().values().stream()
+            .allMatch(
+                shard ->
+                    nodes.stream()
+                        .noneMatch(
+                            other ->
+                                other != node
+                                    && shard.involves(other.id())
+                                    && other.disk().isOld(shard.shard())));
+  }
+}

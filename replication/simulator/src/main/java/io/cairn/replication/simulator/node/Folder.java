@@ -1,0 +1,43 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.simulator.check.FolderTruth;
+import io.cairn.replication.simulator.world.SimulatedDisk;
+import io.cairn.replication.simulator.world.SimulatedLog;
+import io.cairn.replication.simulator.world.SimulatedStore;
+import io.cairn.replication.simulator.world.Snapshot;
+import org.jspecify.annotations.Nullable;
+
+/** The log and the store of one replica. They outlive a process. */
+public final class Folder {
+  final SimulatedDisk log;
+  public final SimulatedStore store;
+  public final FolderTruth truth;
+
+  /**
+   * A whole snapshot that has not yet replaced both log and store. The next process finishes that.
+   */
+  @Nullable Snapshot staged;
+
+  Folder(SimulatedDisk log, SimulatedStore store, FolderTruth truth) {
+    this.log = log;
+    this.store = store;
+    this.truth = truth;
+  }
+
+  void replaceLog(SimulatedLog opened, Snapshot snapshot) {
+    staged = snapshot;
+    truth.onInstalled(snapshot);
+    opened.reset(snapshot.offset(), snapshot.previousCrc(), snapshot.previousEpoch());
+  }
+
+  void replaceStore(Snapshot snapshot) {
+    store.install(snapshot.entries(), snapshot.offset(), snapshot.clock());
+    staged = null;
+  }
+
+  /** Replaces log and store, which must not be open. */
+  void install(Snapshot snapshot) {
+    replaceLog(new SimulatedLog(log), snapshot);
+    replaceStore(snapshot);
+  }
+}

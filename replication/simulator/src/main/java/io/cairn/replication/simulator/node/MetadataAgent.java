@@ -1,0 +1,173 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.LogEnd;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeChange.Register;
+import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.Registration;
+import io.cairn.replication.core.metadata.Release;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.simulator.world.Network;
+import io.cairn.replication.simulator.world.Trait;
+import io.cairn.replication.simulator.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects a process with the metadata quorum: registers it, receives new versions, sends
+ * heartbeats, and proposes changes.
+ */
+final class MetadataAgent {
+  private final SimulatedProcess process;
+  private final Cluster cluster;
+  private final World world;
+  private final Registration registration;
+  private Registration.Standing standing = Registration.Standing.MAY_REGISTER;
+  private @Nullable ClusterMetadata known;
+
+  MetadataAgent(SimulatedProcess process, Registration registration) {
+    this.process = process;
+    this.registration = registration;
+    cluster = process.cluster;
+    world = process.world;
+  }
+
+  void start() {
+    if (world.shape.has(Trait.LAGGING_QUORUM) && !world.isLiveness()) {
+      ClusterMetadata old = cluster.authority.anyRecent();
+      process.schedule(1, () -> process.onMetadata(old));
+    }
+    process.schedule(
+        process.chance.between(100, world.shape.has(Trait.LAGGING_QUORUM) ? 50_000 : 5_000),
+        this::register);
+  }
+
+  /** Registers the process, and retries until the metadata shows the registration. */
+  private void register() {
+    if (isRegistered()) {
+      return;
+    }
+    process.schedule(process.chance.between(20_000, 300_000), this::register);
+    ClusterMetadata seen = known;
+    if (seen == null) {
+      heartbeat(); // asks for the metadata
+      return;
+    }
+    ProcessId self = process.self();
+    propose(
+        new Register(
+            self.nodeId(),
+            self.storeId(),
+            self.incarnation(),
+            List.of(process.node().address()),
+            seen.version(),
+            Release.UNKNOWN),
+        result -> {
+          if (result instanceof ChangeResult.Applied applied) {
+            process.onMetadata(applied.metadata());
+          } else if (result instanceof ChangeResult.Refused refused
+              && registration.onRefused(refused.refusal()) == Registration.Standing.REFUSED) {
+            process.onRefused();
+          }
+        });
+  }
+
+  boolean isRegistered() {
+    return standing == Registration.Standing.REGISTERED;
+  }
+
+  /** Adopts the metadata, unless a newer version is known. Returns true if it was adopted. */
+  boolean onMetadata(ClusterMetadata metadata) {
+    if (known == null || metadata.version() >= known.version()) {
+      boolean first = known == null;
+      known = metadata;
+      standing = registration.onMetadata(metadata);
+      if (standing == Registration.Standing.OLD_COPY
+          || standing == Registration.Standing.REPLACED) {
+        process.onOutdated(standing);
+        return false;
+      }
+      process.disk().accepted |= isRegistered();
+      if (first && !isRegistered() && !world.shape.has(Trait.LAGGING_QUORUM)) {
+        register();
+      }
+      return true;
+    }
+    return false;
+  }
+
+  /** Returns the newest known metadata. Call it only after the first has arrived. */
+  ClusterMetadata known() {
+    return Invariant.checkPresent(known, "metadata");
+  }
+
+  void tick() {
+    heartbeat();
+  }
+
+  private void heartbeat() {
+    boolean ready = process.isReady();
+    List<LogEnd> ends = new ArrayList<>();
+    Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
+    for (RunningReplica replica : process.shards().replicas()) {
+      ReplicaStatus status = replica.status();
+      if (ready && replica.isRecovered()) {
+        ends.add(
+            new LogEnd(
+                replica.shard(),
+                process.nodeId(),
+                replica.held.log.lastEpoch(),
+                status.durableEndOffset()));
+      }
+      if (status.role() == Role.LEADER) {
+        long bytes = (long) replica.held.folder.store.entries().size() << 24;
+        led.put(
+            replica.shard(),
+            new Placement.ShardUsage(bytes, 0, null, status.highWatermark(), bytes == 0));
+      }
+    }
+    boolean full = ready && process.disk().space != LogSpace.AVAILABLE;
+    long version = known == null ? -1 : known.version();
+    toAuthority(() -> cluster.authority.onHeartbeat(process, ready, full, ends, led, version));
+  }
+
+  void hint(ProcessId gone) {
+    toAuthority(() -> cluster.authority.onHint(process.nodeId(), gone));
+  }
+
+  void sayGoodbye() {
+    toAuthority(() -> cluster.authority.onLeaving(process.self()));
+  }
+
+  /** Proposes a change whose result the caller will see in the metadata. */
+  void propose(MetadataChange change) {
+    toAuthority(() -> cluster.authority.onProposal(change, result -> {}));
+  }
+
+  /** Proposes a metadata change. Both the proposal and its answer may get lost. */
+  void propose(MetadataChange change, Consumer<ChangeResult> onAnswer) {
+    toAuthority(
+        () ->
+            cluster.authority.onProposal(
+                change,
+                result ->
+                    world.network.deliver(
+                        Network.AUTHORITY,
+                        process.node().place(),
+                        () -> process.schedule(0, () -> onAnswer.accept(result)))));
+  }
+
+  private void toAuthority(Runnable arrival) {
+    world.network.deliver(process.node().place(), Network.AUTHORITY, arrival);
+  }
+}

@@ -1,0 +1,362 @@
+package io.cairn.replication.simulator.node;
+
+import static org.assertj.core.api.Assertions.fail;
+
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrBatch;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.simulator.check.ReplicaChecks;
+import io.cairn.replication.simulator.check.Waiter;
+import io.cairn.replication.simulator.world.Chance;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.Machine;
+import io.cairn.replication.simulator.world.SimulatedLog;
+import io.cairn.replication.simulator.world.SimulatedStore;
+import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import io.cairn.replication.simulator.world.Trait;
+import io.cairn.replication.simulator.world.World;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Runs a replica, until it is rebuilt or its process ends. Gives it inputs, calls the checks, and
+ * passes its effects to the simulated threads.
+ */
+public final class RunningReplica implements Effect.Handler {
+  private static final int RECORDS_READ_AT_ONCE = 20;
+
+  final HeldShard held;
+
+  private final SimulatedProcess process;
+  private final Cluster cluster;
+  private final World world;
+  private final Chance chance;
+  private final SimulatedStore store;
+  private final Machine machine;
+  private final ReplicaChecks checks;
+  private final LogThread logThread;
+  private final Applier applier;
+  private final RequestHandler requests;
+  private final SimulatedExpiry expiry;
+  private final FeedHost feeds;
+  private final Commands commands;
+  private final ArrayDeque<Runnable> posted = new ArrayDeque<>();
+  private ClusterMetadata told = ClusterMetadata.empty();
+  private final List<Effect> effects = new ArrayList<>();
+  private boolean recovered;
+  private boolean stopped;
+
+  /**
+   * @param isOnlyReplica true if no other node can have led the shard, so that the whole log is
+   *     committed
+   */
+  RunningReplica(SimulatedProcess process, HeldShard held, boolean isOnlyReplica) {
+    this.process = process;
+    this.held = held;
+    cluster = process.cluster;
+    world = process.world;
+    chance = process.chance;
+    store = held.folder.store;
+    SimulatedLog log = held.log;
+    Start start =
+        new Start(
+            log.startOffset(),
+            log.endOffset(),
+            log.lastRecordCrc(),
+            log.epochHistory(),
+            store.appliedOffset(),
+            store.flushedOffset(),
+            isOnlyReplica ? log.endOffset() : store.appliedOffset(),
+            process.shards().nextOpening(),
+            store.clock(),
+            store.transactions());
+    log(() -> "open " + start);
+    machine =
+        cluster.parts.machine(
+            new Machine.Setup(process.self(), held.number, process.options(), start));
+    checks =
+        new ReplicaChecks(
+            cluster.truth,
+            held.folder.truth,
+            held.folder.log,
+            store,
+            machine,
+            process.options(),
+            isOnlyReplica);
+    logThread = new LogThread(process, this);
+    applier = new Applier(process, this);
+    requests = new RequestHandler(process, this);
+    expiry = new SimulatedExpiry(process, this);
+    feeds = new FeedHost(process, this);
+    commands = new Commands(process, this);
+  }
+
+  void start() {
+    checks.onStepped();
+    checks.checkAlways();
+    held.folder.truth.checkStore(store);
+    recover(held.log.read(machine.recoverFromOffset()));
+  }
+
+  private void recover(ReplicaLog.Reader reader) {
+    if (stopped) {
+      return;
+    }
+    for (int i = 0; i < RECORDS_READ_AT_ONCE; i++) {
+      LogRecord record = reader.nextOrNull();
+      if (record == null) {
+        recovered = true;
+        step(new Input.LogSpaceChanged(held.log.space()));
+        applier.rest();
+        if (world.shape.has(Trait.EXPIRY) || world.shape.has(Trait.LOCKS)) {
+          expiry.start();
+        }
+        process.shards().onRecovered(this);
+        return;
+      }
+      step(new Input.Recovered(record));
+      applier.applyAllAtOnce();
+    }
+    process.schedule(chance.between(1, 2_000), () -> recover(reader));
+  }
+
+  boolean isRecovered() {
+    return recovered;
+  }
+
+  /** True if the replica has nothing to do, so that its files can be closed. */
+  boolean isAtRest() {
+    return recovered
+        && requests.isIdle()
+        && checks.nobodyWaits()
+        && logThread.isIdle()
+        && applier.isIdle();
+  }
+
+  /** Runs an action later, unless the replica has stopped by then. */
+  void schedule(long afterMicros, Runnable action) {
+    process.schedule(
+        afterMicros,
+        () -> {
+          if (!stopped) {
+            action.run();
+          }
+        });
+  }
+
+  /** Runs an action as if on another thread. */
+  void later(Runnable action) {
+    schedule(process.handOffMicros(), action);
+  }
+
+  /**
+   * Runs an action later, after those that were posted before. It is dropped unless the replica has
+   * recovered.
+   */
+  void post(Runnable action) {
+    if (recovered) {
+      posted.add(action);
+      later(() -> posted.remove().run());
+    }
+  }
+
+  void log(Supplier<String> text) {
+    process.log(() -> "s" + held.number + " " + text.get());
+  }
+
+  // Inputs
+
+  void tick() {
+    step(new Input.Tick(process.nanos()));
+    if (recovered) {
+      commands.onTick();
+    }
+  }
+
+  /** The node routes requests by this metadata from now on. */
+  void onTable(ClusterMetadata table) {
+    ShardMetadata agreed = table.shards().get(held.number);
+    if (agreed != null) {
+      status().onKeys(agreed.keys());
+    }
+  }
+
+  void onMetadata(ClusterMetadata metadata) {
+    if (recovered && metadata.version() > told.version()) {
+      boolean concerns = !metadata.isSameFor(held.number, told);
+      told = metadata;
+      if (concerns) {
+        step(new Input.MetadataChanged(metadata, process.node().wallMillis(), process.nanos()));
+      }
+    }
+  }
+
+  void propose(List<Proposal> proposals) {
+    step(new Input.Propose(proposals, process.node().wallMillis(), process.nanos()));
+  }
+
+  void step(Input input) {
+    log(() -> "  " + Descriptions.input(input));
+    checks.onInput(input);
+    machine.step(input, effects::add);
+    checks.onStepped();
+    List<Effect> now = List.copyOf(effects);
+    effects.clear();
+    now.forEach(this::carryOut);
+    checks.checkAlways();
+    feeds.onStepped();
+  }
+
+  private void carryOut(Effect effect) {
+    log(() -> "    " + Descriptions.effect(effect));
+    checks.onEffect(effect);
+    effect.handTo(this);
+  }
+
+  @Override
+  public void onForLog(Effect.ForLog effect) {
+    logThread.add(effect);
+  }
+
+  @Override
+  public void onReadLog(Effect.ReadLog read) {
+    logThread.read(read);
+  }
+
+  @Override
+  public void onApply(Effect.Apply apply) {
+    applier.add(apply.record());
+  }
+
+  @Override
+  public void onSend(Effect.Send send) {
+    cluster.connections.send(process, send.to(), held.number, send.message());
+  }
+
+  @Override
+  public void onProposeIsr(Effect.ProposeIsr propose) {
+    cluster.truth.shard(held.number).onProposal(propose.change());
+    process
+        .agent()
+        .propose(
+            chance.coin() ? propose.change() : new IsrBatch(List.of(propose.change()), List.of()));
+  }
+
+  @Override
+  public void onProposeKeys(Effect.ProposeKeys propose) {
+    process.agent().propose(propose.change());
+  }
+
+  /** Reads one or two keys, so that copying a shard for a merge takes many slices. */
+  @Override
+  public void onReadKeys(Effect.ReadKeys read) {
+    later(
+        () -> {
+          List<byte[]> operations =
+              SimulatedStore.keysOf(store.entries()).entrySet().stream()
+                  .filter(entry -> read.range().contains(Keys.key(entry.getKey())))
+                  .limit(chance.between(1, 2))
+                  .map(entry -> imported(entry.getKey(), entry.getValue()))
+                  .toList();
+          boolean fits = operations.stream().mapToInt(each -> each.length).sum() <= read.maxBytes();
+          later(() -> step(new Input.KeysRead(read, fits ? operations : operations.subList(0, 1))));
+        });
+  }
+
+  private byte[] imported(String key, Versioned entry) {
+    long ttlMillis = machine.replica.clock().timeLeft(entry.expiryMillis(), process.nanos());
+    return cluster.parts.imported(key, entry, ttlMillis);
+  }
+
+  @Override
+  public void onSendToShard(Effect.SendToShard send) {
+    cluster.connections.send(process, send.to(), send.shard(), send.message());
+  }
+
+  @Override
+  public void onResign(Effect.Resign resign) {
+    process.agent().propose(resign.change());
+  }
+
+  /** The replica has stopped working for its shard. From now on it only refuses requests. */
+  @Override
+  public void onRebuild(Effect.Rebuild rebuild) {
+    stop("to be rebuilt:");
+    world.count(Event.REBUILDS);
+    process.schedule(1, new SnapshotTransfer(process, held)::ask);
+  }
+
+  @Override
+  public void onWithdrawn(Effect.Withdrawn withdrawn) {
+    stop("withdrawn:");
+  }
+
+  private void stop(String why) {
+    recovered = false;
+    stopped = true;
+    checks.onOver(why);
+  }
+
+  @Override
+  public void onCompleteWrite(Effect.CompleteWrite complete) {
+    ((Waiter) complete.proposal().context()).answer().accept(complete.result());
+  }
+
+  @Override
+  public void onCompleteRead(Effect.CompleteRead complete) {
+    ((PendingRead) complete.barrier().context()).onReadable().run();
+  }
+
+  @Override
+  public void onFailRead(Effect.FailRead fail) {
+    ((PendingRead) fail.barrier().context()).onRefused().accept(fail.reason());
+  }
+
+  @Override
+  public void onHalt(Effect.Halt halt) {
+    checks.onOver("halted:");
+    process.schedule(chance.between(500, 100_000), process::crash);
+  }
+
+  Machine machine() {
+    return machine;
+  }
+
+  public ReplicaChecks checks() {
+    return checks;
+  }
+
+  public Folder folder() {
+    return held.folder;
+  }
+
+  int shard() {
+    return held.number;
+  }
+
+  public ReplicaStatus status() {
+    return machine.status();
+  }
+
+  RequestHandler requests() {
+    return requests;
+  }
+
+  FeedHost feeds() {
+    return feeds;
+  }
+
+  Commands commands() {
+    return commands;
+  }
+}

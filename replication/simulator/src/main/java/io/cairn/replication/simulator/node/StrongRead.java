@@ -1,0 +1,75 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.core.replica.ReadBarrier;
+import io.cairn.replication.simulator.check.Ledger;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Failure;
+import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A STRONG read, or the verdict that a condition is not met. Created just before the keys are
+ * looked up. Notes what is committed then, because the answer must not be older.
+ */
+final class StrongRead {
+  private final SimulatedProcess process;
+  private final RunningReplica replica;
+  private final long epoch;
+  private final boolean ledAlone;
+  private final Map<String, Ledger.Sight> sights = new TreeMap<>();
+  private final boolean wasMerged;
+  private final boolean wasTakenOver;
+
+  StrongRead(SimulatedProcess process, RunningReplica replica, List<String> keys) {
+    this.process = process;
+    this.replica = replica;
+    Cluster cluster = process.cluster;
+    epoch = replica.status().epoch();
+    ledAlone = replica.status().leadsAlone();
+    keys.forEach(key -> sights.put(key, cluster.truth.ledger.sight(key)));
+    wasMerged = cluster.metadata().isMerged(replica.shard());
+    wasTakenOver =
+        keys.stream().anyMatch(key -> cluster.truth.isTakenOver(Keys.key(key), replica.shard()));
+  }
+
+  /**
+   * Answers at once if the replica may, and otherwise after a barrier.
+   *
+   * @param offset the newest pending operation that the read depends on
+   */
+  void confirm(long offset, Map<String, @Nullable Versioned> saw, PendingRead read) {
+    Runnable answer =
+        () -> {
+          check(offset, saw);
+          read.onReadable().run();
+        };
+    ReadBarrier barrier =
+        ReadBarrier.committed(
+            epoch, offset, new PendingRead(read.isVerdict(), answer, read.onRefused()));
+    if (replica.machine().mayAnswer(barrier, ledAlone, process::nanos)) {
+      process.world.countIf(!ledAlone, Event.LEASE_READS);
+      answer.run();
+    } else {
+      replica.requests().await(barrier);
+    }
+  }
+
+  /** Called when the read is answered. */
+  void check(long offset, Map<String, @Nullable Versioned> saw) {
+    replica.log(() -> "  read " + saw);
+    replica.checks().onStrongRead(saw, offset);
+    Failure.require(!wasMerged, "a shard has answered a read that began after it was merged");
+    Failure.require(
+        !wasTakenOver, "a split shard has answered a read after the new one began to commit");
+    if (replica.checks().isOfTheCluster()) {
+      saw.forEach(
+          (key, found) ->
+              process.cluster.truth.ledger.requireSeen(
+                  key, found, sights.getOrDefault(key, new Ledger.Sight(0, null))));
+    }
+  }
+}

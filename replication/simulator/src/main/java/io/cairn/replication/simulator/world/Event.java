@@ -1,0 +1,60 @@
+package io.cairn.replication.simulator.world;
+
+/** The things that a run counts, so that a test can require that enough has happened. */
+public enum Event {
+  CONFIRMED_WRITES,
+  CONDITIONS_MET,
+  CONDITIONS_NOT_MET,
+  TRANSACTIONS_DONE,
+  TRANSACTIONS_NOT_DONE,
+  TRANSACTIONS_OVER_SHARDS,
+  TRANSACTIONS_REFUSED,
+  TRANSACTIONS_UNKNOWN,
+  INCREMENTS,
+  LOCKS_TAKEN,
+  EXPIRIES,
+  SCANS,
+  LEASE_READS,
+  SESSION_READS,
+  /** Session reads with a limit on staleness. */
+  FRESH_READS,
+  /** Requests that were refused because of a limit. */
+  OVERLOADS,
+  LEADERSHIPS,
+  CRASHES,
+  STOPS,
+  PAUSES,
+  PARTITIONS,
+  CLOCK_JUMPS,
+  WIPES,
+  /** Disks that were replaced by an old copy. */
+  RESTORES,
+  /** Old copies on which a node refused to run. */
+  OLD_COPIES,
+  /** Processes on a copied data directory, beside the original. */
+  SECOND_PROCESSES,
+  /** Second processes that took the place of a failed original. */
+  TAKEOVERS,
+  UNMOUNTS,
+  MISSING_FOLDERS,
+  REBUILDS,
+  CUTS,
+  /** Writes that were cut off and written again by another leader. */
+  OFFERS_PLACED,
+  /** Writes that were cut off and dropped, because their key had a newer change. */
+  OFFERS_SUPERSEDED,
+  FORCED_LEADERS,
+  SPLITS,
+  MERGES,
+  MERGES_GIVEN_UP,
+  KEYS_COPIED,
+  /** Replicas that nodes deleted, because other nodes hold the shard. */
+  MOVES,
+  /** Nodes that restarted and heard, from old metadata, of a shard that they had deleted. */
+  DELETED_SHARDS_REOPENED,
+  FEED_MESSAGES,
+  FEED_RESTARTS,
+  FEEDS_TRIMMED,
+  /** Histories that took too long to check, or whose correct outcome cannot be determined. */
+  UNDECIDED
+}

@@ -1,0 +1,112 @@
+package io.cairn.replication.simulator.world;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A property that some runs have. The seed draws each one. A planted bug names the traits of the
+ * runs in which it shows.
+ */
+public enum Trait {
+  /** One shard that is never split. */
+  ONE_SHARD(550),
+  /** Shards are split all the time, and the product's placement moves, repairs and merges them. */
+  RESHAPING(600),
+  /** Faults strike just when a shard is split or merged. */
+  STRIKES_AT_RESHAPING(500),
+  /** Writes keep to few keys, so that most shards fall unused and are merged. */
+  MERGING(500),
+  ONE_REPLICA(150),
+  FIVE_REPLICAS(200),
+  /** There are more nodes than replicas of a shard. */
+  SPARE_NODES(350),
+
+  CONDITIONS(300),
+  TRANSACTIONS(350),
+  EXPIRY(250),
+  LOCKS(150),
+  SESSIONS(200),
+  /** Session reads limit the age of their data. */
+  BOUNDED_STALENESS(500),
+  /** All requests concern one or two keys. */
+  HOT_KEYS(250),
+  /** There are 3 to 8 clients instead of 9 to 30. */
+  FEW_CLIENTS(600),
+  /** Some clients only read. They stay with a former leader as long as it answers. */
+  READERS(200),
+  /** Clients retry soon, so that several attempts of a write are under way. */
+  HASTY_CLIENTS(100),
+
+  READ_LEASE(170),
+  /** One read lease outlasts several changes of leader. */
+  LONG_READ_LEASE(170),
+  /** The operator moves leaders and replicas every few ticks. */
+  RESTLESS_OPERATOR(250),
+  /** The operator removes replicas and adds them again at once. */
+  REPLICAS_COME_BACK(150),
+  /** The only large faults are those that leave a leader running after another has taken over. */
+  DEPOSED_LEADERS(100),
+  /** The only large faults are crashes. */
+  CRASHES(50),
+  /** No large faults, and no crashes or failing disks. */
+  CALM(70),
+  /** Logs and stores fail often. */
+  FAILING_DISKS(40),
+  /** Many messages and threads are late. */
+  DELAYS(100),
+  /** Stores are seldom flushed, so logs are seldom trimmed. */
+  LONG_LOGS(100),
+  /** A process first gets metadata that is some versions old, and registers late. */
+  LAGGING_QUORUM(150),
+  WALL_CLOCK_JUMPS(300),
+  /** So many disks are lost that the operator must force a leader. Histories are not checked. */
+  FORCED_LEADERS(200),
+  /** Disks are replaced by old copies of themselves. */
+  OLD_COPIES(220),
+  /** Data directories run twice or are not mounted. Limits and addresses of nodes change. */
+  OPERATOR_FAULTS(270);
+
+  /** Of each of these sets a run has one trait at most. */
+  private static final List<Set<Trait>> EXCLUSIVE =
+      List.of(
+          EnumSet.of(ONE_SHARD, RESHAPING),
+          EnumSet.of(ONE_REPLICA, FIVE_REPLICAS),
+          EnumSet.of(ONE_REPLICA, FORCED_LEADERS, OLD_COPIES),
+          EnumSet.of(FORCED_LEADERS, OPERATOR_FAULTS),
+          EnumSet.of(FORCED_LEADERS, SESSIONS),
+          EnumSet.of(FORCED_LEADERS, LOCKS),
+          EnumSet.of(OLD_COPIES, OPERATOR_FAULTS),
+          EnumSet.of(READ_LEASE, LONG_READ_LEASE),
+          EnumSet.of(DEPOSED_LEADERS, CRASHES, CALM),
+          EnumSet.of(DEPOSED_LEADERS, FAILING_DISKS, CALM));
+
+  private final int perMille;
+
+  Trait(int perMille) {
+    this.perMille = perMille;
+  }
+
+  /** Draws the traits of a run. */
+  static Set<Trait> draw(Chance chance, Bias bias) {
+    Set<Trait> traits = EnumSet.noneOf(Trait.class);
+    traits.addAll(bias.with());
+    for (Trait trait : values()) {
+      if (chance.perMille(trait.perMille)
+          && !bias.without().contains(trait)
+          && trait.fits(traits)) {
+        traits.add(trait);
+      }
+    }
+    return traits;
+  }
+
+  private boolean fits(Set<Trait> others) {
+    // A forced leader may lose its part of a transaction, or keys that another shard gave it.
+    return (this != FORCED_LEADERS || others.contains(ONE_SHARD))
+        && ((this != MERGING && this != STRIKES_AT_RESHAPING) || others.contains(RESHAPING))
+        && EXCLUSIVE.stream()
+            .noneMatch(set -> set.contains(this) && !Collections.disjoint(set, others));
+  }
+}
