@@ -213,7 +213,8 @@ class ContinuationProperties {
     assertThat(run(8_858_655_820_499_714_558L).watch.isComplete()).isTrue();
   }
 
-  @Property(tries = 2_000, shrinking = ShrinkingMode.OFF)
+  /** Each build tries the same histories. The long simulations run these rules with fresh ones. */
+  @Property(tries = 2_000, seed = "1", shrinking = ShrinkingMode.OFF)
   void aWatchHasEveryChangeOnceOrFailsForAReason(@ForAll long seed) {
     Run run = run(seed);
     Statistics.collect(run.mergesFollowed > 1);
