@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
-import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;

@@ -8,7 +8,7 @@ import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.journal.ChronicleLog;

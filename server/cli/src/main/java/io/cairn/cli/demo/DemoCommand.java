@@ -8,7 +8,7 @@ import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
-import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.placement.Placement;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

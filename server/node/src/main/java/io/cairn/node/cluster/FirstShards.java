@@ -1,9 +1,9 @@
 package io.cairn.node.cluster;
 
 import io.cairn.replication.core.metadata.LogEnd;
-import io.cairn.replication.core.metadata.Placement;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShards;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.storage.KeyValueStore;

@@ -1,7 +1,7 @@
 package io.cairn.node.shard;
 
-import io.cairn.replication.core.metadata.Placement.Disk;
-import io.cairn.replication.core.metadata.Placement.ShardUsage;
+import io.cairn.replication.core.placement.Placement.Disk;
+import io.cairn.replication.core.placement.Placement.ShardUsage;
 import java.util.Map;
 
 /**

@@ -2,8 +2,8 @@ package io.cairn.node.shard;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.Placement.ShardUsage;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.placement.Placement.ShardUsage;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreClosedException;

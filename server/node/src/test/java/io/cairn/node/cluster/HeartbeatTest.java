@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.shard.Usage;
 import io.cairn.replication.core.metadata.LogEnd;
-import io.cairn.replication.core.metadata.Placement;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.List;
 import java.util.Map;

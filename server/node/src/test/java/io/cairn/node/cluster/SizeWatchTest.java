@@ -2,7 +2,7 @@ package io.cairn.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.placement.Placement;
 import org.junit.jupiter.api.Test;
 
 class SizeWatchTest {

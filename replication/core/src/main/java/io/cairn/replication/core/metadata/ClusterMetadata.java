@@ -155,7 +155,7 @@ public record ClusterMetadata(
    * shard has no pending replica change, and the keys would have as many copies as a STRONG write
    * needs (I15).
    */
-  boolean canMerge(ShardMetadata shard, ShardKeys.MergePlan plan) {
+  public boolean canMerge(ShardMetadata shard, ShardKeys.MergePlan plan) {
     ShardMetadata heir = heirOrNull(plan);
     return heir != null
         && shard.hasLeader()
@@ -359,7 +359,7 @@ public record ClusterMetadata(
     return node == null ? null : node.process();
   }
 
-  boolean isElectable(IsrMember member) {
+  public boolean isElectable(IsrMember member) {
     NodeMetadata node = nodes.get(member.nodeId());
     return node != null && node.alive() && node.holds(member);
   }
@@ -373,7 +373,7 @@ public record ClusterMetadata(
   }
 
   /** True if the in-sync replica has not restarted since a leader saw its log. */
-  boolean isChecked(ShardMetadata shard, IsrMember member) {
+  public boolean isChecked(ShardMetadata shard, IsrMember member) {
     NodeMetadata node = nodes.get(member.nodeId());
     return node != null
         && node.holds(member)

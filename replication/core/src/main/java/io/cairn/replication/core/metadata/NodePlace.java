@@ -1,8 +1,7 @@
 package io.cairn.replication.core.metadata;
 
 /**
- * The zone of a node, and whether it is leaving. {@link Placement} uses both to choose nodes for a
- * shard.
+ * The zone of a node, and whether it is leaving. Placement uses both to choose nodes for a shard.
  *
  * @param zone the failure domain, such as a rack; empty if the node has reported none. The replicas
  *     of a shard are in different zones if there are enough.

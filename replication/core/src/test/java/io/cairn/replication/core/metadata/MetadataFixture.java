@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.UUID;
 
 /** The metadata of a small cluster, with short helpers to change it. */
-final class MetadataFixture {
+public final class MetadataFixture {
   static final int SHARD = 0;
-  ClusterMetadata metadata = ClusterMetadata.empty();
+  public ClusterMetadata metadata = ClusterMetadata.empty();
 
   /** Returns live nodes 1 to {@code count}. Each node's disk id is its node id. */
   static MetadataFixture ofNodes(int count) {
@@ -31,19 +31,19 @@ final class MetadataFixture {
     return fixture;
   }
 
-  static UUID disk(long number) {
+  public static UUID disk(long number) {
     return new UUID(0, number);
   }
 
-  ShardMetadata shard() {
+  public ShardMetadata shard() {
     return shard(SHARD);
   }
 
-  ShardMetadata shard(int number) {
+  public ShardMetadata shard(int number) {
     return shard(metadata, number);
   }
 
-  static ShardMetadata shard(ClusterMetadata metadata, int number) {
+  public static ShardMetadata shard(ClusterMetadata metadata, int number) {
     return Invariant.checkPresent(metadata.shards().get(number), "a shard");
   }
 
@@ -51,11 +51,11 @@ final class MetadataFixture {
     return Invariant.checkPresent(metadata.nodes().get(nodeId), "a node");
   }
 
-  List<Integer> isr() {
+  public List<Integer> isr() {
     return shard().isr().stream().map(IsrMember::nodeId).toList();
   }
 
-  void apply(MetadataChange change) {
+  public void apply(MetadataChange change) {
     ChangeResult result = metadata.apply(change);
     assertThat(result).isInstanceOf(Applied.class);
     metadata = ((Applied) result).metadata();

@@ -2,7 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.Placement;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.List;

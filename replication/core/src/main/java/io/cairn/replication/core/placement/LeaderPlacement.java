@@ -1,7 +1,13 @@
-package io.cairn.replication.core.metadata;
+package io.cairn.replication.core.placement;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
+import io.cairn.replication.core.metadata.IsrMember;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;

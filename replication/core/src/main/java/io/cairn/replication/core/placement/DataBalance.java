@@ -1,5 +1,8 @@
-package io.cairn.replication.core.metadata;
+package io.cairn.replication.core.placement;
 
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

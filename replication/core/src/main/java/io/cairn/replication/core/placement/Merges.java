@@ -1,7 +1,10 @@
-package io.cairn.replication.core.metadata;
+package io.cairn.replication.core.placement;
 
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,12 @@
-package io.cairn.replication.core.metadata;
+package io.cairn.replication.core.placement;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.metadata.Placement.Disk;
-import io.cairn.replication.core.metadata.Placement.Facts;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.PendingMembership;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.placement.Placement.Disk;
+import io.cairn.replication.core.placement.Placement.Facts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

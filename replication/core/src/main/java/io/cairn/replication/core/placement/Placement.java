@@ -1,10 +1,16 @@
-package io.cairn.replication.core.metadata;
+package io.cairn.replication.core.placement;
 
-import io.cairn.replication.core.metadata.DataBalance.Move;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.PendingMembership;
 import io.cairn.replication.core.metadata.ReplicaChange.AddReplica;
 import io.cairn.replication.core.metadata.ReplicaChange.CancelAdd;
 import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.placement.DataBalance.Move;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,13 +1,29 @@
-package io.cairn.replication.core.metadata;
+package io.cairn.replication.core.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
-import io.cairn.replication.core.metadata.Placement.Disk;
-import io.cairn.replication.core.metadata.Placement.Facts;
-import io.cairn.replication.core.metadata.Placement.Plan;
-import io.cairn.replication.core.metadata.Placement.ShardUsage;
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.MergeChange;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.MetadataFixture;
+import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.Release;
+import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
+import io.cairn.replication.core.placement.Placement.Disk;
+import io.cairn.replication.core.placement.Placement.Facts;
+import io.cairn.replication.core.placement.Placement.Plan;
+import io.cairn.replication.core.placement.Placement.ShardUsage;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.Collections;
