@@ -15,7 +15,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -243,22 +242,6 @@ public record ClusterMetadata(
         && settings.equals(other.settings)
         && nodes.equals(other.nodes)
         && Objects.equals(shards.get(shard), other.shards.get(shard));
-  }
-
-  /**
-   * True if a replica may receive this version while its node is still opening or deleting other
-   * shards. That requires that no keys have moved between shards, and that this replica is neither
-   * added nor removed.
-   *
-   * @param told the version that all the node's replicas have received
-   * @param adopting the version for which the node opens or deletes shards
-   */
-  public boolean isUntouched(
-      int shard, int nodeId, ClusterMetadata told, ClusterMetadata adopting) {
-    return keyChanges() == told.keyChanges()
-        && Stream.of(told, adopting, this)
-            .map(each -> each.shards.get(shard))
-            .allMatch(agreed -> agreed != null && agreed.involves(nodeId));
   }
 
   private static void checkSuccessor(ShardMetadata before, @Nullable ShardMetadata shard) {

@@ -141,18 +141,6 @@ class MergeChangeTest {
     cluster.refuse(late, Refusal.STALE_EPOCH);
   }
 
-  @Test
-  void aReplicaWaitsForItsNodeOnlyIfItOrKeysComeOrGo() {
-    ClusterMetadata told = cluster.metadata;
-    cluster.apply(new ReplicaChange.AddReplica(1, 1, NodeMetadata.NONE));
-    ClusterMetadata adopting = cluster.metadata;
-    assertThat(adopting.isUntouched(0, 1, told, adopting)).isTrue();
-    assertThat(adopting.isUntouched(1, 1, told, adopting)).isFalse();
-    plan(2, 1);
-    cluster.apply(merge(2, 7));
-    assertThat(cluster.metadata.isUntouched(0, 1, told, adopting)).isFalse();
-  }
-
   /** A shard gives keys away, gets them back, and gives them away again. */
   @Test
   void theKeysOfEachTimeAreKnown() {
