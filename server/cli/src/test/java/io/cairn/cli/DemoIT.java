@@ -34,7 +34,7 @@ class DemoIT {
 
     assertThat(out())
         .contains("Node 4 is started.", "Node 5 is started.")
-        .containsPattern("shards: [2-9]; replicas: .* on node 5")
+        .containsPattern("shards: ([2-9]|\\d\\d+); replicas: .* on node 5")
         .containsPattern("kill -9 of node \\d, which never comes back")
         .contains("Other nodes have its replicas.")
         .containsPattern("writes were confirmed: every one is on three nodes\\.")
