@@ -264,7 +264,7 @@ class DistributionIT {
             "$0" lock signalled --wait 0 --endpoints "$1" -- echo free
             """,
             shared);
-    assertThat(err).isEmptyFile();
+    assertThat(err).content().isEmpty();
     assertThat(out).isEqualTo("free\n");
   }
 

@@ -38,6 +38,12 @@ public final class LockCommand extends ClientCommand {
   /** How long the child process gets to exit after SIGTERM, before it is killed. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+  /**
+   * How long a signal waits for the command's end and the lock's release. Both have limits of their
+   * own. A process that exits earlier leaves the lock taken for its whole time to live.
+   */
+  private static final Duration RELEASE_PATIENCE = Duration.ofMinutes(1);
+
   @Parameters(index = "0", paramLabel = "NAME", description = "A key that has no other use.")
   String name;
 
@@ -74,8 +80,7 @@ public final class LockCommand extends ClientCommand {
       throw CliException.failed("Somebody else has the lock " + name + ".");
     }
     CompletableFuture<Void> signalled = new CompletableFuture<>();
-    Interruption interruption =
-        new Interruption(() -> signalled.complete(null), PATIENCE.multipliedBy(2));
+    Interruption interruption = new Interruption(() -> signalled.complete(null), RELEASE_PATIENCE);
     try (lock) {
       ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
       builder.environment().put("CAIRN_LOCK_TOKEN", Long.toString(lock.token()));
