@@ -43,7 +43,8 @@ class PlantedBugTest {
             DiskBug.class,
             PeerBug.class,
             ClusterBug.class,
-            ReshapingBug.class,
+            SplitBug.class,
+            MergeBug.class,
             OperatorBug.class,
             FeedBug.class)) {
       for (Field field : family.getDeclaredFields()) {

@@ -80,7 +80,7 @@ final class Answers {
 
   /** Copies the operations, because the leader sets a flag in the originals to join them. */
   static List<Key> copies(List<byte[]> operations) {
-    return operations.stream().map(byte[]::clone).map(FolderTruth::operation).toList();
+    return operations.stream().map(byte[]::clone).map(Operations::bare).toList();
   }
 
   void onInput(Input input) {
@@ -103,7 +103,7 @@ final class Answers {
     List<Boolean> joined = new ArrayList<>();
     OperationCursor cursor = new OperationCursor().wrap(record);
     while (cursor.next()) {
-      appended.add(FolderTruth.operation(cursor));
+      appended.add(Operations.bare(cursor));
       boolean ofTheShard =
           cursor.kind() == Operation.Kind.NO_OP
               || cursor.kind() == Operation.Kind.KEEP_RANGE

@@ -40,7 +40,7 @@ final class CutOffTruth {
     while (cursor.next()) {
       if (cursor.isOfferable()) {
         firstPlaces.merge(
-            FolderTruth.operation(cursor),
+            Operations.bare(cursor),
             new Place(record.epoch(), cursor.offset()),
             (one, other) -> one.epoch <= other.epoch ? one : other);
       }
@@ -51,7 +51,7 @@ final class CutOffTruth {
     for (LogRecord record : lost) {
       OperationCursor cursor = new OperationCursor().wrap(record);
       while (cursor.next()) {
-        operations.add(FolderTruth.operation(cursor));
+        operations.add(Operations.bare(cursor));
         values.add(valueOrEmpty(cursor));
       }
     }
@@ -67,7 +67,7 @@ final class CutOffTruth {
    * by anything but an EVENTUAL write that was first appended before it.
    */
   void onOfferPlaced(OfferedWrite write, long cutOffset, Records committed) {
-    Key operation = FolderTruth.operation(write.operation());
+    Key operation = Operations.bare(write.operation());
     Failure.require(
         wasCutOff(operation),
         "the write at offset {} was offered, but had not been cut off",
@@ -77,10 +77,10 @@ final class CutOffTruth {
       OperationCursor cursor = new OperationCursor().wrap(record);
       while (cursor.next()) {
         if (cursor.offset() >= cutOffset) {
-          if (FolderTruth.operation(cursor).equals(operation)) {
+          if (Operations.bare(cursor).equals(operation)) {
             return;
           }
-          Place first = firstPlaces.get(FolderTruth.operation(cursor));
+          Place first = firstPlaces.get(Operations.bare(cursor));
           Failure.require(
               !Keys.isChangedBy(cursor, key) || (first != null && first.isBefore(write)),
               "an offer won against something newer, at offset {}",

@@ -2,7 +2,6 @@ package io.cairn.replication.simulator.check;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
@@ -324,9 +323,9 @@ public final class FolderTruth {
       boolean changed = false;
       Versioned newest = null;
       while (cursor.next() && cursor.offset() < offset) {
-        if (Keys.isChangedBy(cursor, key) || isMovedBy(cursor, key)) {
+        if (Keys.isChangedBy(cursor, key) || Operations.isMovedBy(cursor, key)) {
           changed = true;
-          newest = versionedOrNull(cursor);
+          newest = Operations.versionedOrNull(cursor);
         }
       }
       if (changed) {
@@ -334,21 +333,6 @@ public final class FolderTruth {
       }
     }
     return atStart.get(key);
-  }
-
-  private static boolean isMovedBy(OperationCursor cursor, String key) {
-    return cursor.kind() == Operation.Kind.IMPORT
-        ? Keys.keyOf(cursor).equals(key)
-        : cursor.kind() == Operation.Kind.KEEP_RANGE && !Keys.isInRangeOf(cursor, key);
-  }
-
-  private static @Nullable Versioned versionedOrNull(OperationCursor cursor) {
-    return switch (cursor.kind()) {
-      case PUT -> new Versioned(Keys.valueOf(cursor), cursor.offset(), cursor.expiryMillis());
-      case IMPORT ->
-          new Versioned(Keys.valueOf(cursor), cursor.importedVersion(), cursor.expiryMillis());
-      default -> null;
-    };
   }
 
   /** Fails if an earlier attempt of the write is in the log. */
@@ -378,39 +362,11 @@ public final class FolderTruth {
     while (cursor.next() && cursor.offset() < offset) {}
     Failure.require(
         proposal.guard() == null
-            ? operation(cursor).equals(operation(proposal.operation()))
+            ? Operations.bare(cursor).equals(Operations.bare(proposal.operation()))
             : Operation.clientId(proposal.operation()) == Operation.NO_CLIENT
                 || hasIdOf(cursor, proposal),
         "a write was confirmed at offset {}, but the log has another write there",
         offset);
-  }
-
-  /** Flag (bit 4) of an encoded operation: the next operation belongs to the same transaction. */
-  private static final int JOINED = 16;
-
-  /**
-   * Returns the operation without the fields that the leader sets: the expiry and {@link #JOINED}.
-   */
-  static Key operation(byte[] proposed) {
-    if (!Operation.isExpiring(proposed) && !Operation.isJoined(proposed)) {
-      return Key.of(proposed);
-    }
-    byte[] operation = proposed.clone();
-    if (Operation.isExpiring(operation)) {
-      Operation.setExpiry(operation, 0);
-    }
-    operation[1] &= ~JOINED;
-    return Key.of(operation);
-  }
-
-  /** Returns the cursor's operation without the fields that the leader sets. */
-  static Key operation(OperationCursor cursor) {
-    if (cursor.expiryMillis() != 0 || cursor.isJoined()) {
-      return operation(cursor.operation());
-    }
-    int head = 2 + (cursor.clientId() == 0 ? 0 : 16) + 8;
-    int length = head + cursor.keyLength() + cursor.valueLength();
-    return new Key(cursor.array(), cursor.keyPosition() - head, length);
   }
 
   /** Fails if the store is not the result of the committed log up to the applied offset. */

@@ -129,13 +129,14 @@ final class Reads {
     if (refusal != null) {
       refuse.accept(refusal);
     } else if (level == Consistency.STRONG) {
-      long end =
-          Math.max(
-              replica.status().logEndOffset(),
-              cluster.truth.shard(replica.shard()).committed().endOffset());
+      long epoch = replica.status().epoch();
+      long logEnd = replica.status().logEndOffset();
+      long committedEnd = cluster.truth.shard(replica.shard()).committed().endOffset();
       Runnable readable =
           () -> {
-            replica.checks().onStrongScan(end);
+            // The log of an earlier epoch may have been cut while the scan was on its way.
+            boolean sameLog = replica.status().epoch() == epoch;
+            replica.checks().onStrongScan(Math.max(committedEnd, sameLog ? logEnd : 0));
             requests.later(() -> scan(part, false, null, client));
           };
       requests.await(

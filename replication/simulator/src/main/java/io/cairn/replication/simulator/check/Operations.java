@@ -1,0 +1,57 @@
+package io.cairn.replication.simulator.check;
+
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.OperationCursor;
+import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import org.jspecify.annotations.Nullable;
+
+/** Reads logged operations for the checks. */
+final class Operations {
+  /** Flag (bit 4) of an encoded operation: the next operation belongs to the same transaction. */
+  private static final int JOINED = 16;
+
+  private Operations() {}
+
+  /**
+   * Returns the operation without the fields that the leader sets: the expiry and {@link #JOINED}.
+   */
+  static Key bare(byte[] proposed) {
+    if (!Operation.isExpiring(proposed) && !Operation.isJoined(proposed)) {
+      return Key.of(proposed);
+    }
+    byte[] operation = proposed.clone();
+    if (Operation.isExpiring(operation)) {
+      Operation.setExpiry(operation, 0);
+    }
+    operation[1] &= ~JOINED;
+    return Key.of(operation);
+  }
+
+  /** Returns the cursor's operation without the fields that the leader sets. */
+  static Key bare(OperationCursor cursor) {
+    if (cursor.expiryMillis() != 0 || cursor.isJoined()) {
+      return bare(cursor.operation());
+    }
+    int head = 2 + (cursor.clientId() == 0 ? 0 : 16) + 8;
+    int length = head + cursor.keyLength() + cursor.valueLength();
+    return new Key(cursor.array(), cursor.keyPosition() - head, length);
+  }
+
+  /** True if a merge brings the key here, or a split takes it away. */
+  static boolean isMovedBy(OperationCursor cursor, String key) {
+    return cursor.kind() == Operation.Kind.IMPORT
+        ? Keys.keyOf(cursor).equals(key)
+        : cursor.kind() == Operation.Kind.KEEP_RANGE && !Keys.isInRangeOf(cursor, key);
+  }
+
+  static @Nullable Versioned versionedOrNull(OperationCursor cursor) {
+    return switch (cursor.kind()) {
+      case PUT -> new Versioned(Keys.valueOf(cursor), cursor.offset(), cursor.expiryMillis());
+      case IMPORT ->
+          new Versioned(Keys.valueOf(cursor), cursor.importedVersion(), cursor.expiryMillis());
+      default -> null;
+    };
+  }
+}
