@@ -1,7 +1,5 @@
 package io.cairn.replication.simulator.check;
 
-import static org.assertj.core.api.Assertions.fail;
-
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;

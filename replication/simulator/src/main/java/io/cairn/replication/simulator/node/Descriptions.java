@@ -1,7 +1,5 @@
 package io.cairn.replication.simulator.node;
 
-import static org.assertj.core.api.Assertions.fail;
-
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
