@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.client.spi.EmbeddedNodeProvider;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.v1.KvGrpc;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
@@ -43,6 +44,15 @@ class NodeLifeTest {
     node.close();
     node.awaitTermination();
     awaitNoThread();
+  }
+
+  /** Earlier releases refuse a directory of a level that they do not know. */
+  @Test
+  void aStandaloneNodeStaysAtTheFirstFeatureLevel() {
+    try (CairnNode node = TestNodes.start(directory)) {
+      assertThat(node.identity().level()).isEqualTo(1);
+      assertThat(FeatureLevel.canRise(node.metadataQuorum().current())).isFalse();
+    }
   }
 
   /** An interrupt must neither close a store that is in use nor get lost. */

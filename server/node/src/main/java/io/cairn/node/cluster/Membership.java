@@ -22,6 +22,7 @@ import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Registration;
+import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
 import java.util.List;
@@ -397,7 +398,7 @@ final class Membership {
               self.incarnation(),
               endpoints,
               metadata.version(),
-              CairnVersion.release(),
+              release(),
               zone,
               shards.held().stream().anyMatch(shard -> shard.log().lastEpoch() > 0)),
           result -> {
@@ -407,6 +408,16 @@ final class Membership {
             }
           });
     }
+  }
+
+  /**
+   * Returns the release to register with. A standalone node needs nothing of the newer levels. It
+   * offers none, so that earlier releases can still open its data.
+   */
+  private Release release() {
+    Release own = CairnVersion.release();
+    int level = Math.max(own.oldestLevel(), directory.identity().level());
+    return network == null ? new Release(own.version(), own.oldestLevel(), level) : own;
   }
 
   private void onRegisterRefused(ChangeResult.Refused refused) {

@@ -1,18 +1,15 @@
 package io.cairn.node.config;
 
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.Release;
 
 /** The version of this program, from its jar's manifest, and the feature levels that it knows. */
 public final class CairnVersion {
-  /**
-   * The oldest and newest level differ by at most one, and overlap with the next release's, so that
-   * two successive releases can work side by side. A release that changes a format, a message or a
-   * rule of the metadata keeps the newest level of the release before it as its oldest, and adds
-   * the next one. See docs/decisions/0012-feature-level.md.
-   */
+  /** Stays 1 for good, so that the data of every release opens. See decision 12. */
   private static final int OLDEST_LEVEL = 1;
 
-  private static final int NEWEST_LEVEL = 1;
+  /** A release that changes a format, a message or a rule of the metadata adds a level. */
+  private static final int NEWEST_LEVEL = FeatureLevel.CLUSTER_ID;
 
   private static final Release RELEASE = read();
 

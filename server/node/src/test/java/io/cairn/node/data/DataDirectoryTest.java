@@ -77,11 +77,11 @@ class DataDirectoryTest {
   void aDirectoryOfANewerFeatureLevelIsRefused() throws IOException {
     open().close();
     String text = Files.readString(identityFile());
-    Files.writeString(identityFile(), text.replace("format-version=1", "format-version=2"));
+    Files.writeString(identityFile(), text.replace("format-version=1", "format-version=99"));
     assertThatThrownBy(this::open)
         .isInstanceOf(NodeStartException.class)
-        .hasMessageContaining("was used at feature level 2, and Cairn ")
-        .hasMessageContaining(" knows level 1: start a newer version.");
+        .hasMessageContaining("was used at feature level 99, and Cairn ")
+        .hasMessageContaining(" knows levels 1 to 2: start a newer version.");
   }
 
   @Test

@@ -11,13 +11,17 @@ import java.util.Collection;
  * node understands. Nothing that a higher level introduced is written or sent before the cluster
  * has reached that level.
  *
- * <p>A {@linkplain Release release} knows one level, or two consecutive ones, so that nodes of two
- * releases work side by side during an upgrade. The level rises when all nodes know the next one,
- * and never falls. (Compare Kafka's {@code metadata.version} and CockroachDB's cluster version.)
+ * <p>A {@linkplain Release release} knows the levels of the releases before it, so that nodes of
+ * two releases work side by side during an upgrade. The level rises when all nodes know the next
+ * one, and never falls. (Compare Kafka's {@code metadata.version} and CockroachDB's cluster
+ * version.)
  */
 public final class FeatureLevel {
   /** The level of a cluster that has no node yet. */
   public static final int NONE = 0;
+
+  /** The level from which a cluster has a random id. */
+  public static final int CLUSTER_ID = 2;
 
   private FeatureLevel() {}
 
