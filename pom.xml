@@ -335,7 +335,7 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
 
   <profiles>
     <profile>
-      <!-- For the daily work: `./mvnw verify -Pquick`. docs/contributing.md says what it leaves out. -->
+      <!-- For the daily work: `./mvnw verify -Pquick`. docs/internals/contributing.md says what it leaves out. -->
       <id>quick</id>
       <properties>
         <excludedGroups>cluster,budget,slow</excludedGroups>
@@ -380,7 +380,7 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       </build>
     </profile>
     <profile>
-      <!-- What Maven Central wants, signed, in target/central: see docs/releasing.md. -->
+      <!-- What Maven Central wants, signed, in target/central: see docs/internals/releasing.md. -->
       <id>release</id>
       <properties>
         <altDeploymentRepository>staging::file://${maven.multiModuleProjectDirectory}/target/central</altDeploymentRepository>

@@ -1,5 +1,5 @@
 /*
- * The core of the replication protocol (docs/cluster-protocol.md) for one shard on three nodes: epochs, the in-sync
+ * The core of the replication protocol (docs/internals/cluster-protocol.md) for one shard on three nodes: epochs, the in-sync
  * replicas and their change, truncation by epoch history, fencing, crashes that lose what was not forced, STRONG
  * reads, and with DIVISIONS the division of the shard.
  * `replication/simulator/model/check` exhausts it.

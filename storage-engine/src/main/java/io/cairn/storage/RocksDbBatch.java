@@ -5,7 +5,7 @@ import java.util.Arrays;
 /**
  * A batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and
  * no new object, and there is nothing native to use after closing. For a comparison with one native
- * call per operation, see docs/decisions/0001-rocksdb-options.md.
+ * call per operation, see docs/internals/decisions/0001-rocksdb-options.md.
  *
  * <pre>
  *   u64 sequence number, filled in by RocksDB

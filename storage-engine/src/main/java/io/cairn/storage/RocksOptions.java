@@ -14,7 +14,8 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * RocksDB's options for our stores. Reasons for the values: docs/decisions/0001-rocksdb-options.md.
+ * RocksDB's options for our stores. Reasons for the values:
+ * docs/internals/decisions/0001-rocksdb-options.md.
  *
  * <p>Sets no event listener, on purpose. Without a write-ahead log, the listeners for background
  * errors throw on a failed flush, and the store then never recovers.

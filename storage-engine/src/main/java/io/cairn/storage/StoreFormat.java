@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The layout of a store in RocksDB. Part of the format: docs/storage-format.md.
+ * The layout of a store in RocksDB. Part of the format: docs/internals/storage-format.md.
  *
  * <p>Every stored key begins with the byte {@link #KEY_SPACE}. So a bound greater than every key
  * exists, for scans and range deletes that have no end.

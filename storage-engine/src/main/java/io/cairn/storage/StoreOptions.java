@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Options for the files and memory of stores, checked on creation. Reasons for the defaults:
- * docs/decisions/0001-rocksdb-options.md.
+ * docs/internals/decisions/0001-rocksdb-options.md.
  *
  * @param blockCacheBytes node-wide: memory for blocks read from files, shared by all stores
  * @param writeBuffersBytes node-wide: memory for data that is not yet in files; above it, stores

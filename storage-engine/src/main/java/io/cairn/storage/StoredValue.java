@@ -7,7 +7,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes under a key. Part of the format: docs/storage-format.md.
+ * The bytes under a key. Part of the format: docs/internals/storage-format.md.
  *
  * <pre>
  *    0 u8  format version   1

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the check of the budgets from the built jar, as docs/measuring.md describes. */
+/** Runs the check of the budgets from the built jar, as docs/internals/measuring.md describes. */
 @Tag("budget")
 class BudgetsIT {
   private static final Path JAR = Path.of("..", "target", "benchmarks.jar");

@@ -33,7 +33,7 @@ final class Failures {
         kindOf(failure) + "." + failure.reason(),
         name -> {
           out.println("first failure of " + name + ": " + failure.getMessage());
-          return new Status(name, "docs/errors.md of Cairn explains " + failure.reason());
+          return new Status(name, "docs/reference/errors.md of Cairn explains " + failure.reason());
         });
   }
 

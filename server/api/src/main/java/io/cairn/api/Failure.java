@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The table of request failures: gRPC code, outcome of a write, and whether and when to send the
  * same request again. The node builds its answers from it ({@link FailureStatus}), the client reads
- * them with it, and a test compares it with {@code docs/errors.md}.
+ * them with it, and a test compares it with {@code docs/reference/errors.md}.
  *
  * <p>The rows before {@link #DEADLINE_EXCEEDED} are sent as an {@link ErrorReason}. The others
  * never are: gRPC or the client itself reports them.

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class FailureTest {
 
-  private static final Path PAGE = Path.of("../../docs/errors.md");
+  private static final Path PAGE = Path.of("../../docs/reference/errors.md");
 
   @Test
   void everyWireReasonHasOneRowOfItsName() {

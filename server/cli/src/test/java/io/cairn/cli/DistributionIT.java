@@ -368,7 +368,7 @@ class DistributionIT {
         Files.isDirectory(client.resolve("node_modules/@grpc/grpc-js"))
             || ends("npm", "ci", "--prefix", client.toString(), "--no-audit", "--no-fund"),
         "npm cannot install @grpc/grpc-js");
-    String page = Files.readString(Path.of("../../docs/other-languages.md"));
+    String page = Files.readString(Path.of("../../docs/use/other-languages.md"));
     Files.writeString(client.resolve("example.js"), codeIn(page, "js"));
     Files.writeString(client.resolve("config.json"), codeIn(page, "json"));
     Path protos = Path.of("target", "cairn", "proto").toAbsolutePath();

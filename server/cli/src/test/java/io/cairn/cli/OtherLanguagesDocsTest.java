@@ -15,7 +15,7 @@ class OtherLanguagesDocsTest {
   /** gRPC would send a write again as its first attempt, after a failure of unknown outcome. */
   @Test
   void theServiceConfigRetriesReadsAlone() throws IOException {
-    String page = Files.readString(Path.of("../../docs/other-languages.md"));
+    String page = Files.readString(Path.of("../../docs/use/other-languages.md"));
     int start = page.indexOf("```json") + "```json".length();
     Struct.Builder config = Struct.newBuilder();
     JsonFormat.parser().merge(page.substring(start, page.indexOf("```", start)), config);

@@ -8,18 +8,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the sample programs in the migration guides, docs/coming-from-STORE.md. */
+/** Runs the sample programs of docs/use/coming-from.md. */
 class ComingFromTest {
   @TempDir private Path directory;
 
   @ParameterizedTest
   @CsvSource({
     "etcd, 'mine: true'",
-    "redis, 'ann true 1'",
-    "hazelcast, '4'",
+    "Redis, 'ann true 1'",
+    "Hazelcast, '4'",
   })
   void theSameProgramIsShorterAndWorks(String store, String printed) throws Exception {
-    Markdown page = Markdown.read("docs/coming-from-" + store + ".md");
+    Markdown page = Markdown.read("docs/use/coming-from.md").section(store);
     List<String> ours = page.blocks("java");
     List<String> theirs = page.blocks("Java");
     assertThat(ours).hasSize(1);

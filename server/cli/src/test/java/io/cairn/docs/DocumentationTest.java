@@ -23,7 +23,8 @@ class DocumentationTest {
   /** A newcomer should need to open only a few files to follow a put through the code. */
   @Test
   void theWalkOfAPutNamesAtMost25FilesAndAllExist() throws IOException {
-    String walk = Markdown.read("docs/architecture.md").section("A put in ten steps");
+    String walk =
+        Markdown.read("docs/internals/architecture.md").section("A put in ten steps").text();
 
     assertThat(walk.lines().filter(line -> line.matches("\\d+\\. .*"))).hasSize(10);
     Set<String> classes =

@@ -23,8 +23,16 @@ final class Markdown {
   private final String text;
 
   private Markdown(Path path) throws IOException {
+    this(path, Files.readString(path));
+  }
+
+  private Markdown(Path path, String text) {
     this.path = path;
-    this.text = Files.readString(path);
+    this.text = text;
+  }
+
+  String text() {
+    return text;
   }
 
   static Markdown read(String file) throws IOException {
@@ -71,13 +79,13 @@ final class Markdown {
   }
 
   /** The text below a heading of the second level, up to the next one. */
-  String section(String heading) {
+  Markdown section(String heading) {
     int start = text.indexOf("\n## " + heading + "\n");
     if (start < 0) {
       throw new IllegalArgumentException(path + " has no heading \"" + heading + "\"");
     }
     int end = text.indexOf("\n## ", start + 1);
-    return text.substring(start, end < 0 ? text.length() : end);
+    return new Markdown(path, text.substring(start, end < 0 ? text.length() : end));
   }
 
   /** Returns the links to repository files or headings that do not exist. */

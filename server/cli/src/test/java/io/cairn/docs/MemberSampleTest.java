@@ -20,14 +20,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the sample of docs/member.md and runs three instances of it, as the page says. */
+/**
+ * Compiles the member sample of docs/use/java-client.md and runs three instances of it, as the page
+ * says.
+ */
 class MemberSampleTest {
   @TempDir private Path directory;
 
   @Test
   @Tag("cluster")
   void threeProgramsAreACluster() throws Exception {
-    String sample = Markdown.read("docs/member.md").blocks("java").get(0);
+    String sample =
+        Markdown.read("docs/use/java-client.md")
+            .section("A member of the cluster")
+            .blocks("java")
+            .get(0);
     JavaSample.compile(
         withFreePorts(sample.replace("\"data-\"", "\"" + directory + "/data-\"")),
         "public static CairnMember main(String... args)",

@@ -71,7 +71,7 @@ public class CairnException extends RuntimeException {
         getCause());
   }
 
-  /** The reason of the failure. {@code docs/errors.md} explains each. */
+  /** The reason of the failure. {@code docs/reference/errors.md} explains each. */
   public Failure reason() {
     return reason;
   }

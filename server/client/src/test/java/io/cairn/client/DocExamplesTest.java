@@ -31,10 +31,17 @@ class DocExamplesTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({"java-client.md, 7", "change-feed.md, 3"})
+  @CsvSource({"java-client.md, 7", "watching.md, 3"})
   void everyExampleCompilesAndTheFirstRuns(String name, int atLeast) throws Exception {
-    String page = Files.readString(Path.of("../../docs", name));
-    List<String> blocks = BLOCK.matcher(page).results().map(MatchResult::group).toList();
+    String page = Files.readString(Path.of("../../docs/use", name));
+    List<String> blocks =
+        BLOCK
+            .matcher(page)
+            .results()
+            .map(MatchResult::group)
+            // MemberSampleTest runs this one, with three nodes.
+            .filter(block -> !block.contains("CairnMember.builder()"))
+            .toList();
     assertThat(blocks).hasSizeGreaterThanOrEqualTo(atLeast);
     List<Path> sources = new ArrayList<>();
     for (int i = 0; i < blocks.size(); i++) {

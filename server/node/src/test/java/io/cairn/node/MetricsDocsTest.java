@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * docs/metrics.md is made from the metrics of a node. Run with {@code -Dcairn.docs.rewrite=true} to
- * write it again.
+ * docs/reference/metrics.md is made from the metrics of a node. Run with {@code
+ * -Dcairn.docs.rewrite=true} to write it again.
  */
 class MetricsDocsTest {
-  private static final Path DOCS = Path.of("../../docs/metrics.md");
+  private static final Path DOCS = Path.of("../../docs/reference/metrics.md");
   private static final Pattern HELP = Pattern.compile("(?m)^# HELP (cairn_\\S+) (.*)$");
   private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (cairn_\\S+) (\\S+)$");
 
@@ -67,7 +67,7 @@ class MetricsDocsTest {
             # Metrics
 
             A node serves its metrics in Prometheus' text format at `http://<metrics-listen>/metrics` (default 127.0.0.1:7480).
-            `/livez` and `/readyz`, the [probes](operations.md#probes), are at the same address. The metrics of the Java virtual
+            `/livez` and `/readyz`, the [probes](../run/install.md#probes), are at the same address. The metrics of the Java virtual
             machine are there too (`jvm_*`, `process_*`, `system_*`).
 
             A name ends with its unit. End offsets are exclusive.

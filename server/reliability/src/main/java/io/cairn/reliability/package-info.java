@@ -1,7 +1,7 @@
 /**
  * Exposes real nodes to kills, power cuts, failing disks and other faults, and checks every
- * acknowledged write afterwards. {@code server/reliability/run} starts it; docs/testing.md explains
- * how.
+ * acknowledged write afterwards. {@code server/reliability/run} starts it;
+ * docs/internals/testing.md explains how.
  */
 @NullMarked
 package io.cairn.reliability;

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * reset or a trim first reserves its space, and is refused if there is none.
  *
  * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
- * process that created it. See docs/log-format.md.
+ * process that created it. See docs/internals/log-format.md.
  */
 public final class ChronicleLog implements ReplicaLog {
   static final String PREPARED_PREFIX = "next-";

@@ -1,6 +1,6 @@
 /**
  * A replica's log on Chronicle Queue. The library only appends; order, durability, recovery and
- * reading are this package's own. The format is described in docs/log-format.md.
+ * reading are this package's own. The format is described in docs/internals/log-format.md.
  */
 @NullMarked
 package io.cairn.replication.journal;

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures how fast a quorum of three processes is. Not a test: run it by its name
- * (docs/decisions/0004-ratis.md). The environment's CAIRN_ELECTION_MILLIS sets the shortest
- * election timeout; the longest is twice that.
+ * (docs/internals/decisions/0004-ratis.md). The environment's CAIRN_ELECTION_MILLIS sets the
+ * shortest election timeout; the longest is twice that.
  */
 class RatisFigures {
   private static final int FAILOVERS = 11;

@@ -167,7 +167,7 @@ public final class NodeConfigLoader {
                 + key
                 + where
                 + (nearest == null
-                    ? "; docs/configuration.md lists what there is."
+                    ? "; docs/reference/configuration.md lists what there is."
                     : "; did you mean " + nearest + "?"));
       }
     }

@@ -27,7 +27,7 @@ class ShardCountTest {
 
   @TempDir Path directory;
 
-  /** Follows docs/operations.md: the other two nodes start on empty directories. */
+  /** Follows docs/run/cluster.md: the other two nodes start on empty directories. */
   @Test
   void aNodeWithSeveralShardsBecomesAClusterOfThree() {
     putAllOnANodeByItself();

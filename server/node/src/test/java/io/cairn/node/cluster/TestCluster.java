@@ -239,7 +239,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Replaces a member by another node, as docs/operations.md says, and forgets the old one.
+   * Replaces a member by another node, as docs/run/cluster.md says, and forgets the old one.
    *
    * @param members value of cluster.members so far
    * @param newMembers value from now on, which only the new node gets

@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * docs/configuration.md and the sample file are made from the list of settings. Run with {@code
- * -Dcairn.docs.rewrite=true} to write them again.
+ * docs/reference/configuration.md and the sample file are made from the list of settings. Run with
+ * {@code -Dcairn.docs.rewrite=true} to write them again.
  */
 class ConfigurationDocsTest {
-  private static final Path DOCS = Path.of("../../docs/configuration.md");
+  private static final Path DOCS = Path.of("../../docs/reference/configuration.md");
   private static final Path SAMPLE = Path.of("src/main/resources/cairn.yaml");
 
   @TempDir Path directory;
@@ -105,7 +105,7 @@ class ConfigurationDocsTest {
         - `cluster.members` needs `cluster.name` and `node-id`, and with TLS `tls.peer-ca`. A node that is not one of the
           members also needs `peer-listen`.
         - Nodes of a cluster may have different limits, for example while you
-          [change them](operations.md#change-settings) node by node.
+          [change them](../run/upgrade.md#change-settings) node by node.
         - `node-id` is fixed when the data directory is created. Later another one is refused.
         """);
     return text.toString();

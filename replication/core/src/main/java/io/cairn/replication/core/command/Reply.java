@@ -70,7 +70,7 @@ public sealed interface Reply {
   /** This attempt has written nothing, and never will. */
   record Problem(Kind kind, String message) implements Reply {
 
-    /** The kinds of problems. Each has the name of its reason in docs/errors.md. */
+    /** The kinds of problems. Each has the name of its reason in docs/reference/errors.md. */
     public enum Kind {
       NOT_A_NUMBER,
       ANSWER_TOO_LARGE,

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  *
  * <p>A decision can only be logged in the epoch of its {@link TransactionId}. So if it is missing
  * when a later leader serves, there will never be one, and the transaction is aborted.
- * docs/protocol.md has the rules. One thread at a time.
+ * docs/internals/replica-protocol.md has the rules. One thread at a time.
  */
 public final class Coordinator {
 

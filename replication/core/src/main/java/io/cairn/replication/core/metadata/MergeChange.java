@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A step of the merge of a small shard into a neighbour. First the controller {@linkplain PlanMerge
  * plans} it. The leader of the small shard copies its keys to the neighbour. Then it stops
- * answering, and {@linkplain Merge ends} the shard. docs/cluster-protocol.md has the rules.
+ * answering, and {@linkplain Merge ends} the shard. docs/internals/cluster-protocol.md has the
+ * rules.
  */
 public sealed interface MergeChange extends MetadataChange {
 

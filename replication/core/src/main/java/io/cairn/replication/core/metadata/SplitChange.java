@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A step of the division of a shard. First the division is {@linkplain PlanSplit planned}. Then the
  * shard's leader pauses writes until the log is fully committed, and {@linkplain Split divides} the
- * shard. docs/cluster-protocol.md has the rules.
+ * shard. docs/internals/cluster-protocol.md has the rules.
  */
 public sealed interface SplitChange extends MetadataChange {
 

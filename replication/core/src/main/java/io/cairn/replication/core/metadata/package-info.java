@@ -2,7 +2,7 @@
  * The cluster metadata and its rules: which node holds which shard, who leads it and who is in
  * sync. They are pure values and functions. A {@link
  * io.cairn.replication.core.metadata.MetadataQuorum} orders and persists the changes.
- * docs/cluster-protocol.md explains the rules.
+ * docs/internals/cluster-protocol.md explains the rules.
  */
 @NullMarked
 package io.cairn.replication.core.metadata;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The follower role of a replica, for one epoch. It asks the leader where their logs diverge, cuts
  * off its own log there, and then appends what the leader sends. Checks invariants I6 and I7 of
- * docs/protocol.md.
+ * docs/internals/replica-protocol.md.
  */
 final class Follower {
   private final ReplicaContext context;

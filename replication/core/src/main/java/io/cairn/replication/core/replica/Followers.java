@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  *
  * <p>Each message has the number of a <b>round</b>. A follower that acknowledges a round confirms
  * that it still followed this leader after the round had begun. Checks invariant I6 of
- * docs/protocol.md.
+ * docs/internals/replica-protocol.md.
  */
 final class Followers {
   private final int self;

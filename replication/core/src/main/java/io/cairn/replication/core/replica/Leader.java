@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * The leader role of a replica, for one epoch. Decides what is committed, and which followers may
  * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
  * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping} and {@link
- * IncomingCopy}. Checks invariant I3 of docs/protocol.md.
+ * IncomingCopy}. Checks invariant I3 of docs/internals/replica-protocol.md.
  */
 final class Leader {
   private final ReplicaContext context;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Orders the writes of a leader. A write that is accepted gets its offset at once. While the log is
  * busy, accepted operations gather; then they become a record. Checks invariant I8 of
- * docs/protocol.md.
+ * docs/internals/replica-protocol.md.
  *
  * <p>Holds at all times: log end + gathered operations = end of the retry window.
  */

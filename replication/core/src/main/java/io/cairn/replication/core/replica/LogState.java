@@ -20,7 +20,8 @@ import java.util.function.Consumer;
  * applied, the pending tail, the retry window, and the end offsets.
  *
  * <p>Holds at all times: flushed, applied offset &lt;= handed to the store &lt;= high watermark
- * &lt;= durable end &lt;= log end. Checks invariants I2, I4, I5, I6 and I9 of docs/protocol.md.
+ * &lt;= durable end &lt;= log end. Checks invariants I2, I4, I5, I6 and I9 of
+ * docs/internals/replica-protocol.md.
  */
 final class LogState {
   final PendingTail pendingTail = new PendingTail();

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message between two replicas of a shard; see docs/cluster-protocol.md. Messages may be lost,
- * duplicated and reordered. The connection knows the sender.
+ * A message between two replicas of a shard; see docs/internals/cluster-protocol.md. Messages may
+ * be lost, duplicated and reordered. The connection knows the sender.
  */
 public sealed interface PeerMessage {
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A process creates the replica at startup and feeds it the records of its log ({@link
  * Input.Recovered}). Then it follows or leads, as the cluster agrees ({@link
  * Input.MetadataChanged}). A shard with a single replica follows the same rules. They are in
- * docs/protocol.md and docs/cluster-protocol.md.
+ * docs/internals/replica-protocol.md and docs/internals/cluster-protocol.md.
  *
  * <p>One thread at a time calls {@link #step} and carries out the effects in their order. Any
  * thread may read {@link #status} and {@link #pendingTail}.

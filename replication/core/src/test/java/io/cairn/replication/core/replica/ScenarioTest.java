@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs the transcripts in src/test/resources. A line with {@code >} is an input, and the indented
- * lines below it are what happens. Each rule of docs/protocol.md has a file in {@code scenarios},
- * for one replica (see {@link Scenario}). The files in {@code stories} show what a cluster does
- * (see {@link ClusterScenario}).
+ * lines below it are what happens. Each rule of docs/internals/replica-protocol.md has a file in
+ * {@code scenarios}, for one replica (see {@link Scenario}). The files in {@code stories} show what
+ * a cluster does (see {@link ClusterScenario}).
  *
  * <p>{@code -Dcairn.rewrite=true} regenerates the indented lines. Review the diff before you commit
  * it.
