@@ -28,8 +28,10 @@ class ComingFromTest {
 
     String classPath = System.getProperty("java.class.path");
     JavaSample.compile(
-        ours.get(0)
-            .replace("DistributedKVStore.connect(\"localhost:7400\")", "new DistributedKVStore()"),
+        JavaSample.IMPORTS
+            + ours.get(0)
+                .replace(
+                    "DistributedKVStore.connect(\"localhost:7400\")", "new DistributedKVStore()"),
         "public static void main(String[] args) throws Exception",
         "",
         classPath,

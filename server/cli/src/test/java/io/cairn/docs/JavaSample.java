@@ -16,6 +16,9 @@ import javax.tools.ToolProvider;
 
 /** Turns a Java code block from the documentation into a program named Sample. */
 final class JavaSample {
+  /** The imports that the samples in docs leave out. */
+  static final String IMPORTS =
+      "import io.cairn.client.*;\nimport java.nio.file.*;\nimport java.time.*;\n";
 
   private JavaSample() {}
 

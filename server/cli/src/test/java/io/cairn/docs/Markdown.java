@@ -7,10 +7,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A Markdown file of the repository. */
@@ -18,6 +16,7 @@ final class Markdown {
   private static final Pattern BLOCK =
       Pattern.compile("^```(\\w*)\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*]\\(([^)\\s]+)\\)");
+  private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
   private final Path path;
   private final String text;
@@ -31,18 +30,22 @@ final class Markdown {
     this.text = text;
   }
 
+  Path path() {
+    return path;
+  }
+
   String text() {
     return text;
   }
 
   static Markdown read(String file) throws IOException {
-    return new Markdown(root().resolve(file));
+    return new Markdown(Repository.ROOT.resolve(file));
   }
 
   /** The README, the changelog and all of docs. */
   static List<Markdown> all() throws IOException {
     List<Markdown> all = new ArrayList<>(List.of(read("README.md"), read("CHANGELOG.md")));
-    try (Stream<Path> docs = Files.walk(root().resolve("docs"))) {
+    try (Stream<Path> docs = Files.walk(Repository.ROOT.resolve("docs"))) {
       for (Path doc : docs.filter(path -> path.toString().endsWith(".md")).sorted().toList()) {
         all.add(new Markdown(doc));
       }
@@ -50,20 +53,16 @@ final class Markdown {
     return all;
   }
 
-  /** The names of all classes of the repository that have a file of their own. */
-  static Set<String> javaFiles() throws IOException {
-    try (Stream<Path> files = Files.walk(root())) {
-      return files
-          .map(file -> String.valueOf(file.getFileName()))
-          .filter(name -> name.endsWith(".java"))
-          .map(name -> name.substring(0, name.length() - ".java".length()))
-          .collect(Collectors.toSet());
+  /** Returns the inline code, without that which names the classes of other stores. */
+  List<String> inlineCode() {
+    String prose = BLOCK.matcher(text).replaceAll("");
+    if (path.endsWith("coming-from.md")) {
+      prose = prose.replaceAll("(?m)^\\|[^|]*", "");
     }
-  }
-
-  private static Path root() {
-    // Tests run in their module's folder.
-    return Path.of("..", "..").toAbsolutePath().normalize();
+    return CODE.matcher(prose)
+        .results()
+        .map(code -> code.group(1).replaceAll("\\s+", " "))
+        .toList();
   }
 
   /** The fenced blocks of a language, in order. */
@@ -90,18 +89,27 @@ final class Markdown {
 
   /** Returns the links to repository files or headings that do not exist. */
   List<String> brokenLinks() {
-    List<String> broken = new ArrayList<>();
-    Matcher matcher = LINK.matcher(BLOCK.matcher(text).replaceAll(""));
-    while (matcher.find()) {
-      String target = matcher.group(1);
-      if (!target.matches("[a-z]+:.*") && !exists(target)) {
-        broken.add(root().relativize(path) + ": " + target);
-      }
-    }
-    return broken;
+    return links()
+        .filter(target -> !resolves(target))
+        .map(target -> Repository.ROOT.relativize(path) + ": " + target)
+        .toList();
   }
 
-  private boolean exists(String target) {
+  List<Path> linkedFiles() {
+    return links()
+        .map(link -> path.resolveSibling(link.replaceFirst("#.*", "")).normalize())
+        .toList();
+  }
+
+  private Stream<String> links() {
+    return LINK.matcher(BLOCK.matcher(text).replaceAll(""))
+        .results()
+        .map(link -> link.group(1))
+        .filter(target -> !target.matches("[a-z]+:.*"));
+  }
+
+  /** True if a link on this page would lead to a file, and to its heading if it names one. */
+  boolean resolves(String target) {
     int hash = target.indexOf('#');
     String file = hash < 0 ? target : target.substring(0, hash);
     Path linked = file.isEmpty() ? path : path.resolveSibling(file);
@@ -116,7 +124,9 @@ final class Markdown {
   }
 
   private static List<String> anchors(String markdown) {
-    return markdown
+    return BLOCK
+        .matcher(markdown)
+        .replaceAll("")
         .lines()
         .filter(line -> line.startsWith("#"))
         .map(line -> line.replaceFirst("^#+ ", "").toLowerCase(Locale.ROOT))

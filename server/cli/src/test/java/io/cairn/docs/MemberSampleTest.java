@@ -36,7 +36,8 @@ class MemberSampleTest {
             .blocks("java")
             .get(0);
     JavaSample.compile(
-        withFreePorts(sample.replace("\"data-\"", "\"" + directory + "/data-\"")),
+        JavaSample.IMPORTS
+            + withFreePorts(sample.replace("\"data-\"", "\"" + directory + "/data-\"")),
         "public static CairnMember main(String... args)",
         "return member;",
         System.getProperty("java.class.path"),

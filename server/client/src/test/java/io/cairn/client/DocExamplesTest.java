@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -20,10 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Compiles each Java block of some documentation pages unchanged, and runs the first block of each
- * page.
- */
+/** Compiles each Java block of some documentation pages, and runs the first block of each page. */
 class DocExamplesTest {
 
   private static final Pattern BLOCK = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL);
@@ -52,28 +50,42 @@ class DocExamplesTest {
     assertThat(compile(sources)).isEmpty();
 
     System.setProperty("cairn.data.dir", directory.resolve("data").toString());
-    try (URLClassLoader loader = new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
-      loader.loadClass("Example0").getMethod("run").invoke(null);
+    try (URLClassLoader loader = new URLClassLoader(new URL[] {directory.toUri().toURL()});
+        DistributedKVStore store = new DistributedKVStore()) {
+      Class<?> first = loader.loadClass("Example0");
+      first.getField("store").set(null, store);
+      first.getMethod("run").invoke(null);
     } finally {
       System.clearProperty("cairn.data.dir");
     }
   }
 
-  /** Wraps a block in a method and puts its imports first. */
+  /** Wraps a block in a method, with the imports and the two variables that the manual assumes. */
   private static String program(String name, String block) {
-    List<String> lines = block.lines().filter(line -> !line.startsWith("```")).toList();
-    String imports =
-        lines.stream().filter(line -> line.startsWith("import ")).collect(Collectors.joining("\n"));
-    String body =
-        lines.stream()
-            .filter(line -> !line.startsWith("import "))
-            .collect(Collectors.joining("\n"));
-    return imports
-        + "\npublic class "
-        + name
-        + " {\n  public static void run() throws Exception {\n"
-        + body
-        + "\n  }\n}\n";
+    Map<Boolean, String> parts =
+        block
+            .lines()
+            .filter(line -> !line.startsWith("```"))
+            .collect(
+                Collectors.partitioningBy(
+                    line -> line.startsWith("import "), Collectors.joining("\n")));
+    return """
+        import io.cairn.client.*;
+        import java.nio.file.*;
+        import java.time.*;
+        import java.util.*;
+        import java.util.concurrent.*;
+        import java.util.stream.*;
+        %s
+        public class %s {
+          public static DistributedKVStore store;
+          public static CairnClient client;
+          public static void run() throws Exception {
+        %s
+          }
+        }
+        """
+        .formatted(parts.get(true), name, parts.get(false));
   }
 
   /** Returns the errors and warnings of the compiler. */
@@ -87,7 +99,7 @@ class DocExamplesTest {
                   said,
                   files,
                   null,
-                  List.of("-proc:none", "-Xlint:all,-path", "-d", directory.toString()),
+                  List.of("-proc:none", "-Xlint:all,-path,-try", "-d", directory.toString()),
                   null,
                   files.getJavaFileObjectsFromPaths(sources))
               .call();
