@@ -37,7 +37,7 @@ public final class Main {
     commandLine.setOut(new PrintWriter(printed));
     try {
       int exitCode = commandLine.execute(args);
-      shell.out().print(printed.toString());
+      shell.out().write(printed.toString().getBytes(StandardCharsets.UTF_8)); // with its colours
       shell.out().flush();
       return exitCode;
     } catch (DataOut.Closed e) {

@@ -154,6 +154,49 @@ class CommandsOnNodeTest {
     assertThat(shell().withInput("").run("txn").err()).contains("has nothing to do");
   }
 
+  /** An empty variable in a script would give such lines. */
+  @Test
+  void aTransactionClearsEverythingOnlyIfItSaysSo() {
+    run("put", "a", "1");
+
+    for (String line : List.of("clear\n", "clear \n", "clear  b\n", "clear \r\n", "clear-all b")) {
+      assertThat(shell().withInput(line).run("txn").exitCode()).isEqualTo(ExitCode.USAGE);
+    }
+    assertThat(run("keys").out()).isEqualTo("a\n");
+
+    shell().withInput("clear-all\r\nput b 2\r\n").run("txn");
+    assertThat(run("scan").out()).isEqualTo("b\t2\n");
+  }
+
+  @Test
+  void controlCharactersReachNoTerminal() {
+    String evil = "a\033[2J\u009b\u202e";
+    run("put", evil, evil);
+
+    for (Result result :
+        List.of(
+            run("get", evil + "x"),
+            run("get", "--hex", evil),
+            run("get", "--" + evil),
+            run("get", "a", "--endpoints", evil),
+            run("import", evil + ".tsv"),
+            run("scan"),
+            run("keys", "-o", "json"),
+            run("export", "--format", "jsonl"),
+            run("watch", "--snapshot", "--limit", "1"),
+            run("config", "show", "--data-dir", evil),
+            shell().withInput(evil + " a").run("txn"),
+            shell().withTerminals("1").run("get", evil))) {
+      assertThat(result.out() + result.err())
+          .contains("[2J")
+          .doesNotContain("\033", "\u009b", "\u202e");
+    }
+    assertThat(run("scan").out()).startsWith("a\\x1b[2J\\xc2\\x9b\\xe2\\x80\\xae\t");
+    assertThat(run("keys", "-o", "json").out()).contains("a\\u001b[2J\\u009b\\u202e");
+    assertThat(run("get", evil).out()).as("to a pipe").isEqualTo(evil + "\n");
+    assertThat(shell().withTerminals("1").run("get", "--raw", evil).out()).isEqualTo(evil);
+  }
+
   @Test
   void aPrintedKeyIsAnArgumentOrRefused() {
     String key = "C:\\temp\\new";

@@ -1,4 +1,5 @@
 package io.cairn.client;
+import io.cairn.api.Printable;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -33,7 +34,7 @@ public class CairnException extends RuntimeException {
   private final transient Map<String, String> details;
 
   CairnException(FailureStatus status, @Nullable Throwable cause) {
-    super(status.message(), cause);
+    super(Printable.lines(status.message()), cause);
     this.reason = status.failure();
     this.writeOutcome = status.writeOutcome();
     this.retryAfter = status.retryDelay();

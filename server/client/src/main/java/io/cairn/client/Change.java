@@ -1,4 +1,5 @@
 package io.cairn.client;
+import io.cairn.api.Printable;
 
 import com.google.protobuf.ByteString;
 import io.cairn.v1.ChangeType;
@@ -113,7 +114,7 @@ public final class Change {
   public String toString() {
     return type
         + " "
-        + ByteString.copyFrom(key).toStringUtf8()
+        + Printable.line(ByteString.copyFrom(key).toStringUtf8())
         + (isGone() ? "" : " (" + value.getData().size() + " bytes)")
         + ", version "
         + version();

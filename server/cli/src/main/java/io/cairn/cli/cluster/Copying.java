@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 final class Copying {
 
   private static final long POLL_MILLIS = 250;
-  private static final String ERASE_LINE = "\r\033[K";
 
   /** The interval between lines of progress if stderr is not a terminal. */
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
@@ -92,8 +91,7 @@ final class Copying {
             all,
             behind);
     if (shell.errorsAreTerminal()) {
-      shell.err().print(ERASE_LINE + line);
-      shell.err().flush();
+      shell.redraw(line);
     } else if (System.nanoTime() - lastLineNanos > BETWEEN_LINES.toNanos()) {
       lastLineNanos = System.nanoTime();
       shell.err().println(line);
@@ -107,8 +105,7 @@ final class Copying {
 
   private void erase() {
     if (shell.errorsAreTerminal()) {
-      shell.err().print(ERASE_LINE);
-      shell.err().flush();
+      shell.redraw("");
     }
   }
 }

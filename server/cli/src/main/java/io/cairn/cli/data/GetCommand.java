@@ -1,4 +1,7 @@
 package io.cairn.cli.data;
+import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.Text;
+import io.cairn.api.Printable;
 
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
@@ -30,7 +33,7 @@ public final class GetCommand extends ClientCommand {
 
   @Mixin KeyArgument key;
 
-  @Option(names = "--raw", order = 1, description = "Print no line feed after the value.")
+  @Option(names = "--raw", order = 1, description = "Print the bytes unchanged, also to a terminal, and no line feed.")
   boolean raw;
 
   @Mixin DataFormat format;
@@ -52,17 +55,31 @@ public final class GetCommand extends ClientCommand {
     byte[] keyBytes = key.bytes(client, consistency.level());
     @Nullable VersionedValue value = client.get(keyBytes, consistency.level());
     if (value == null) {
-      shell().err().println("cairn: there is no key '" + key.text + "'.");
+      shell().err().println("cairn: there is no key '" + Printable.line(key.text) + "'.");
       return ExitCode.FAILED;
     }
     if (format.isJson()) {
       shell().out().println(Json.entry(keyBytes, value));
       return ExitCode.OK;
     }
-    shell().out().write(key.notation.format(value.value()));
+    byte[] shown = key.notation.format(value.value());
+    if (raw || !shell().outputIsTerminal()) {
+      shell().out().write(shown);
+    } else {
+      printForPeople(shown);
+    }
     if (!raw) {
       shell().out().write('\n');
     }
     return ExitCode.OK;
+  }
+
+  private void printForPeople(byte[] value) {
+    String text = Text.decodeOrNull(value);
+    if (text == null) {
+      shell().out().write(Notation.ESCAPED.write(value));
+    } else {
+      shell().out().print(text);
+    }
   }
 }

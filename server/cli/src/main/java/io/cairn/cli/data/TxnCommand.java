@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
     description = {
       "Do several writes together or not at all. Reads them from stdin, one in a line:",
       "  if KEY absent | present | version N | value VALUE",
-      "  clear PREFIX",
+      "  clear PREFIX | clear-all",
       "  put KEY VALUE",
       "  delete KEY",
       "  increment KEY [N]",
@@ -66,14 +66,14 @@ public final class TxnCommand extends ClientCommand {
     } catch (BadRowException bad) {
       throw CliException.usage("Line " + lines.number() + ": " + bad.getMessage() + ".");
     } catch (WrongFileException wrong) {
-      throw CliException.usage(String.valueOf(wrong.getMessage()));
+      throw CliException.usage("stdin " + wrong.getMessage());
     } catch (IOException failed) {
       throw CliException.failed("stdin cannot be read: " + failed.getMessage(), failed);
     }
   }
 
   private void add(byte[] line) throws BadRowException {
-    String text = Text.decodeOrNull(line);
+    String text = Text.decodeOrNull(Text.withoutCarriageReturn(line));
     if (text == null) {
       throw new BadRowException("not well-formed UTF-8");
     }
@@ -81,9 +81,17 @@ public final class TxnCommand extends ClientCommand {
     if (words[0].isEmpty() && words.length == 1) {
       return;
     }
+    if (words[0].equals("clear-all") && words.length == 1) {
+      txn.clear(KeyRange.all());
+      return;
+    }
     String rest = words.length == 3 ? words[2] : null;
     byte[] key = bytes(words.length > 1 ? words[1] : "");
-    if (key.length == 0 && !words[0].equals("clear")) {
+    // An empty variable in a script must not select every key.
+    if (key.length == 0 && words[0].equals("clear")) {
+      throw new BadRowException("'clear' is not followed by a prefix; 'clear-all' deletes every key");
+    }
+    if (key.length == 0) {
       throw new BadRowException("'" + words[0] + "' is not followed by a key");
     }
     WriteOption[] options = ttl.with();
@@ -100,6 +108,7 @@ public final class TxnCommand extends ClientCommand {
       case "delete" -> txn.delete(alone(key, rest));
       case "increment" -> txn.increment(key, rest == null ? 1 : number(rest), options);
       case "clear" -> txn.clear(KeyRange.prefix(alone(key, rest)));
+      case "clear-all" -> throw new BadRowException("'clear-all' takes no prefix; 'clear' does");
       case "get" -> {
         txn.get(alone(key, rest));
         gets.add(key);

@@ -1,4 +1,7 @@
 package io.cairn.cli.node;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.classic.PatternLayout;
+import io.cairn.api.Printable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -38,9 +41,9 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(context);
-    encoder.setPattern(PATTERN);
+    encoder.setLayout(layout(context));
     encoder.start();
     ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
     appender.setContext(context);
@@ -58,5 +61,21 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
     context.getLogger(TRANSPORT).setLevel(Level.ERROR);
     context.getLogger("io.cairn").setLevel(Level.toLevel(level, Level.INFO));
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /** Escapes control characters and indents further lines, so no text can pose as an entry. */
+  static PatternLayout layout(LoggerContext context) {
+    PatternLayout layout =
+        new PatternLayout() {
+          @Override
+          public String doLayout(ILoggingEvent event) {
+            String entry = Printable.lines(super.doLayout(event).stripTrailing());
+            return entry.replace("\n", "\n  ") + "\n";
+          }
+        };
+    layout.setContext(context);
+    layout.setPattern(PATTERN);
+    layout.start();
+    return layout;
   }
 }

@@ -1,4 +1,5 @@
 package io.cairn.cli.rows;
+import io.cairn.api.Printable;
 
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
@@ -111,7 +112,7 @@ public final class JsonLinesCodec implements RowCodec {
       writeTtl(json, row.ttlMillis());
       json.endObject();
     }
-    out.write(line.toString().getBytes(StandardCharsets.UTF_8));
+    out.write(Printable.line(line.toString()).getBytes(StandardCharsets.UTF_8));
     out.write('\n');
   }
 

@@ -1,4 +1,5 @@
 package io.cairn.cli.rows;
+import io.cairn.api.Printable;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -10,8 +11,8 @@ public enum Notation {
   /** Unchanged UTF-8. */
   PLAIN,
   /**
-   * UTF-8 on one line: {@code \t \n \r \\}, and {@code \xNN} for a byte that is a control character
-   * or not part of well-formed UTF-8.
+   * UTF-8 on one line: {@code \t \n \r \\}, and {@code \xNN} for each byte of a control character
+   * or of something that is not well-formed UTF-8.
    */
   ESCAPED,
   HEX,
@@ -52,9 +53,12 @@ public enum Notation {
     ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length + 8);
     boolean text = Text.decodeOrNull(bytes) != null;
     // Escaped, because a reader would skip a byte order mark at the beginning of a file.
-    int mark = Text.startsWithByteOrderMark(bytes) ? Text.BYTE_ORDER_MARK_BYTES : 0;
+    int escapedEnd = Text.startsWithByteOrderMark(bytes) ? Text.BYTE_ORDER_MARK_BYTES : 0;
     for (int i = 0; i < bytes.length; i++) {
       byte b = bytes[i];
+      if (text && b < 0 && i >= escapedEnd) {
+        escapedEnd = i + controlBytes(bytes, i);
+      }
       switch (b) {
         case '\t' -> escape('t', out);
         case '\n' -> escape('n', out);
@@ -62,7 +66,7 @@ public enum Notation {
         case '\\' -> escape('\\', out);
         default -> {
           boolean control = (b >= 0 && b < ' ') || b == DELETE;
-          if (control || (b < 0 && !text) || i < mark) {
+          if (control || (b < 0 && !text) || i < escapedEnd) {
             escape('x', out);
             out.write(HEX_DIGITS[(b >> 4) & 0xf]);
             out.write(HEX_DIGITS[b & 0xf]);
@@ -73,6 +77,19 @@ public enum Notation {
       }
     }
     return out.toByteArray();
+  }
+
+  /** Returns the length of a control character of several bytes that begins here; else 0. */
+  private static int controlBytes(byte[] text, int at) {
+    int first = text[at] & 0xff;
+    if (first >= 0xc0 && first < 0xe0) {
+      return Printable.isControl((first & 0x1f) << 6 | (text[at + 1] & 0x3f)) ? 2 : 0;
+    }
+    if (first >= 0xe0 && first < 0xf0) {
+      int c = (first & 0x0f) << 12 | (text[at + 1] & 0x3f) << 6 | (text[at + 2] & 0x3f);
+      return Printable.isControl(c) ? 3 : 0;
+    }
+    return 0;
   }
 
   private static void escape(char letter, ByteArrayOutputStream out) {

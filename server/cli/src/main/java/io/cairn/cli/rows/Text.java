@@ -47,7 +47,7 @@ public final class Text {
   }
 
   /** Returns the line without a carriage return at its end, as in files made on Windows. */
-  static byte[] withoutCarriageReturn(byte[] line) {
+  public static byte[] withoutCarriageReturn(byte[] line) {
     boolean has = line.length > 0 && line[line.length - 1] == '\r';
     return has ? Arrays.copyOf(line, line.length - 1) : line;
   }

@@ -1,4 +1,5 @@
 package io.cairn.cli.shell;
+import io.cairn.api.Printable;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,8 +37,9 @@ public final class DataOut extends OutputStream {
     this.stream = stream;
   }
 
+  /** Prints text with its control characters escaped. To keep them, {@link #write} its bytes. */
   public void print(String text) {
-    write(text.getBytes(StandardCharsets.UTF_8));
+    write(Printable.lines(text).getBytes(StandardCharsets.UTF_8));
   }
 
   public void println(String line) {

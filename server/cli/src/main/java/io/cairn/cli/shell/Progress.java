@@ -12,7 +12,6 @@ public final class Progress implements AutoCloseable {
 
   private static final long INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
   private static final int BAR_CELLS = 24;
-  private static final String ERASE_LINE = "\r\033[K";
 
   private final Shell shell;
   private final String verb;
@@ -50,8 +49,7 @@ public final class Progress implements AutoCloseable {
       return;
     }
     lastNanos = now;
-    shell.err().print(ERASE_LINE + line(rows, done, total, now - startNanos));
-    shell.err().flush();
+    shell.redraw(line(rows, done, total, now - startNanos));
   }
 
   private String line(long rows, long done, long total, long nanos) {
@@ -76,8 +74,7 @@ public final class Progress implements AutoCloseable {
   /** Erases the line, so that a message can be printed. */
   public void erase() {
     if (shell.errorsAreTerminal()) {
-      shell.err().print(ERASE_LINE);
-      shell.err().flush();
+      shell.redraw("");
     }
   }
 

@@ -1,4 +1,6 @@
 package io.cairn.cli.shell;
+import org.jspecify.annotations.Nullable;
+import io.cairn.api.Printable;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -27,6 +29,19 @@ public record Shell(
 
   private static final int BUFFER_BYTES = 64 * 1024;
 
+  private static final byte[] ERASE_LINE = "\r\033[K".getBytes(StandardCharsets.US_ASCII);
+
+  /** Messages repeat what users and nodes have sent, so their control characters are escaped. */
+  public Shell {
+    err =
+        new PrintStream(err, true, StandardCharsets.UTF_8) {
+          @Override // println, printf and append call it
+          public void print(@Nullable String text) {
+            super.print(Printable.lines(String.valueOf(text)));
+          }
+        };
+  }
+
   public static Shell ofProcess() {
     return new Shell(
         // Buffered, because readNBytes of a FileInputStream seeks, which a pipe cannot.
@@ -38,11 +53,18 @@ public record Shell(
         System.getenv());
   }
 
+  /** Replaces the last line of stderr, which must be a terminal. */
+  public void redraw(String line) {
+    err.writeBytes(ERASE_LINE);
+    err.print(line);
+    err.flush();
+  }
+
   public boolean inputIsTerminal() {
     return terminals.contains("0");
   }
 
-  boolean outputIsTerminal() {
+  public boolean outputIsTerminal() {
     return terminals.contains("1");
   }
 

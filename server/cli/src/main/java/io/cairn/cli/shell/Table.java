@@ -1,4 +1,5 @@
 package io.cairn.cli.shell;
+import io.cairn.api.Printable;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ public final class Table {
   public void row(Object... cells) {
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(String.valueOf(cell));
+      row.add(Printable.line(String.valueOf(cell)));
     }
     rows.add(row);
   }

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.cli.node;
+
+import org.jspecify.annotations.NullMarked;
