@@ -421,8 +421,10 @@ class CommandsOnNodeTest {
             "scan --base64",
             "export",
             "export --hex",
+            "export --format csv",
             "export --format jsonl")) {
-      Path file = folder.resolve(command.contains("json") ? "rows.json" : "rows.tsv");
+      String ending = command.contains("json") ? "json" : command.contains("csv") ? "csv" : "tsv";
+      Path file = folder.resolve("rows." + ending);
       Files.write(file, run(command.split(" ", -1)).outBytes());
       clear();
       List<String> importing = new ArrayList<>(List.of("import", file.toString()));
@@ -452,7 +454,7 @@ class CommandsOnNodeTest {
   @Test
   void aFileThatIsSomethingElseIsRefusedAsAWhole() throws IOException {
     Path utf16 = folder.resolve("utf16.tsv");
-    Files.writeString(utf16, "a\t1\n", StandardCharsets.UTF_16);
+    Files.writeString(utf16, "a\t1\n", StandardCharsets.UTF_16LE);
     Path commas = Files.writeString(folder.resolve("commas.tsv"), "a,1\nb,2\n");
     Path longFile = Files.writeString(folder.resolve("long.tsv"), "a,1\n".repeat(30) + "b\t2\n");
 

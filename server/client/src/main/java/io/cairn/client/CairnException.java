@@ -1,8 +1,8 @@
 package io.cairn.client;
-import io.cairn.api.Printable;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Printable;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Status;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.cairn.client;
-import io.cairn.api.Printable;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Printable;
 import io.cairn.v1.ChangeType;
 import io.cairn.v1.Value;
 import java.util.Arrays;

@@ -27,10 +27,10 @@ final class BadRows {
     this.maxMessages = maxMessages;
   }
 
-  synchronized void add(long lineNumber, String why) {
+  synchronized void add(String place, String why) {
     count++;
     if (count <= maxMessages) {
-      unreported.add("line " + lineNumber + ": " + why);
+      unreported.add(place + ": " + why);
       reportIfAnyGood();
     }
   }

@@ -1,7 +1,8 @@
 package io.cairn.cli.data;
+import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.RowWriter;
 
 import io.cairn.cli.rows.Row;
-import io.cairn.cli.rows.RowCodec;
 import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
@@ -36,12 +37,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "export",
     description = {
-      "Write keys and values in key order to a file or stdout, as TSV or JSON Lines.",
-      "`cairn import` reads both back, byte for byte. A file gets its name only when it is complete."
+      "Write keys and values in key order to a file or stdout, as TSV, CSV or JSON Lines.",
+      "`cairn import` reads each back, byte for byte. A file gets its name only when it is complete."
     },
     footer = {
       "  cairn export backup.tsv",
       "  cairn export backup.jsonl --prefix user/",
+      "  cairn export --header --delimiter ';' sheet.csv",
       "  cairn export --format jsonl | gzip > backup.jsonl.gz"
     })
 public final class ExportCommand extends ClientCommand {
@@ -59,10 +61,17 @@ public final class ExportCommand extends ClientCommand {
   @Option(
       names = "--format",
       order = 4,
-      paramLabel = "tsv|jsonl",
-      description = "Default: by the file's name (.tsv, .jsonl, .ndjson); tsv for stdout.")
+      paramLabel = "tsv|csv|jsonl",
+      description = "Default: by the file's name (.tsv, .csv, .jsonl, .ndjson); tsv for stdout.")
   @Nullable RowFormat format;
 
+  @Option(
+      names = "--header",
+      order = 6,
+      description = "Begin with a row that names the columns. Import then needs --header too.")
+  boolean header;
+
+  @Mixin DelimiterOption delimiter;
   @Mixin RangeOptions range;
   @Mixin BytesOption bytes;
   @Mixin LevelOption consistency;
@@ -76,7 +85,10 @@ public final class ExportCommand extends ClientCommand {
   protected void checkArguments() {
     bytes.check();
     range.range(bytes);
-    format();
+    delimiter.orNull(format());
+    if (header && !format().isTable()) {
+      throw CliException.usage("--header is for tsv and csv only.");
+    }
   }
 
   private RowFormat format() {
@@ -87,7 +99,7 @@ public final class ExportCommand extends ClientCommand {
     if (known == null || known == RowFormat.LINES) {
       throw CliException.usage(
           known == null
-              ? "The name '" + file + "' does not show its format; give --format tsv or jsonl."
+              ? "The name '" + file + "' does not show its format; give --format tsv, csv or jsonl."
               : "The format lines has no values, so it cannot be exported; `cairn keys` lists keys.");
     }
     return known;
@@ -115,13 +127,21 @@ public final class ExportCommand extends ClientCommand {
               Units.bytes(totals.bytes),
               Units.duration(Duration.ofNanos(progress.nanos())),
               Units.rate(totals.rows, progress.nanos()));
-      if (totals.expiring > 0 && format() == RowFormat.TSV) {
+      if (totals.expiring > 0 && format().isTable()) {
         shell()
             .err()
             .printf(
-                "%s of the keys expire, which a TSV file cannot store: use --format jsonl to keep"
+                "%s of the keys expire, which a %s file cannot store: use --format jsonl to keep"
                     + " that.%n",
-                Units.count(totals.expiring));
+                Units.count(totals.expiring), format());
+      }
+      if (totals.marked > 0) {
+        shell()
+            .err()
+            .printf(
+                "%s rows are written as in TSV and have 'escaped' in a third column; import reads"
+                    + " them back.%n",
+                Units.count(totals.marked));
       }
     }
     return ExitCode.OK;
@@ -177,6 +197,7 @@ public final class ExportCommand extends ClientCommand {
     private long rows;
     private long bytes;
     private long expiring;
+    private long marked;
   }
 
   private Totals write(CairnClient client, OutputStream out, Progress progress) throws IOException {
@@ -186,13 +207,17 @@ public final class ExportCommand extends ClientCommand {
                 .mapToLong(ShardStatus::getEstimatedKeys)
                 .sum()
             : 0;
-    RowCodec codec = format().newCodec(bytes.notation());
+    RowWriter writer = writer(out);
+    if (header) {
+      writer.writeHeader();
+    }
     Totals totals = new Totals();
     ScanOptions options = ScanOptions.in(range.range(bytes)).at(consistency.level);
     try (CloseableIterator<KeyValue> entries = client.scan(options)) {
       while (entries.hasNext()) {
         KeyValue entry = entries.next();
-        codec.encode(new Row(entry.key(), entry.value().value(), entry.value().ttlMillis()), out);
+        Row row = new Row(entry.key(), entry.value().value(), entry.value().ttlMillis());
+        writer.write(row, !entries.hasNext());
         totals.expiring += entry.value().ttlMillis() == 0 ? 0 : 1;
         totals.rows++;
         totals.bytes += entry.key().length + (long) entry.value().value().length;
@@ -200,6 +225,15 @@ public final class ExportCommand extends ClientCommand {
       }
     }
     out.flush();
+    totals.marked = writer.markedRows();
     return totals;
+  }
+
+  private RowWriter writer(OutputStream out) {
+    boolean isShown = file.equals("-") && shell().outputIsTerminal();
+    Notation notation =
+        isShown && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
+    String between = Objects.requireNonNullElse(delimiter.orNull(format()), ",");
+    return new RowWriter(format(), notation, between.charAt(0), out);
   }
 }

@@ -1,8 +1,8 @@
 package io.cairn.cli.data;
+
+import io.cairn.api.Printable;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Text;
-import io.cairn.api.Printable;
-
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
@@ -33,7 +33,10 @@ public final class GetCommand extends ClientCommand {
 
   @Mixin KeyArgument key;
 
-  @Option(names = "--raw", order = 1, description = "Print the bytes unchanged, also to a terminal, and no line feed.")
+  @Option(
+      names = "--raw",
+      order = 1,
+      description = "Print the bytes unchanged, also to a terminal, and no line feed.")
   boolean raw;
 
   @Mixin DataFormat format;

@@ -1,4 +1,10 @@
 package io.cairn.cli.data;
+import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.List;
+import io.cairn.cli.rows.RowReader;
+import io.cairn.cli.rows.ReadOptions;
+import io.cairn.cli.rows.TextInput;
 
 import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Row;
@@ -33,19 +39,21 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Write the rows of a file: TSV, JSON Lines, or plain lines as keys.",
+      "Write the rows of a file: TSV, CSV, JSON, or plain lines as keys.",
       "A bad row is reported with its line number and skipped. The others are written, and the exit"
           + " code is 1. If an import ends early, run it again: writing a row twice changes nothing.",
       "",
       "tsv    key, tab, value; \\t \\n \\r \\\\ mean tab, line feed, carriage return, backslash, and \\xNN"
           + " any byte",
+      "csv    key, comma or semicolon, value; with quotes as spreadsheets write them",
       "jsonl  {\"key\": \"...\", \"value\": \"...\"}, or key_base64 and value_base64 for bytes that are not text;",
-      "       \"ttl_millis\": 60000 for a key that expires",
+      "       \"ttl_millis\": 60000 for a key that expires; an array of such objects is read too",
       "lines  each line is a key, unchanged; its value is the line's number"
     },
     footer = {
       "  cairn import rows.tsv",
       "  cairn import rows.jsonl",
+      "  cairn import --header --columns sku,price --encoding windows-1252 products.csv",
       "  cairn import --format lines /usr/share/dict/words",
       "  zcat rows.tsv.gz | cairn import --format tsv -",
       "  cairn export | cairn import --endpoints other:7400 --format tsv -       copy a store"
@@ -69,13 +77,45 @@ public final class ImportCommand extends ClientCommand {
   @Option(
       names = "--format",
       order = 1,
-      paramLabel = "tsv|jsonl|lines",
-      description = "Default: by the file's name (.tsv, .jsonl, .ndjson).")
+      paramLabel = "tsv|csv|jsonl|lines",
+      description = "Default: by the file's name (.tsv, .csv, .jsonl, .ndjson, .json).")
   @Nullable RowFormat format;
 
   @Option(
-      names = "--in-flight",
+      names = "--header",
+      negatable = true,
       order = 2,
+      description = "The first row names the columns and is not imported.")
+  @Nullable Boolean header;
+
+  @Option(
+      names = "--columns",
+      order = 3,
+      split = ",",
+      paramLabel = "KEY,VALUE",
+      hideParamSyntax = true,
+      description = "The two columns to import, by name or by number from 1. The others are ignored.")
+  List<String> columns = new ArrayList<>();
+
+  @Mixin DelimiterOption delimiter;
+
+  @Option(
+      names = "--quoted",
+      negatable = true,
+      order = 6,
+      description = "The TSV file is from a spreadsheet: it has quotes as in CSV, and backslashes are text.")
+  @Nullable Boolean quoted;
+
+  @Option(
+      names = "--encoding",
+      order = 7,
+      paramLabel = "NAME",
+      description = "Such as windows-1252. Default: what a byte order mark says, else UTF-8.")
+  @Nullable String encoding;
+
+  @Option(
+      names = "--in-flight",
+      order = 8,
       paramLabel = "N",
       defaultValue = "512",
       description = "The most rows that are sent but not confirmed. Default: 512.")
@@ -93,14 +133,35 @@ public final class ImportCommand extends ClientCommand {
   protected void checkArguments() {
     OptionRange.check("--in-flight", inFlight, 1, 5000);
     bytes.check();
-    format();
+    options();
+    encodingOrNull();
+  }
+
+  private ReadOptions options() {
+    RowFormat known = format();
+    if (!known.isTable() && (Boolean.TRUE.equals(header) || Boolean.TRUE.equals(quoted) || !columns.isEmpty())) {
+      throw CliException.usage("--header, --columns and --quoted are for tsv and csv only.");
+    }
+    if (!columns.isEmpty() && columns.size() != 2) {
+      throw CliException.usage("--columns needs two columns: the key's and the value's.");
+    }
+    return new ReadOptions(
+        known, bytes.notation(), header, quoted, delimiter.orNull(known), columns, MAX_LINE_BYTES);
+  }
+
+  private @Nullable Charset encodingOrNull() {
+    try {
+      return encoding == null ? null : Charset.forName(encoding);
+    } catch (IllegalArgumentException unknown) {
+      throw CliException.usage("--encoding '" + encoding + "' is unknown; try windows-1252 or UTF-16LE.");
+    }
   }
 
   private RowFormat format() {
     RowFormat known = format == null ? RowFormat.ofFileNameOrNull(file) : format;
     if (known == null) {
       throw CliException.usage(
-          "The name '" + file + "' does not show its format; give --format tsv, jsonl or lines.");
+          "The name '" + file + "' does not show its format; give --format tsv, csv, jsonl or lines.");
     }
     return known;
   }
@@ -119,16 +180,19 @@ public final class ImportCommand extends ClientCommand {
         Progress progress = new Progress(shell(), "import")) {
       BadRows badRows = new BadRows(shell(), progress, MAX_MESSAGES);
       PutAgain again = new PutAgain();
+      TextInput text = TextInput.open(in, encodingOrNull());
+      List<String> notes = new ArrayList<>();
+      RowReader rows = options().open(text, notes::add);
+      notes.forEach(shell().err()::println);
       ImportRun run =
           new ImportRun(
-              new LineReader(in, MAX_LINE_BYTES),
-              format().newCodec(bytes.notation()),
+              rows,
               row -> again.put(() -> put(client.async(), row)),
               inFlight,
               MAX_BYTES_UNDER_WAY,
               badRows);
       ImportRun.Summary summary =
-          run.run(read -> progress.update(run.confirmedRows(), read, totalBytes));
+          run.run(() -> progress.update(run.confirmedRows(), text.bytesRead(), totalBytes));
       progress.erase();
       badRows.tellHowManyMore();
       tell(summary, progress.nanos());

@@ -1,9 +1,9 @@
 package io.cairn.cli.data;
+import io.cairn.cli.rows.RowReader;
 
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Row;
-import io.cairn.cli.rows.RowCodec;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.client.CairnException;
@@ -15,7 +15,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the lines of a file once and puts each good row. Ends early if a put fails for a reason
+ * Reads the rows of a file once and puts each good row. Ends early if a put fails for a reason
  * other than the row itself; the client has then retried until its deadline.
  */
 final class ImportRun {
@@ -29,47 +29,51 @@ final class ImportRun {
    */
   record Summary(long rows, long bytes, long badRows, @Nullable String failure) {}
 
-  private final LineReader lines;
-  private final RowCodec codec;
+  private final RowReader rows;
   private final PutPipeline pipeline;
   private final BadRows badRows;
   private volatile @Nullable String failure;
 
   ImportRun(
-      LineReader lines,
-      RowCodec codec,
+      RowReader rows,
       Function<Row, CompletableFuture<Long>> put,
       int maxRows,
       long maxBytes,
       BadRows badRows) {
-    this.lines = lines;
-    this.codec = codec;
+    this.rows = rows;
     this.pipeline = new PutPipeline(put, maxRows, maxBytes, this::onFailure);
     this.badRows = badRows;
   }
 
   /**
-   * Reads and puts all lines.
+   * Reads and puts all rows.
    *
-   * @param onProgress receives the number of bytes read so far, after each line
+   * @param onProgress called after each row
    * @throws WrongFileException if the file has another format; then nothing has been put
    */
-  Summary run(LongConsumer onProgress) throws IOException, InterruptedException {
+  Summary run(Runnable onProgress) throws IOException, InterruptedException {
     boolean more = true;
+    boolean anyPut = false;
     while (more && failure == null) {
       try {
-        byte[] line = lines.nextOrNull();
-        more = line != null;
-        if (line != null && !isBlank(line)) {
-          Row row = checked(codec.decode(line, lines.number()));
+        Row row = rows.nextOrNull();
+        more = row != null;
+        if (row != null) {
+          check(row);
           badRows.onGoodRow();
-          pipeline.put(row, lines.number());
+          anyPut = true;
+          pipeline.put(row, rows.number());
         }
       } catch (BadRowException e) {
-        badRows.add(lines.number(), e.getMessage() + ".");
+        badRows.add(place(rows.number()), e.getMessage() + ".");
         badRows.checkFile(false);
+      } catch (WrongFileException e) {
+        if (!anyPut) {
+          throw e;
+        }
+        failure = "The import ended early: the file " + e.getMessage() + " Correct it and run the import again.";
       }
-      onProgress.accept(lines.bytesRead());
+      onProgress.run();
     }
     badRows.checkFile(true);
     pipeline.awaitAnswers();
@@ -77,21 +81,19 @@ final class ImportRun {
         pipeline.confirmedRows(), pipeline.confirmedBytes(), badRows.count(), failure);
   }
 
-  /** True for an empty line, also in files with CR LF. */
-  private static boolean isBlank(byte[] line) {
-    return line.length == 0 || (line.length == 1 && line[0] == '\r');
+  private String place(long number) {
+    return rows.unit() + " " + number;
   }
 
-  private static Row checked(Row row) throws BadRowException {
+  private static void check(Row row) throws BadRowException {
     if (row.key().length == 0) {
       throw new BadRowException("the key is empty");
     }
-    return row;
   }
 
   private boolean onFailure(long lineNumber, Throwable thrown) {
     if (thrown instanceof InvalidRequestException invalid) {
-      badRows.add(lineNumber, String.valueOf(invalid.getMessage()));
+      badRows.add(place(lineNumber), String.valueOf(invalid.getMessage()));
       return true;
     }
     if (failure == null) {
@@ -100,8 +102,8 @@ final class ImportRun {
               ? ClientCommand.explain(cairn)
               : "unexpected " + thrown;
       failure =
-          "The import ended early, at line "
-              + lineNumber
+          "The import ended early, at "
+              + place(lineNumber)
               + ": "
               + why
               + " Run it again to continue.";

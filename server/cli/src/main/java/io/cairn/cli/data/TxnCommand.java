@@ -1,4 +1,5 @@
 package io.cairn.cli.data;
+import io.cairn.cli.rows.TextInput;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -58,13 +59,8 @@ public final class TxnCommand extends ClientCommand {
 
   @Override
   protected void checkArguments() {
-    LineReader lines = new LineReader(shell().in(), MAX_LINE_BYTES);
     try {
-      for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
-        add(line);
-      }
-    } catch (BadRowException bad) {
-      throw CliException.usage("Line " + lines.number() + ": " + bad.getMessage() + ".");
+      addAll(new LineReader(TextInput.open(shell().in(), null), MAX_LINE_BYTES));
     } catch (WrongFileException wrong) {
       throw CliException.usage("stdin " + wrong.getMessage());
     } catch (IOException failed) {
@@ -72,8 +68,18 @@ public final class TxnCommand extends ClientCommand {
     }
   }
 
+  private void addAll(LineReader lines) throws IOException {
+    try {
+      for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
+        add(line);
+      }
+    } catch (BadRowException bad) {
+      throw CliException.usage("Line " + lines.number() + ": " + bad.getMessage() + ".");
+    }
+  }
+
   private void add(byte[] line) throws BadRowException {
-    String text = Text.decodeOrNull(Text.withoutCarriageReturn(line));
+    String text = Text.decodeOrNull(line);
     if (text == null) {
       throw new BadRowException("not well-formed UTF-8");
     }
@@ -89,7 +95,8 @@ public final class TxnCommand extends ClientCommand {
     byte[] key = bytes(words.length > 1 ? words[1] : "");
     // An empty variable in a script must not select every key.
     if (key.length == 0 && words[0].equals("clear")) {
-      throw new BadRowException("'clear' is not followed by a prefix; 'clear-all' deletes every key");
+      throw new BadRowException(
+          "'clear' is not followed by a prefix; 'clear-all' deletes every key");
     }
     if (key.length == 0) {
       throw new BadRowException("'" + words[0] + "' is not followed by a key");

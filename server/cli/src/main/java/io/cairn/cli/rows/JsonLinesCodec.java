@@ -1,11 +1,11 @@
 package io.cairn.cli.rows;
-import io.cairn.api.Printable;
 
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
+import io.cairn.api.Printable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,32 +20,49 @@ import org.jspecify.annotations.Nullable;
  * UTF-8 are in {@code key_base64} and {@code value_base64} instead. A key that expires has a third
  * field, {@code ttl_millis}.
  */
-public final class JsonLinesCodec implements RowCodec {
+public final class JsonLinesCodec {
 
-  @Override
-  public Row decode(byte[] line, long number) throws BadRowException {
-    String text = Text.decodeOrNull(line);
-    if (text == null) {
-      throw new BadRowException("not well-formed UTF-8");
-    }
+  private JsonLinesCodec() {}
+
+  static Row decode(String text) throws BadRowException {
     JsonReader json = new JsonReader(new StringReader(text));
     json.setStrictness(Strictness.STRICT);
     try {
-      return readObject(json);
+      Row row = readObject(json);
+      json.peek(); // throws if more follows
+      return row;
     } catch (EOFException e) {
       throw new BadRowException("the JSON object does not end");
-    } catch (MalformedJsonException e) {
+    } catch (IOException e) {
       throw new BadRowException("not a JSON object");
-    } catch (IOException | IllegalStateException e) {
-      throw new BadRowException("not a JSON object of strings");
     }
   }
 
-  private static Row readObject(JsonReader json) throws IOException, BadRowException {
+  /** Reads the next value to its end, even if it is a bad row. */
+  static Row readObject(JsonReader json) throws IOException, BadRowException {
+    if (json.peek() != JsonToken.BEGIN_OBJECT) {
+      json.skipValue();
+      throw new BadRowException("not a JSON object");
+    }
+    json.beginObject();
+    Row row;
+    try {
+      row = readFields(json);
+    } catch (BadRowException bad) {
+      while (json.hasNext()) {
+        json.skipValue(); // or a name
+      }
+      json.endObject();
+      throw bad;
+    }
+    json.endObject();
+    return row;
+  }
+
+  private static Row readFields(JsonReader json) throws IOException, BadRowException {
     byte[] key = null;
     byte[] value = null;
     long ttlMillis = 0;
-    json.beginObject();
     while (json.hasNext()) {
       String name = json.nextName();
       switch (name) {
@@ -53,12 +70,8 @@ public final class JsonLinesCodec implements RowCodec {
         case "value", "value_base64" -> value = readBytes(json, name, "value", value);
         case "ttl_millis" -> ttlMillis = readTtl(json);
         case "version", "modified" -> json.skipValue(); // `scan -o json` prints them
-        default -> throw new BadRowException("unknown field \"" + name + "\"");
+        default -> throw new BadRowException("unknown field \"" + Printable.line(name) + "\"; a row has \"key\" and \"value\"");
       }
-    }
-    json.endObject();
-    if (json.peek() != JsonToken.END_DOCUMENT) {
-      throw new BadRowException("more than one JSON object");
     }
     if (key == null || value == null) {
       throw new BadRowException("no \"" + (key == null ? "key" : "value") + "\"");
@@ -72,7 +85,7 @@ public final class JsonLinesCodec implements RowCodec {
       if (millis > 0) {
         return millis;
       }
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException | IllegalStateException e) {
       // Reported below, like a number that is out of range.
     }
     throw new BadRowException("\"ttl_millis\" is not a whole number above 0");
@@ -85,7 +98,7 @@ public final class JsonLinesCodec implements RowCodec {
       throw new BadRowException("two fields give the " + what);
     }
     if (json.peek() != JsonToken.STRING) {
-      throw new BadRowException("\"" + name + "\" is not a string");
+      throw new BadRowException("\"" + name + "\" is not a string; write it in quotes");
     }
     String text = json.nextString();
     if (name.endsWith("_base64")) {
@@ -102,8 +115,7 @@ public final class JsonLinesCodec implements RowCodec {
     return bytes;
   }
 
-  @Override
-  public void encode(Row row, OutputStream out) throws IOException {
+  static String encode(Row row) throws IOException {
     StringWriter line = new StringWriter();
     try (JsonWriter json = new JsonWriter(line)) {
       json.beginObject();
@@ -112,8 +124,7 @@ public final class JsonLinesCodec implements RowCodec {
       writeTtl(json, row.ttlMillis());
       json.endObject();
     }
-    out.write(Printable.line(line.toString()).getBytes(StandardCharsets.UTF_8));
-    out.write('\n');
+    return Printable.line(line.toString());
   }
 
   /** Writes nothing for a key that does not expire. */

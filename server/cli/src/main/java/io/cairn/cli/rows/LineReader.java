@@ -6,14 +6,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads lines of UTF-8 text from a stream. The longest allowed line limits the memory it uses.
- * Skips a byte order mark at the beginning. For one thread.
+ * Reads lines that end with LF or CR LF, or with CR if the text has no LF. The longest allowed line
+ * limits the memory it uses. For one thread.
  */
 public final class LineReader {
 
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  private final InputStream in;
+  private final TextInput in;
+  private final char lineEnd;
   private final int maxLineBytes;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private int position;
@@ -21,22 +22,25 @@ public final class LineReader {
   private byte[] line = new byte[1024];
   private int length;
   private long number;
-  private long bytesRead;
 
   /**
    * @param maxLineBytes longer lines are skipped: {@link #nextOrNull} throws for them
    */
-  public LineReader(InputStream in, int maxLineBytes) {
+  public LineReader(TextInput in, int maxLineBytes) {
+    String start = in.start();
+    int carriageReturn = start.indexOf('\r');
+    // A carriage return at the end may have its line feed in the next bytes.
+    boolean isOldMac = carriageReturn >= 0 && carriageReturn < start.length() - 1 && start.indexOf('\n') < 0;
+    this.lineEnd = isOldMac ? '\r' : '\n';
     this.in = in;
     this.maxLineBytes = maxLineBytes;
   }
 
   /**
-   * Returns the next line without its line feed, or null at the end. After a {@link
+   * Returns the next line without its ending, or null at the end. After a {@link
    * BadRowException} the next call continues with the next line.
    *
    * @throws BadRowException when the line is longer than the limit; it has been read to its end
-   * @throws WrongFileException when the stream begins with something other than text
    */
   public byte @Nullable [] nextOrNull() throws IOException, BadRowException {
     length = 0;
@@ -54,7 +58,7 @@ public final class LineReader {
         number++;
       }
       int end = position;
-      while (end < limit && buffer[end] != '\n') {
+      while (end < limit && buffer[end] != lineEnd) {
         end++;
       }
       if (!tooLong && length + (end - position) > maxLineBytes) {
@@ -72,7 +76,7 @@ public final class LineReader {
     if (tooLong) {
       throw new BadRowException("longer than " + maxLineBytes + " bytes");
     }
-    return Arrays.copyOf(line, length);
+    return Arrays.copyOf(line, length > 0 && line[length - 1] == '\r' ? length - 1 : length);
   }
 
   private boolean fill() throws IOException {
@@ -80,9 +84,8 @@ public final class LineReader {
     if (count < 0) {
       return false;
     }
-    position = bytesRead == 0 ? FileStart.beginOfText(Arrays.copyOf(buffer, count)) : 0;
+    position = 0;
     limit = count;
-    bytesRead += count;
     return true;
   }
 
@@ -98,10 +101,5 @@ public final class LineReader {
   /** The number of the line read last, from 1. */
   public long number() {
     return number;
-  }
-
-  /** Returns how many bytes have been read from the stream. */
-  public long bytesRead() {
-    return bytesRead;
   }
 }

@@ -1,6 +1,6 @@
 package io.cairn.cli.rows;
-import io.cairn.api.Printable;
 
+import io.cairn.api.Printable;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

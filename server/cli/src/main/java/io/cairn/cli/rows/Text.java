@@ -38,18 +38,12 @@ public final class Text {
     }
   }
 
-  /** Returns the line if it is well-formed UTF-8. */
-  static byte[] checked(byte[] line) throws BadRowException {
-    if (decodeOrNull(line) == null) {
-      throw new BadRowException("not well-formed UTF-8");
+  static String decode(byte[] line) throws BadRowException {
+    String text = decodeOrNull(line);
+    if (text == null) {
+      throw new BadRowException("not well-formed UTF-8; " + TextInput.NOT_UTF_8);
     }
-    return line;
-  }
-
-  /** Returns the line without a carriage return at its end, as in files made on Windows. */
-  public static byte[] withoutCarriageReturn(byte[] line) {
-    boolean has = line.length > 0 && line[line.length - 1] == '\r';
-    return has ? Arrays.copyOf(line, line.length - 1) : line;
+    return text;
   }
 
   /** True if the bytes begin with U+FEFF as UTF-8. */

@@ -1,6 +1,6 @@
 package io.cairn.cli.shell;
-import io.cairn.api.Printable;
 
+import io.cairn.api.Printable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

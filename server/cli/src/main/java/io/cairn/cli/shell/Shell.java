@@ -1,7 +1,6 @@
 package io.cairn.cli.shell;
-import org.jspecify.annotations.Nullable;
-import io.cairn.api.Printable;
 
+import io.cairn.api.Printable;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -11,6 +10,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The streams and the environment of a command. Data goes to {@link #out}, messages for people go

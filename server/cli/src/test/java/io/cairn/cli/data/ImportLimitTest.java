@@ -1,4 +1,7 @@
 package io.cairn.cli.data;
+import java.util.List;
+import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.TestFiles;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,17 +21,16 @@ class ImportLimitTest {
    * UTF-8.
    */
   @ParameterizedTest
-  @CsvSource({"TSV, 1", "TSV, -1", "JSONL, 1", "JSONL, -1"})
+  @CsvSource({"TSV, 1", "TSV, -1", "CSV, 1", "JSONL, 1", "JSONL, -1"})
   void importReadsTheLongestLineThatExportWrites(RowFormat format, byte b) throws IOException {
     int scale = 1024; // the test uses smaller keys and values, to be quick
     Row row =
         new Row(
             filled(Settings.MAX_KEY.max() / scale, b), filled(Settings.MAX_VALUE.max() / scale, b));
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
 
-    format.newCodec().encode(row, line);
+    byte[] line = TestFiles.write(format, Notation.PLAIN, List.of(row));
 
-    assertThat((long) line.size() * scale).isLessThan(ImportCommand.MAX_LINE_BYTES + 100L * scale);
+    assertThat((long) line.length * scale).isLessThan(ImportCommand.MAX_LINE_BYTES + 100L * scale);
   }
 
   private static byte[] filled(long length, byte b) {

@@ -1,4 +1,5 @@
 package io.cairn.cli.rows;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,23 +18,25 @@ import net.jqwik.api.Provide;
 
 class RowCodecProperties {
 
-  private static final int MAX_LINE_BYTES = 1 << 20;
+  @Property(tries = 1500)
+  void everyExportComesBack(
+      @ForAll("rows") List<Row> rows, @ForAll("exported") RowFormat format, @ForAll Notation notation)
+      throws Exception {
+    byte[] file = TestFiles.write(format, notation, rows);
 
-  @Property(tries = 500)
-  void tsvGivesBackWhatItWrote(@ForAll("rows") List<Row> rows) throws Exception {
-    assertThat(thereAndBack(RowFormat.TSV, rows)).usingRecursiveComparison().isEqualTo(rows);
+    assertThat(TestFiles.read(format, notation, file)).usingRecursiveComparison().isEqualTo(rows);
   }
 
-  @Property(tries = 500)
-  void jsonLinesGivesBackWhatItWrote(@ForAll("rows") List<Row> rows) throws Exception {
-    assertThat(thereAndBack(RowFormat.JSONL, rows)).usingRecursiveComparison().isEqualTo(rows);
+  @Provide
+  Arbitrary<RowFormat> exported() {
+    return Arbitraries.of(RowFormat.TSV, RowFormat.CSV, RowFormat.JSONL);
   }
 
   /** The written lines can be shown on a terminal and sent as text. */
   @Property(tries = 500)
   void linesAreTextWithoutControlCharacters(
       @ForAll("rows") List<Row> rows, @ForAll boolean tsvOrJson) throws Exception {
-    byte[] file = encode(tsvOrJson ? RowFormat.TSV : RowFormat.JSONL, rows);
+    byte[] file = TestFiles.write(tsvOrJson ? RowFormat.TSV : RowFormat.JSONL, Notation.PLAIN, rows);
 
     assertThat(Text.decodeOrNull(file)).isNotNull();
     for (byte b : file) {
@@ -41,22 +44,18 @@ class RowCodecProperties {
     }
   }
 
-  /** Decoding any bytes gives a row or a BadRowException, never another failure. */
   @Property(tries = 1000)
-  void anyLineIsARowOrABadRow(@ForAll("lines") byte[] line, @ForAll RowFormat format) {
-    Row row = null;
-    String complaint = null;
-    try {
-      row = format.newCodec().decode(line, 1);
-    } catch (BadRowException e) {
-      complaint = e.getMessage();
+  void anyFileIsReadOrRefusedWithAReason(@ForAll("lines") byte[] file, @ForAll RowFormat format) {
+    Throwable thrown = catchThrowable(() -> TestFiles.read(format, Notation.PLAIN, file));
+
+    if (thrown != null) {
+      assertThat(thrown).isInstanceOfAny(BadRowException.class, WrongFileException.class);
     }
-    assertThat(row == null).isEqualTo(complaint != null);
   }
 
   @Provide
   Arbitrary<List<Row>> rows() {
-    return Combinators.combine(bytes(), bytes()).as(Row::new).list().ofMaxSize(8);
+    return Combinators.combine(bytes().filter(key -> key.length > 0), bytes()).as(Row::new).list().ofMaxSize(8);
   }
 
   /** Returns text, control characters, escapes, and bytes that are not text. */
@@ -73,41 +72,25 @@ class RowCodecProperties {
             .list()
             .ofMaxSize(8)
             .map(parts -> String.join("", parts).getBytes(StandardCharsets.UTF_8));
-    return Arbitraries.oneOf(any, text, tricky);
+    Arbitrary<byte[]> ofSpreadsheets =
+        Arbitraries.of("key", "value", "", "sep=", ",", ";", "|", " ", "\"", "\"a\"", "escaped")
+            .list()
+            .ofMinSize(1)
+            .ofMaxSize(3)
+            .map(parts -> String.join("", parts).getBytes(StandardCharsets.UTF_8));
+    Arbitrary<byte[]> titles =
+        Arbitraries.of("key", "value", "").map(title -> title.getBytes(StandardCharsets.UTF_8));
+    return Arbitraries.oneOf(any, text, tricky, ofSpreadsheets, titles);
   }
 
   @Provide
   Arbitrary<byte[]> lines() {
     Arbitrary<byte[]> pieces =
         Arbitraries.of(
-                "{", "}", "\"key\"", "\"value\"", ":", ",", "\"", "\\", "x", "4", "\t", "[", "1")
+                "{", "}", "\"key\"", "\"value\"", ":", ",", "\"", "\\", "x", "4", "\t", "[", "]", "\n", "1")
             .list()
             .ofMaxSize(12)
             .map(parts -> String.join("", parts).getBytes(StandardCharsets.UTF_8));
     return Arbitraries.oneOf(bytes(), pieces);
-  }
-
-  private static List<Row> thereAndBack(RowFormat format, List<Row> rows)
-      throws IOException, BadRowException {
-    LineReader reader =
-        new LineReader(new ByteArrayInputStream(encode(format, rows)), MAX_LINE_BYTES);
-    RowCodec codec = format.newCodec();
-    List<Row> back = new ArrayList<>();
-    byte[] line = reader.nextOrNull();
-    while (line != null) {
-      back.add(codec.decode(line, reader.number()));
-      line = reader.nextOrNull();
-    }
-    assertThat(reader.number()).isEqualTo(rows.size());
-    return back;
-  }
-
-  private static byte[] encode(RowFormat format, List<Row> rows) throws IOException {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    RowCodec codec = format.newCodec();
-    for (Row row : rows) {
-      codec.encode(row, out);
-    }
-    return out.toByteArray();
   }
 }

@@ -1,4 +1,8 @@
 package io.cairn.cli.rows;
+import java.io.SequenceInputStream;
+import java.io.InputStream;
+import java.util.HexFormat;
+import java.util.List;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -29,7 +33,7 @@ class RowCodecTest {
 
   @Test
   void linesAreKeysWithTheirNumber() throws Exception {
-    Row row = RowFormat.LINES.newCodec().decode(bytes("a\\b\r"), 17);
+    Row row = TestFiles.read(RowFormat.LINES, Notation.PLAIN, bytes("\n".repeat(16) + "a\\b\r")).get(0);
 
     assertThat(row.key()).asString(StandardCharsets.UTF_8).isEqualTo("a\\b");
     assertThat(row.value()).asString(StandardCharsets.UTF_8).isEqualTo("17");
@@ -56,24 +60,47 @@ class RowCodecTest {
         "JSONL | {\"key\":\"a\",\"value\":\"b\"    | does not end",
         "JSONL | {\"key\":\"\\ud800\",\"value\":\"b\"} | surrogate",
         "JSONL | {key:\"a\"}                       | not a JSON object",
-        "JSONL | []                                | not a JSON object",
+        "JSONL | [1]                               | not a JSON object",
       })
   void badRowsSayWhy(RowFormat format, String line, String why) {
-    assertThatThrownBy(() -> format.newCodec().decode(bytes(line), 1))
+    assertThatThrownBy(() -> TestFiles.read(format, Notation.PLAIN, bytes(line)))
         .isInstanceOf(BadRowException.class)
         .hasMessageContaining(why);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1f8b08, gzip", "504b0304, spreadsheet", "53514c000001, binary", "fffe00d86100, UTF-16"})
+  void whatIsNoTextIsCalledByItsName(String hex, String name) {
+    assertThatThrownBy(() -> TestFiles.read(RowFormat.TSV, Notation.PLAIN, HexFormat.of().parseHex(hex)))
+        .isInstanceOf(WrongFileException.class)
+        .hasMessageContaining(name);
+  }
+
   @Test
-  void windowsLineEndsAndAMissingLastLineFeedAreFine() throws Exception {
-    LineReader reader = reader("a\tb\r\nc\td", 100);
+  void aQuoteThatNeverEndsDoesNotFillTheMemory() {
+    byte[] file = bytes("a,\"" + "x".repeat(300_000));
 
-    Row first = RowFormat.TSV.newCodec().decode(next(reader), 1);
-    Row second = RowFormat.TSV.newCodec().decode(next(reader), 2);
+    assertThatThrownBy(() -> TestFiles.read(RowFormat.CSV, Notation.PLAIN, file))
+        .hasMessageContaining("too long");
+  }
 
-    assertThat(first.value()).asString(StandardCharsets.UTF_8).isEqualTo("b");
-    assertThat(second.value()).asString(StandardCharsets.UTF_8).isEqualTo("d");
-    assertThat(reader.nextOrNull()).isNull();
+  @Test
+  void aRowOfAPipeIsReadBeforeTheNextArrives() throws Exception {
+    InputStream silent =
+        new InputStream() {
+          @Override
+          public int read() {
+            throw new AssertionError("would wait");
+          }
+
+          @Override
+          public int read(byte[] buffer, int offset, int length) {
+            return read();
+          }
+        };
+    InputStream pipe = new SequenceInputStream(new ByteArrayInputStream(bytes("a\t1\n")), silent);
+
+    assertThat(TestFiles.open(RowFormat.TSV, Notation.PLAIN, pipe).nextOrNull()).isNotNull();
   }
 
   @Test
@@ -104,8 +131,8 @@ class RowCodecTest {
     return line;
   }
 
-  private static LineReader reader(String text, int maxLineBytes) {
-    return new LineReader(new ByteArrayInputStream(bytes(text)), maxLineBytes);
+  private static LineReader reader(String text, int maxLineBytes) throws Exception {
+    return new LineReader(TextInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
   }
 
   private static String encode(RowFormat format, String key, String value) throws Exception {
@@ -113,9 +140,8 @@ class RowCodecTest {
   }
 
   private static String encode(RowFormat format, byte[] key, byte[] value) throws Exception {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    format.newCodec().encode(new Row(key, value), out);
-    return out.toString(StandardCharsets.UTF_8);
+    byte[] file = TestFiles.write(format, Notation.PLAIN, List.of(new Row(key, value)));
+    return new String(file, StandardCharsets.UTF_8);
   }
 
   private static byte[] bytes(String text) {

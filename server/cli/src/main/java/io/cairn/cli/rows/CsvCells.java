@@ -1,0 +1,133 @@
+package io.cairn.cli.rows;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.commons.csv.CSVException;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.CSVParser;
+import org.apache.commons.csv.CSVRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads cells as in RFC 4180. The parser gets one character for each byte, so bytes that are not
+ * UTF-8 spoil only their own row.
+ */
+final class CsvCells implements CellReader {
+
+  /** The delimiters that are found without an option. */
+  static final String DELIMITERS = ",;\t|";
+
+  /** Excel's first line that names the delimiter. */
+  static final Pattern SEP_LINE = Pattern.compile("(?i)\"?sep=([\t -~])\"?[,;\t]*+(\r|\n|\\z)");
+
+  private static final Pattern QUOTED_CELL =
+      Pattern.compile("(?<![^,;\t|\r\n]) ?\"[^\"]*+(?:\"\"[^\"]*+)*+(?:\"|\\z)");
+
+  private final TextInput text;
+  private final int maxRowBytes;
+  private final CSVParser parser;
+  private final Iterator<CSVRecord> records;
+  private long line;
+
+  /**
+   * @param delimiter if a space follows it, spaces around cells are ignored
+   */
+  CsvCells(TextInput text, String delimiter, int maxRowBytes) throws IOException {
+    this.text = text;
+    this.maxRowBytes = maxRowBytes;
+    CSVFormat format =
+        CSVFormat.RFC4180
+            .builder()
+            .setDelimiter(delimiter.charAt(0))
+            .setIgnoreSurroundingSpaces(delimiter.length() > 1)
+            .get();
+    this.parser = format.parse(new InputStreamReader(text, ISO_8859_1));
+    this.records = parser.iterator();
+  }
+
+  /**
+   * Returns the delimiter that most rows have outside of quotes.
+   *
+   * @throws WrongFileException if the file can be read in two ways
+   */
+  static String delimiterOf(String start) throws WrongFileException {
+    Matcher named = SEP_LINE.matcher(start);
+    if (named.lookingAt() && !named.group(1).equals("\"")) {
+      return named.group(1);
+    }
+    List<String> rows = QUOTED_CELL.matcher(start).replaceAll(CsvCells::oneLetter).lines().toList();
+    String best = ",";
+    String rival = null;
+    long most = 0;
+    for (String delimiter : DELIMITERS.split("", DELIMITERS.length())) {
+      long count = rows.stream().filter(row -> row.contains(delimiter)).count();
+      if (count > most) {
+        best = delimiter;
+        rival = null;
+        most = count;
+      } else if (count == most && count > 0 && !delimiter.equals("|")) {
+        rival = delimiter;
+      }
+    }
+    if (rival != null) {
+      throw new WrongFileException(
+          "has both %s and %s in its rows; name the one between key and value with --delimiter."
+              .formatted(shown(best), shown(rival)));
+    }
+    Pattern spaced = Pattern.compile("[^%s]*+%<s ".formatted(Pattern.quote(best)));
+    if (most > 0 && rows.stream().filter(row -> spaced.matcher(row).lookingAt()).count() == most) {
+      throw new WrongFileException(
+          ("has a space after each %s; give --delimiter '%s ' to ignore it, or --delimiter '%<s' if"
+                  + " it is part of the value.")
+              .formatted(shown(best), best));
+    }
+    return best;
+  }
+
+  private static String oneLetter(MatchResult quotedCell) {
+    return quotedCell.group().startsWith(" ") ? " x" : "x";
+  }
+
+  static String shown(String delimiter) {
+    return delimiter.startsWith("\t") ? "tab" : "'" + delimiter.charAt(0) + "'";
+  }
+
+  @Override
+  public @Nullable List<String> nextOrNull() throws IOException, BadRowException {
+    line = parser.getCurrentLineNumber() + 1;
+    text.allow(maxRowBytes);
+    try {
+      if (!records.hasNext()) {
+        return null;
+      }
+    } catch (UncheckedIOException e) {
+      if (e.getCause() instanceof CSVException) {
+        throw new WrongFileException(
+            "has a quoted cell in line "
+                + line
+                + " that does not end at a delimiter; a quote inside it is written \"\".");
+      }
+      throw Objects.requireNonNull(e.getCause());
+    }
+    List<String> cells = new ArrayList<>();
+    for (String cell : records.next()) {
+      cells.add(Text.decode(cell.getBytes(ISO_8859_1)));
+    }
+    return cells;
+  }
+
+  @Override
+  public long line() {
+    return line;
+  }
+}

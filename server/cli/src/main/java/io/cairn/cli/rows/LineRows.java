@@ -1,0 +1,29 @@
+package io.cairn.cli.rows;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the formats in which each line is a JSON object, or a key. */
+record LineRows(LineReader lines, ReadOptions options) implements RowReader {
+
+  @Override
+  public @Nullable Row nextOrNull() throws IOException, BadRowException {
+    for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
+      String text = Text.decode(line);
+      if (options.format() == RowFormat.JSONL && !text.isBlank()) {
+        return JsonLinesCodec.decode(text);
+      }
+      if (options.format() == RowFormat.LINES && !text.isEmpty()) {
+        byte[] number = Long.toString(number()).getBytes(StandardCharsets.US_ASCII);
+        return new Row(options.notation().read(line), number);
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public long number() {
+    return lines.number();
+  }
+}

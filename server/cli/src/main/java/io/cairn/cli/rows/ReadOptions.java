@@ -1,0 +1,51 @@
+package io.cairn.cli.rows;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How to read a file. Null means that the user did not say; if the file leaves doubt then, it is
+ * refused with the name of the option.
+ *
+ * @param header true if the first row of a table names its columns
+ * @param quoted true if a TSV file has quotes as in CSV, instead of backslashes
+ * @param delimiter of a CSV file
+ * @param columns names or numbers of the key's and the value's column; may be empty
+ * @param maxRowBytes bounds the memory for one row
+ */
+public record ReadOptions(
+    RowFormat format,
+    Notation notation,
+    @Nullable Boolean header,
+    @Nullable Boolean quoted,
+    @Nullable String delimiter,
+    List<String> columns,
+    int maxRowBytes) {
+
+  /**
+   * @param notes receives remarks about the file that do not stop the import
+   * @throws WrongFileException if the file's start shows that it needs other options
+   */
+  public RowReader open(TextInput text, Consumer<String> notes) throws IOException {
+    return switch (format) {
+      case TSV, CSV -> TableRows.open(text, this, notes);
+      case JSONL ->
+          JsonDocumentRows.isDocument(text)
+              ? new JsonDocumentRows(text, maxRowBytes)
+              : new LineRows(new LineReader(text, maxRowBytes), this);
+      case LINES -> new LineRows(new LineReader(text, maxRowBytes), this);
+    };
+  }
+
+  /** True if cells are quoted as in CSV. */
+  boolean hasQuotes() {
+    return format == RowFormat.CSV || Boolean.TRUE.equals(quoted);
+  }
+
+  /** Returns the notation of a table's cells. Without quotes, they need escapes. */
+  Notation cellNotation() {
+    return notation == Notation.PLAIN && !hasQuotes() ? Notation.ESCAPED : notation;
+  }
+}

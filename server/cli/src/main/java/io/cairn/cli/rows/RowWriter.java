@@ -1,0 +1,114 @@
+package io.cairn.cli.rows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.HexFormat;
+import java.util.List;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.QuoteMode;
+
+/**
+ * Writes rows so that import reads the same bytes back, without an option beyond the notation. So a
+ * row that would look like a spreadsheet's header or quotes is escaped. For one thread.
+ */
+public final class RowWriter {
+
+  private final RowFormat format;
+  private final Notation notation;
+  private final OutputStream out;
+  private final CSVFormat csv;
+  private final CSVFormat quotedCsv;
+  private long rows;
+  private long markedRows;
+
+  /**
+   * @param delimiter for CSV
+   */
+  public RowWriter(RowFormat format, Notation notation, char delimiter, OutputStream out) {
+    this.format = format;
+    this.notation = notation;
+    this.out = out;
+    this.csv = CSVFormat.RFC4180.builder().setDelimiter(delimiter).setRecordSeparator('\n').get();
+    this.quotedCsv = csv.builder().setQuoteMode(QuoteMode.ALL).get();
+  }
+
+  public void writeHeader() throws IOException {
+    print("key" + (format == RowFormat.CSV ? csv.getDelimiterString() : "\t") + "value\n");
+  }
+
+  public void write(Row row, boolean isLast) throws IOException {
+    switch (format) {
+      case TSV -> writeTsv(row, isLast);
+      case CSV -> writeCsv(row, isLast);
+      case JSONL -> print(JsonLinesCodec.encode(row) + "\n");
+      case LINES -> throw new UnsupportedOperationException("lines hold no values");
+    }
+    rows++;
+  }
+
+  private void writeTsv(Row row, boolean isLast) throws IOException {
+    Notation cells = notation == Notation.PLAIN ? Notation.ESCAPED : notation;
+    String key = text(cells, row.key());
+    String value = text(cells, row.value());
+    if (TableStart.isQuoted(key) || looksLikeNoRow(key, value, isLast)) {
+      key = escapeFirst(key);
+    }
+    print(key + "\t" + (TableStart.hasDoubledQuotes(value) ? escapeFirst(value) : value) + "\n");
+  }
+
+  private static String escapeFirst(String cell) {
+    return "\\x" + HexFormat.of().toHexDigits((byte) cell.charAt(0)) + cell.substring(1);
+  }
+
+  private void writeCsv(Row row, boolean isLast) throws IOException {
+    List<String> cells = List.of(text(notation, row.key()), text(notation, row.value()));
+    if ((notation == Notation.PLAIN && !(isPlain(row.key()) && isPlain(row.value())))
+        || looksLikeNoRow(cells.get(0), cells.get(1), isLast)) {
+      String key = text(Notation.ESCAPED, row.key());
+      cells =
+          List.of(
+              isSep(key) ? escapeFirst(key) : key, text(Notation.ESCAPED, row.value()), TableRows.MARK);
+      markedRows++;
+    }
+    // Other delimiters are quoted too, so that import finds the right one.
+    boolean quoted =
+        cells.stream().flatMapToInt(String::chars).anyMatch(c -> CsvCells.DELIMITERS.indexOf(c) >= 0);
+    StringBuilder line = new StringBuilder();
+    (quoted ? quotedCsv : csv).printRecord(line, cells.toArray());
+    print(line.toString());
+  }
+
+  /** True if CSV can hold the bytes as they are. */
+  private static boolean isPlain(byte[] bytes) {
+    String text = Text.decodeOrNull(bytes);
+    return text != null
+        && !Text.startsWithByteOrderMark(bytes)
+        && text.chars().noneMatch(c -> Character.isISOControl(c) && "\t\r\n".indexOf(c) < 0);
+  }
+
+  private boolean looksLikeNoRow(String key, String value, boolean isLast) {
+    if (notation == Notation.HEX || notation == Notation.BASE64 || rows >= TableStart.HEADER_ROWS) {
+      return false;
+    }
+    return isSep(key) || (!(rows == 0 && isLast) && TableStart.isHeader(List.of(key, value)));
+  }
+
+  private boolean isSep(String key) {
+    return rows == 0 && key.matches("(?is)\"?sep=.*");
+  }
+
+  private static String text(Notation notation, byte[] bytes) {
+    return new String(notation.write(bytes), UTF_8);
+  }
+
+  private void print(String text) throws IOException {
+    out.write(text.getBytes(UTF_8));
+  }
+
+  /** Returns the number of CSV rows that had to be escaped. */
+  public long markedRows() {
+    return markedRows;
+  }
+}

@@ -1,0 +1,163 @@
+package io.cairn.cli.rows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Reads keys and values from two columns of a TSV or CSV file. */
+final class TableRows implements RowReader {
+
+  /** The third cell of a CSV row whose key and value are in {@link Notation#ESCAPED}. */
+  static final String MARK = "escaped";
+
+  private final CellReader cells;
+  private final ReadOptions options;
+  private final String delimiter;
+  private final boolean hasSepLine;
+  private int keyColumn = 0;
+  private int valueColumn = 1;
+
+  private TableRows(TextInput text, ReadOptions options, String delimiter) throws IOException {
+    this.options = options;
+    this.delimiter = delimiter;
+    this.hasSepLine = CsvCells.SEP_LINE.matcher(text.start()).lookingAt();
+    this.cells =
+        options.hasQuotes()
+            ? new CsvCells(text, delimiter, options.maxRowBytes())
+            : CellReader.ofTabs(new LineReader(text, options.maxRowBytes()));
+  }
+
+  static TableRows open(TextInput text, ReadOptions options, Consumer<String> notes)
+      throws IOException {
+    String delimiter = options.format() == RowFormat.TSV ? "\t" : options.delimiter();
+    if (delimiter == null) {
+      text.readWholeStart();
+      delimiter = CsvCells.delimiterOf(text.start());
+    }
+    // More of a pipe is waited for only if its first lines leave doubt.
+    String first = text.start().lines().findFirst().orElse("");
+    List<String> firstCells = List.of(first.split("\t", -1));
+    if (text.start().contains("\"") || TableStart.isTitle(firstCells) || TableStart.isHeader(firstCells)
+        || !text.startEndsWithLine()) {
+      text.readWholeStart();
+    }
+    if (options.notation() == Notation.PLAIN || options.notation() == Notation.ESCAPED) {
+      TableStart start =
+          new TableStart(new TableRows(text.copyOfStart(), options, delimiter), text.startEndsWithLine());
+      if (!options.hasQuotes() && options.quoted() == null) {
+        start.refuseQuotes(notes);
+      }
+      if (options.header() == null) {
+        start.refuseHeader(notes);
+      }
+    }
+    TableRows table = new TableRows(text, options, delimiter);
+    table.chooseColumns(Boolean.TRUE.equals(options.header()) ? table.readHeader(notes) : List.of());
+    return table;
+  }
+
+  private List<String> readHeader(Consumer<String> notes) throws IOException {
+    try {
+      for (int i = 0; i < TableStart.HEADER_ROWS; i++) {
+        List<String> row = cellsOrNull();
+        if (row == null && i == 0) {
+          return List.of();
+        }
+        if (row != null && !TableStart.isTitle(row)) {
+          if (i > 0) {
+            notes.accept("The header is line " + number() + "; the lines above it are skipped.");
+          }
+          return row.stream().map(TableStart::title).toList();
+        }
+      }
+    } catch (BadRowException e) {
+      throw new WrongFileException("cannot be read; line " + number() + ": " + e.getMessage() + ".");
+    }
+    throw new WrongFileException(
+        "has no header with a " + CsvCells.shown(delimiter) + " between two names; see --format and --delimiter.");
+  }
+
+  private void chooseColumns(List<String> header) throws WrongFileException {
+    if (!options.columns().isEmpty()) {
+      keyColumn = column(options.columns().get(0), header);
+      valueColumn = column(options.columns().get(1), header);
+    } else if (header.contains("key") && header.contains("value")) {
+      keyColumn = header.indexOf("key");
+      valueColumn = header.indexOf("value");
+    }
+  }
+
+  private static int column(String name, List<String> header) throws WrongFileException {
+    int index = header.indexOf(TableStart.title(name));
+    if (index < 0 && !name.matches("[1-9]\\d{0,5}")) {
+      throw new WrongFileException(
+          "has no column '" + name + "'" + (header.isEmpty() ? "; names need --header." : ", only " + header + "."));
+    }
+    return index < 0 ? Integer.parseInt(name) - 1 : index;
+  }
+
+  /** Returns the next row that is not blank, without empty cells after the second. */
+  @Nullable List<String> cellsOrNull() throws IOException, BadRowException {
+    for (List<String> row = cells.nextOrNull(); row != null; row = cells.nextOrNull()) {
+      int end = row.size();
+      while (end > Math.max(keyColumn, valueColumn) + 1 && row.get(end - 1).isEmpty()) {
+        end--;
+      }
+      boolean blank = TableStart.isTitle(row) && (end == 1 ? row.get(0).isBlank() : row.get(0).isEmpty());
+      if (!blank && !(hasSepLine && number() == 1)) {
+        return row.subList(0, end);
+      }
+    }
+    return null;
+  }
+
+  static boolean isMarked(List<String> row) {
+    return row.size() == 3 && row.get(2).equals(MARK);
+  }
+
+  @Override
+  public @Nullable Row nextOrNull() throws IOException, BadRowException {
+    List<String> row = cellsOrNull();
+    if (row == null) {
+      return null;
+    }
+    if (row.size() <= Math.max(keyColumn, valueColumn)) {
+      throw new BadRowException(row.size() == 1 ? noDelimiter(row.get(0)) : "only " + row.size() + " columns");
+    }
+    boolean marked = options.hasQuotes() && isMarked(row) && keyColumn + valueColumn == 1;
+    for (int i = 0; i < row.size() && !marked && options.columns().isEmpty(); i++) {
+      if (i != keyColumn && i != valueColumn && !row.get(i).isEmpty()) {
+        throw new BadRowException(tooManyCells());
+      }
+    }
+    Notation notation = marked ? Notation.ESCAPED : options.cellNotation();
+    return new Row(
+        notation.read(row.get(keyColumn).getBytes(UTF_8)),
+        notation.read(row.get(valueColumn).getBytes(UTF_8)));
+  }
+
+  private String noDelimiter(String line) {
+    String hint = "";
+    if (line.startsWith("{") || line.startsWith("[")) {
+      hint = "; JSON needs --format jsonl";
+    } else if (options.format() == RowFormat.CSV) {
+      hint = "; --delimiter names another";
+    } else if (line.contains(",") || line.contains(";")) {
+      hint = "; commas or semicolons need --format csv";
+    }
+    return "no " + CsvCells.shown(delimiter) + " between key and value" + hint;
+  }
+
+  private String tooManyCells() {
+    return "more than one %s; --columns chooses two columns, and a %<s inside a key or value %s"
+        .formatted(CsvCells.shown(delimiter), options.hasQuotes() ? "needs quotes" : "is written \\t");
+  }
+
+  @Override
+  public long number() {
+    return cells.line();
+  }
+}

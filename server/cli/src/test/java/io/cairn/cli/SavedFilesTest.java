@@ -1,0 +1,160 @@
+package io.cairn.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.cairn.cli.TestShell.Result;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.CairnClient;
+import io.cairn.client.KeyRange;
+import io.cairn.node.CairnNode;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Imports the same two rows from files as people and spreadsheets save them. */
+class SavedFilesTest {
+
+  private static final String ROWS = "brot\t1\nkäse\t2\n";
+  private static final String BROT = "{\"key\": \"brot\", \"value\": \"1\"}";
+  private static final String KAESE = "{\"key\": \"käse\", \"value\": \"2\"}";
+
+  private static CairnNode node;
+  private static CairnClient client;
+
+  @BeforeAll
+  static void startNode(@TempDir Path folder) {
+    node = TestNode.start(folder);
+    client = CairnClient.connect(TestNode.address(node));
+  }
+
+  @AfterAll
+  static void stopNode() {
+    client.close();
+    node.close();
+  }
+
+  @BeforeEach
+  void clear() {
+    client.clear();
+  }
+
+  static List<Arguments> plainFiles() {
+    return List.of(
+        arguments("tsv", ("\uFEFF" + ROWS).getBytes(Charset.forName("UTF-16LE"))),
+        arguments("tsv", ROWS.getBytes(Charset.forName("UTF-16"))),
+        arguments("tsv", "brot\t1\rkäse\t2\r"),
+        arguments("tsv", "sep=\t\r\nbrot\t1\t\t\r\n\t\t\r\n  \r\nkäse\t2\t"),
+        arguments("csv", "\uFEFFbrot,1\r\n\r\nkäse,2"),
+        arguments("csv", "\"brot\";\"1\";\n;;\n \n\"käse\";2;\n"),
+        arguments("csv", "sep=:\rbrot:1\rkäse:2\r"),
+        arguments("csv", ROWS),
+        arguments("jsonl", BROT + "\r\n \r\n" + KAESE),
+        arguments("jsonl", "\n[" + BROT + ",\n" + KAESE + "]\n"),
+        arguments("jsonl", (BROT + "\n" + KAESE).replace("{", "{\n  ")),
+        arguments("lines", "\uFEFFbrot\r\nkäse\r\n\r\n"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("plainFiles")
+  void aFileWithOneMeaningNeedsNoOption(String format, Object file) {
+    Result result = importing(file, format);
+
+    assertThat(result.err()).startsWith("imported: 2 rows").contains("0 bad rows");
+    assertThat(scan()).isEqualTo(ROWS);
+  }
+
+  static List<Arguments> doubtfulFiles() {
+    return List.of(
+        arguments("tsv", ROWS.getBytes(Charset.forName("windows-1252")), "--encoding windows-1252"),
+        arguments("tsv", ROWS.getBytes(Charset.forName("UTF-16LE")), "--encoding UTF-16LE"),
+        arguments("tsv", "\"brot\"\t\"1\"\n\"käse\"\t2\n", "--quoted"),
+        arguments("tsv", "Key\tValue\n" + ROWS, "--header"),
+        arguments("tsv", "Prices\t\n\nsku\tprice\n" + ROWS, "--header"),
+        arguments("csv", "\"value\",\"key\"\n1,brot\n2,käse\n", "--header"),
+        arguments("csv", "brot,1,x\nkäse,2,y\n", "--columns=1,2"),
+        arguments("csv", "brot;1;a,b\nkäse;2;c,d\n", "--delimiter=; --columns=1,2"),
+        arguments("csv", "brot, 1\nkäse, \"2\"\n", "--delimiter=,\\s"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("doubtfulFiles")
+  void aFileThatLeavesDoubtIsRefusedWithTheOptionThatReadsIt(
+      String format, Object file, String options) {
+    Result refused = importing(file, format);
+
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(refused.err()).contains(options.replaceFirst("=.*", "")).hasLineCount(1);
+    assertThat(scan()).isEmpty();
+
+    assertThat(importing(file, format + " " + options).exitCode()).isZero();
+    assertThat(scan()).isEqualTo(ROWS);
+  }
+
+  @Test
+  void aHeaderAndQuotesMayBeData() {
+    String rows = "\"a\"\t\"b\"\"c\"\n";
+    importing(rows, "tsv --no-quoted");
+    importing("key\tvalue\nname\tvalue\n", "tsv --no-header");
+    importing("q\t\"hello\"\nr\t5\" disk\n", "tsv");
+
+    assertThat(scan()).isEqualTo(rows + "key\tvalue\nname\tvalue\nq\t\"hello\"\nr\t5\" disk\n");
+  }
+
+  @Test
+  void quotedCellsHoldDelimitersQuotesAndLineFeeds() {
+    String tsv = "a\t\"one\ntwo\"\nb\tC:\\temp\n";
+    assertThat(importing(tsv, "tsv").err()).contains("--quoted");
+    importing(tsv, "tsv --quoted");
+    Result result = importing("x,y,z\n1,c,\"1,5; \"\"x\"\"\r\n\"\nshort\n", "csv --header --columns y,Z");
+
+    assertThat(result.err()).contains("line 4: no ','");
+    assertThat(scan()).isEqualTo("a\tone\\ntwo\nb\tC:\\\\temp\nc\t1,5; \"x\"\\r\\n\n");
+  }
+
+  @Test
+  void aFileThatBreaksHalfwaySaysWhereAndHowFarItCame() {
+    Result csv = importing("a,1\nb,\"2\nc,3\n", "csv");
+    Result json = importing("[{\"key\":[1],\"x\":2},\n" + BROT + ",\n{\"key\"", "jsonl");
+
+    assertThat(List.of(csv.exitCode(), json.exitCode())).containsOnly(ExitCode.FAILED);
+    assertThat(csv.err()).contains("quoted cell in line 2", "stopped after: 1 rows");
+    assertThat(json.err()).contains("object 1: \"key\" is not a string", "not valid JSON at line 3");
+    assertThat(scan()).isEqualTo("a\t1\nbrot\t1\n");
+  }
+
+  @Test
+  void anExportWithAHeaderAndSemicolonsComesBack() {
+    importing("a\t1,5\nb\t\\xff\n", "tsv");
+    Result export =
+        TestNode.shell(node).run("export", "--format", "csv", "--header", "--delimiter", ";");
+    clear();
+    importing(export.outBytes(), "csv --header");
+
+    assertThat(export.out()).isEqualTo("key;value\n\"a\";\"1,5\"\nb;\\xff;escaped\n");
+    assertThat(scan()).isEqualTo("a\t1,5\nb\t\\xff\n");
+  }
+
+  /** In the options, \s is a space inside an argument. */
+  private static Result importing(Object file, String formatAndOptions) {
+    String[] words = ("import - --format " + formatAndOptions).split(" ", -1);
+    for (int i = 0; i < words.length; i++) {
+      words[i] = words[i].replace("\\s", " ");
+    }
+    byte[] bytes = file instanceof String text ? text.getBytes(UTF_8) : (byte[]) file;
+    return TestNode.shell(node).withInput(bytes).run(words);
+  }
+
+  private static String scan() {
+    return TestNode.shell(node).run("scan").out();
+  }
+}
