@@ -47,7 +47,7 @@
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
-    <smallrye-config.version>3.17.2</smallrye-config.version>
+    <snakeyaml.version>2.6</snakeyaml.version>
     <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <ycsb.version>0.17.0</ycsb.version>
@@ -132,8 +132,7 @@
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <!-- Jackson 1.9 serves its JSON exporters alone, which nobody calls. -->
       <dependency><groupId>site.ycsb</groupId><artifactId>core</artifactId><version>${ycsb.version}</version><exclusions><exclusion><groupId>org.codehaus.jackson</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
-      <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config</artifactId><version>${smallrye-config.version}</version></dependency>
-      <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-source-yaml</artifactId><version>${smallrye-config.version}</version></dependency>
+      <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${jqwik.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>

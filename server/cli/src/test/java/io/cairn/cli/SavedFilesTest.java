@@ -7,7 +7,6 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
-import io.cairn.client.KeyRange;
 import io.cairn.node.CairnNode;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
@@ -115,7 +114,8 @@ class SavedFilesTest {
     String tsv = "a\t\"one\ntwo\"\nb\tC:\\temp\n";
     assertThat(importing(tsv, "tsv").err()).contains("--quoted");
     importing(tsv, "tsv --quoted");
-    Result result = importing("x,y,z\n1,c,\"1,5; \"\"x\"\"\r\n\"\nshort\n", "csv --header --columns y,Z");
+    Result result =
+        importing("x,y,z\n1,c,\"1,5; \"\"x\"\"\r\n\"\nshort\n", "csv --header --columns y,Z");
 
     assertThat(result.err()).contains("line 4: no ','");
     assertThat(scan()).isEqualTo("a\tone\\ntwo\nb\tC:\\\\temp\nc\t1,5; \"x\"\\r\\n\n");
@@ -128,7 +128,8 @@ class SavedFilesTest {
 
     assertThat(List.of(csv.exitCode(), json.exitCode())).containsOnly(ExitCode.FAILED);
     assertThat(csv.err()).contains("quoted cell in line 2", "stopped after: 1 rows");
-    assertThat(json.err()).contains("object 1: \"key\" is not a string", "not valid JSON at line 3");
+    assertThat(json.err())
+        .contains("object 1: \"key\" is not a string", "not valid JSON at line 3");
     assertThat(scan()).isEqualTo("a\t1\nbrot\t1\n");
   }
 

@@ -27,7 +27,8 @@ final class DelimiterOption {
     }
     String delimiter = text.equals("tab") || text.equals("\\t") ? "\t" : text;
     if (!delimiter.matches("[\t \\p{Punct}&&[^\"]] ?")) {
-      throw CliException.usage("--delimiter must be tab or one punctuation mark, not '" + text + "'.");
+      throw CliException.usage(
+          "--delimiter must be tab or one punctuation mark, not '" + text + "'.");
     }
     return delimiter;
   }

@@ -1,9 +1,9 @@
 package io.cairn.cli.data;
-import io.cairn.cli.rows.Notation;
-import io.cairn.cli.rows.RowWriter;
 
+import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
+import io.cairn.cli.rows.RowWriter;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;

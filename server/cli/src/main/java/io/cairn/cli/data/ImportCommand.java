@@ -1,14 +1,10 @@
 package io.cairn.cli.data;
-import java.nio.charset.Charset;
-import java.util.ArrayList;
-import java.util.List;
-import io.cairn.cli.rows.RowReader;
-import io.cairn.cli.rows.ReadOptions;
-import io.cairn.cli.rows.TextInput;
 
-import io.cairn.cli.rows.LineReader;
+import io.cairn.cli.rows.ReadOptions;
 import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
+import io.cairn.cli.rows.RowReader;
+import io.cairn.cli.rows.TextInput;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
@@ -25,9 +21,12 @@ import io.cairn.node.config.Settings;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -94,7 +93,8 @@ public final class ImportCommand extends ClientCommand {
       split = ",",
       paramLabel = "KEY,VALUE",
       hideParamSyntax = true,
-      description = "The two columns to import, by name or by number from 1. The others are ignored.")
+      description =
+          "The two columns to import, by name or by number from 1. The others are ignored.")
   List<String> columns = new ArrayList<>();
 
   @Mixin DelimiterOption delimiter;
@@ -103,7 +103,8 @@ public final class ImportCommand extends ClientCommand {
       names = "--quoted",
       negatable = true,
       order = 6,
-      description = "The TSV file is from a spreadsheet: it has quotes as in CSV, and backslashes are text.")
+      description =
+          "The TSV file is from a spreadsheet: it has quotes as in CSV, and backslashes are text.")
   @Nullable Boolean quoted;
 
   @Option(
@@ -139,7 +140,8 @@ public final class ImportCommand extends ClientCommand {
 
   private ReadOptions options() {
     RowFormat known = format();
-    if (!known.isTable() && (Boolean.TRUE.equals(header) || Boolean.TRUE.equals(quoted) || !columns.isEmpty())) {
+    if (!known.isTable()
+        && (Boolean.TRUE.equals(header) || Boolean.TRUE.equals(quoted) || !columns.isEmpty())) {
       throw CliException.usage("--header, --columns and --quoted are for tsv and csv only.");
     }
     if (!columns.isEmpty() && columns.size() != 2) {
@@ -153,7 +155,8 @@ public final class ImportCommand extends ClientCommand {
     try {
       return encoding == null ? null : Charset.forName(encoding);
     } catch (IllegalArgumentException unknown) {
-      throw CliException.usage("--encoding '" + encoding + "' is unknown; try windows-1252 or UTF-16LE.");
+      throw CliException.usage(
+          "--encoding '" + encoding + "' is unknown; try windows-1252 or UTF-16LE.");
     }
   }
 
@@ -161,7 +164,9 @@ public final class ImportCommand extends ClientCommand {
     RowFormat known = format == null ? RowFormat.ofFileNameOrNull(file) : format;
     if (known == null) {
       throw CliException.usage(
-          "The name '" + file + "' does not show its format; give --format tsv, csv, jsonl or lines.");
+          "The name '"
+              + file
+              + "' does not show its format; give --format tsv, csv, jsonl or lines.");
     }
     return known;
   }

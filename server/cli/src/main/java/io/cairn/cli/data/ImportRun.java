@@ -1,9 +1,8 @@
 package io.cairn.cli.data;
-import io.cairn.cli.rows.RowReader;
 
 import io.cairn.cli.rows.BadRowException;
-import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Row;
+import io.cairn.cli.rows.RowReader;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.client.CairnException;
@@ -11,7 +10,6 @@ import io.cairn.client.InvalidRequestException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +69,10 @@ final class ImportRun {
         if (!anyPut) {
           throw e;
         }
-        failure = "The import ended early: the file " + e.getMessage() + " Correct it and run the import again.";
+        failure =
+            "The import ended early: the file "
+                + e.getMessage()
+                + " Correct it and run the import again.";
       }
       onProgress.run();
     }

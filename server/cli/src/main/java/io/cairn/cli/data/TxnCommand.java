@@ -1,5 +1,4 @@
 package io.cairn.cli.data;
-import io.cairn.cli.rows.TextInput;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,6 +6,7 @@ import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Text;
+import io.cairn.cli.rows.TextInput;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;

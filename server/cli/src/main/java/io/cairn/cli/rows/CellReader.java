@@ -1,7 +1,6 @@
 package io.cairn.cli.rows;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

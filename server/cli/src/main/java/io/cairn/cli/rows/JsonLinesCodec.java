@@ -4,14 +4,11 @@ import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
-import com.google.gson.stream.MalformedJsonException;
 import io.cairn.api.Printable;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.StringReader;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +26,7 @@ public final class JsonLinesCodec {
     json.setStrictness(Strictness.STRICT);
     try {
       Row row = readObject(json);
-      json.peek(); // throws if more follows
+      var unused = json.peek(); // throws if more follows
       return row;
     } catch (EOFException e) {
       throw new BadRowException("the JSON object does not end");
@@ -70,7 +67,9 @@ public final class JsonLinesCodec {
         case "value", "value_base64" -> value = readBytes(json, name, "value", value);
         case "ttl_millis" -> ttlMillis = readTtl(json);
         case "version", "modified" -> json.skipValue(); // `scan -o json` prints them
-        default -> throw new BadRowException("unknown field \"" + Printable.line(name) + "\"; a row has \"key\" and \"value\"");
+        default ->
+            throw new BadRowException(
+                "unknown field \"" + Printable.line(name) + "\"; a row has \"key\" and \"value\"");
       }
     }
     if (key == null || value == null) {

@@ -1,7 +1,6 @@
 package io.cairn.cli.rows;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -30,15 +29,16 @@ public final class LineReader {
     String start = in.start();
     int carriageReturn = start.indexOf('\r');
     // A carriage return at the end may have its line feed in the next bytes.
-    boolean isOldMac = carriageReturn >= 0 && carriageReturn < start.length() - 1 && start.indexOf('\n') < 0;
+    boolean isOldMac =
+        carriageReturn >= 0 && carriageReturn < start.length() - 1 && start.indexOf('\n') < 0;
     this.lineEnd = isOldMac ? '\r' : '\n';
     this.in = in;
     this.maxLineBytes = maxLineBytes;
   }
 
   /**
-   * Returns the next line without its ending, or null at the end. After a {@link
-   * BadRowException} the next call continues with the next line.
+   * Returns the next line without its ending, or null at the end. After a {@link BadRowException}
+   * the next call continues with the next line.
    *
    * @throws BadRowException when the line is longer than the limit; it has been read to its end
    */

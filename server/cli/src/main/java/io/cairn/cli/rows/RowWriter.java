@@ -69,12 +69,16 @@ public final class RowWriter {
       String key = text(Notation.ESCAPED, row.key());
       cells =
           List.of(
-              isSep(key) ? escapeFirst(key) : key, text(Notation.ESCAPED, row.value()), TableRows.MARK);
+              isSep(key) ? escapeFirst(key) : key,
+              text(Notation.ESCAPED, row.value()),
+              TableRows.MARK);
       markedRows++;
     }
     // Other delimiters are quoted too, so that import finds the right one.
     boolean quoted =
-        cells.stream().flatMapToInt(String::chars).anyMatch(c -> CsvCells.DELIMITERS.indexOf(c) >= 0);
+        cells.stream()
+            .flatMapToInt(String::chars)
+            .anyMatch(c -> CsvCells.DELIMITERS.indexOf(c) >= 0);
     StringBuilder line = new StringBuilder();
     (quoted ? quotedCsv : csv).printRecord(line, cells.toArray());
     print(line.toString());

@@ -40,13 +40,16 @@ final class TableRows implements RowReader {
     // More of a pipe is waited for only if its first lines leave doubt.
     String first = text.start().lines().findFirst().orElse("");
     List<String> firstCells = List.of(first.split("\t", -1));
-    if (text.start().contains("\"") || TableStart.isTitle(firstCells) || TableStart.isHeader(firstCells)
+    if (text.start().contains("\"")
+        || TableStart.isTitle(firstCells)
+        || TableStart.isHeader(firstCells)
         || !text.startEndsWithLine()) {
       text.readWholeStart();
     }
     if (options.notation() == Notation.PLAIN || options.notation() == Notation.ESCAPED) {
       TableStart start =
-          new TableStart(new TableRows(text.copyOfStart(), options, delimiter), text.startEndsWithLine());
+          new TableStart(
+              new TableRows(text.copyOfStart(), options, delimiter), text.startEndsWithLine());
       if (!options.hasQuotes() && options.quoted() == null) {
         start.refuseQuotes(notes);
       }
@@ -55,7 +58,8 @@ final class TableRows implements RowReader {
       }
     }
     TableRows table = new TableRows(text, options, delimiter);
-    table.chooseColumns(Boolean.TRUE.equals(options.header()) ? table.readHeader(notes) : List.of());
+    table.chooseColumns(
+        Boolean.TRUE.equals(options.header()) ? table.readHeader(notes) : List.of());
     return table;
   }
 
@@ -74,10 +78,13 @@ final class TableRows implements RowReader {
         }
       }
     } catch (BadRowException e) {
-      throw new WrongFileException("cannot be read; line " + number() + ": " + e.getMessage() + ".");
+      throw new WrongFileException(
+          "cannot be read; line " + number() + ": " + e.getMessage() + ".");
     }
     throw new WrongFileException(
-        "has no header with a " + CsvCells.shown(delimiter) + " between two names; see --format and --delimiter.");
+        "has no header with a "
+            + CsvCells.shown(delimiter)
+            + " between two names; see --format and --delimiter.");
   }
 
   private void chooseColumns(List<String> header) throws WrongFileException {
@@ -94,7 +101,10 @@ final class TableRows implements RowReader {
     int index = header.indexOf(TableStart.title(name));
     if (index < 0 && !name.matches("[1-9]\\d{0,5}")) {
       throw new WrongFileException(
-          "has no column '" + name + "'" + (header.isEmpty() ? "; names need --header." : ", only " + header + "."));
+          "has no column '"
+              + name
+              + "'"
+              + (header.isEmpty() ? "; names need --header." : ", only " + header + "."));
     }
     return index < 0 ? Integer.parseInt(name) - 1 : index;
   }
@@ -106,7 +116,8 @@ final class TableRows implements RowReader {
       while (end > Math.max(keyColumn, valueColumn) + 1 && row.get(end - 1).isEmpty()) {
         end--;
       }
-      boolean blank = TableStart.isTitle(row) && (end == 1 ? row.get(0).isBlank() : row.get(0).isEmpty());
+      boolean blank =
+          TableStart.isTitle(row) && (end == 1 ? row.get(0).isBlank() : row.get(0).isEmpty());
       if (!blank && !(hasSepLine && number() == 1)) {
         return row.subList(0, end);
       }
@@ -125,7 +136,8 @@ final class TableRows implements RowReader {
       return null;
     }
     if (row.size() <= Math.max(keyColumn, valueColumn)) {
-      throw new BadRowException(row.size() == 1 ? noDelimiter(row.get(0)) : "only " + row.size() + " columns");
+      throw new BadRowException(
+          row.size() == 1 ? noDelimiter(row.get(0)) : "only " + row.size() + " columns");
     }
     boolean marked = options.hasQuotes() && isMarked(row) && keyColumn + valueColumn == 1;
     for (int i = 0; i < row.size() && !marked && options.columns().isEmpty(); i++) {
@@ -153,7 +165,8 @@ final class TableRows implements RowReader {
 
   private String tooManyCells() {
     return "more than one %s; --columns chooses two columns, and a %<s inside a key or value %s"
-        .formatted(CsvCells.shown(delimiter), options.hasQuotes() ? "needs quotes" : "is written \\t");
+        .formatted(
+            CsvCells.shown(delimiter), options.hasQuotes() ? "needs quotes" : "is written \\t");
   }
 
   @Override

@@ -109,7 +109,7 @@ final class TableStart {
     List<String> row = rows.get(first);
     if (isHeader(row)) {
       throw new WrongFileException(
-          ("seems to have a header in line %d ('%s', '%s'); give --header to skip it, or"
+          ("seems to have a header in line %s ('%s', '%s'); give --header to skip it, or"
                   + " --no-header if it is a row.")
               .formatted(lines.get(first), row.get(0), row.get(1)));
     }
@@ -117,8 +117,10 @@ final class TableStart {
     if (row.size() > 1
         && row.stream().allMatch(WORDS.asMatchPredicate())
         && others.size() > 1
-        && others.stream().allMatch(other -> other.size() > 1 && NUMBER.matcher(other.get(1)).matches())) {
-      notes.accept("Line " + lines.get(first) + " is taken as a row. If it is a header, give --header.");
+        && others.stream()
+            .allMatch(other -> other.size() > 1 && NUMBER.matcher(other.get(1)).matches())) {
+      notes.accept(
+          "Line " + lines.get(first) + " is taken as a row. If it is a header, give --header.");
     }
   }
 

@@ -88,7 +88,8 @@ public final class TextInput extends InputStream {
     }
     if (given == null && start.length() > 1 && (start.charAt(0) == 0) != (start.charAt(1) == 0)) {
       throw new WrongFileException(
-          "looks like UTF-16 text; give --encoding UTF-16" + (start.charAt(0) == 0 ? "BE." : "LE."));
+          "looks like UTF-16 text; give --encoding UTF-16"
+              + (start.charAt(0) == 0 ? "BE." : "LE."));
     }
     return given == null ? UTF_8 : given;
   }

@@ -1,16 +1,15 @@
 package io.cairn.cli.data;
-import java.util.List;
-import io.cairn.cli.rows.Notation;
-import io.cairn.cli.rows.TestFiles;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
+import io.cairn.cli.rows.TestFiles;
 import io.cairn.node.config.Settings;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

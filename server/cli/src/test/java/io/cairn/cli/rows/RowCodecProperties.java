@@ -1,13 +1,9 @@
 package io.cairn.cli.rows;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -20,7 +16,9 @@ class RowCodecProperties {
 
   @Property(tries = 1500)
   void everyExportComesBack(
-      @ForAll("rows") List<Row> rows, @ForAll("exported") RowFormat format, @ForAll Notation notation)
+      @ForAll("rows") List<Row> rows,
+      @ForAll("exported") RowFormat format,
+      @ForAll Notation notation)
       throws Exception {
     byte[] file = TestFiles.write(format, notation, rows);
 
@@ -36,7 +34,8 @@ class RowCodecProperties {
   @Property(tries = 500)
   void linesAreTextWithoutControlCharacters(
       @ForAll("rows") List<Row> rows, @ForAll boolean tsvOrJson) throws Exception {
-    byte[] file = TestFiles.write(tsvOrJson ? RowFormat.TSV : RowFormat.JSONL, Notation.PLAIN, rows);
+    byte[] file =
+        TestFiles.write(tsvOrJson ? RowFormat.TSV : RowFormat.JSONL, Notation.PLAIN, rows);
 
     assertThat(Text.decodeOrNull(file)).isNotNull();
     for (byte b : file) {
@@ -55,7 +54,10 @@ class RowCodecProperties {
 
   @Provide
   Arbitrary<List<Row>> rows() {
-    return Combinators.combine(bytes().filter(key -> key.length > 0), bytes()).as(Row::new).list().ofMaxSize(8);
+    return Combinators.combine(bytes().filter(key -> key.length > 0), bytes())
+        .as(Row::new)
+        .list()
+        .ofMaxSize(8);
   }
 
   /** Returns text, control characters, escapes, and bytes that are not text. */
@@ -87,7 +89,21 @@ class RowCodecProperties {
   Arbitrary<byte[]> lines() {
     Arbitrary<byte[]> pieces =
         Arbitraries.of(
-                "{", "}", "\"key\"", "\"value\"", ":", ",", "\"", "\\", "x", "4", "\t", "[", "]", "\n", "1")
+                "{",
+                "}",
+                "\"key\"",
+                "\"value\"",
+                ":",
+                ",",
+                "\"",
+                "\\",
+                "x",
+                "4",
+                "\t",
+                "[",
+                "]",
+                "\n",
+                "1")
             .list()
             .ofMaxSize(12)
             .map(parts -> String.join("", parts).getBytes(StandardCharsets.UTF_8));

@@ -1,15 +1,14 @@
 package io.cairn.cli.rows;
-import java.io.SequenceInputStream;
-import java.io.InputStream;
-import java.util.HexFormat;
-import java.util.List;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,7 +32,8 @@ class RowCodecTest {
 
   @Test
   void linesAreKeysWithTheirNumber() throws Exception {
-    Row row = TestFiles.read(RowFormat.LINES, Notation.PLAIN, bytes("\n".repeat(16) + "a\\b\r")).get(0);
+    Row row =
+        TestFiles.read(RowFormat.LINES, Notation.PLAIN, bytes("\n".repeat(16) + "a\\b\r")).get(0);
 
     assertThat(row.key()).asString(StandardCharsets.UTF_8).isEqualTo("a\\b");
     assertThat(row.value()).asString(StandardCharsets.UTF_8).isEqualTo("17");
@@ -69,9 +69,15 @@ class RowCodecTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1f8b08, gzip", "504b0304, spreadsheet", "53514c000001, binary", "fffe00d86100, UTF-16"})
+  @CsvSource({
+    "1f8b08, gzip",
+    "504b0304, spreadsheet",
+    "53514c000001, binary",
+    "fffe00d86100, UTF-16"
+  })
   void whatIsNoTextIsCalledByItsName(String hex, String name) {
-    assertThatThrownBy(() -> TestFiles.read(RowFormat.TSV, Notation.PLAIN, HexFormat.of().parseHex(hex)))
+    assertThatThrownBy(
+            () -> TestFiles.read(RowFormat.TSV, Notation.PLAIN, HexFormat.of().parseHex(hex)))
         .isInstanceOf(WrongFileException.class)
         .hasMessageContaining(name);
   }
@@ -132,7 +138,8 @@ class RowCodecTest {
   }
 
   private static LineReader reader(String text, int maxLineBytes) throws Exception {
-    return new LineReader(TextInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
+    return new LineReader(
+        TextInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
   }
 
   private static String encode(RowFormat format, String key, String value) throws Exception {

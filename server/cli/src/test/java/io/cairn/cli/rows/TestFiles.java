@@ -12,7 +12,8 @@ public final class TestFiles {
 
   private TestFiles() {}
 
-  public static byte[] write(RowFormat format, Notation notation, List<Row> rows) throws IOException {
+  public static byte[] write(RowFormat format, Notation notation, List<Row> rows)
+      throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     RowWriter writer = new RowWriter(format, notation, ',', out);
     for (int i = 0; i < rows.size(); i++) {

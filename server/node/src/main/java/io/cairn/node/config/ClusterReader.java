@@ -35,6 +35,9 @@ final class ClusterReader {
           "cluster.name must have 1 to 64 characters when there are cluster.members: choose one that"
               + " none of your other clusters has.");
     }
+    if (name.contains("\\") || name.contains("\n") || name.contains("\r")) {
+      reader.problem(Settings.CLUSTER_NAME, "must not contain a backslash or a line break");
+    }
     if (nodeId == 0) {
       problems.add("node-id must be given when there are cluster.members.");
     }

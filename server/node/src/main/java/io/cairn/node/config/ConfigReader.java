@@ -1,6 +1,7 @@
 package io.cairn.node.config;
 
 import io.cairn.node.config.Setting.Kind;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -71,6 +72,8 @@ final class ConfigReader {
     Path dataDirectory = pathOrNull(Settings.DATA_DIR);
     if (dataDirectory == null) {
       problems.add("data-dir must name a directory.");
+    } else {
+      checkForRocksDb(dataDirectory);
     }
     int nodeId = integer(Settings.NODE_ID);
     NodeConfig.Cluster cluster = new ClusterReader(problems).clusterOrNull(this, nodeId);
@@ -142,7 +145,27 @@ final class ConfigReader {
 
   private @Nullable Path pathOrNull(Setting setting) {
     String text = text(setting);
-    return text.isEmpty() ? null : Path.of(text);
+    try {
+      return text.isEmpty() ? null : Path.of(text);
+    } catch (InvalidPathException impossible) {
+      problem(setting, "is no path in this locale; set a UTF-8 locale, such as LC_ALL=C.UTF-8");
+      return Path.of("");
+    }
+  }
+
+  /** RocksDB gets paths in Java's modified UTF-8, which differs from UTF-8 beyond U+FFFF. */
+  private void checkForRocksDb(Path dataDirectory) {
+    String path = dataDirectory.toAbsolutePath().normalize().toString();
+    path.codePoints()
+        .filter(Character::isSupplementaryCodePoint)
+        .findFirst()
+        .ifPresent(
+            c ->
+                problem(
+                    Settings.DATA_DIR,
+                    ("has the character %s in its path %s, which RocksDB cannot open; rename that"
+                            + " folder, or give the path of a symbolic link to it")
+                        .formatted(Character.toString(c), path)));
   }
 
   /** True for "off", and also for "false", because YAML reads a bare {@code off} as false. */

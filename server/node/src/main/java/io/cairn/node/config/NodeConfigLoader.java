@@ -1,22 +1,19 @@
 package io.cairn.node.config;
 
-import io.smallrye.config.ConfigValue;
-import io.smallrye.config.SmallRyeConfig;
-import io.smallrye.config.SmallRyeConfigBuilder;
-import io.smallrye.config.common.MapBackedConfigSource;
-import io.smallrye.config.source.yaml.YamlConfigSource;
+import io.cairn.node.config.LoadedConfig.Value;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
-import org.eclipse.microprofile.config.spi.ConfigSource;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Loads the configuration. Precedence, highest first: flags, environment, file, defaults. */
@@ -42,6 +39,15 @@ public final class NodeConfigLoader {
           "CAIRN_LOG",
           "CAIRN_DEBUG");
 
+  /** Replaces the default of data-dir. Unlike CAIRN_DATA_DIR, it lets the file count. */
+  private static final String DEFAULT_DATA_DIR = "CAIRN_DEFAULT_DATA_DIR";
+
+  /** The variables that Kubernetes sets for each Service, such as one named cairn-cluster. */
+  private static final Pattern SERVICE_VARIABLE =
+      Pattern.compile(
+          ".*_(SERVICE_HOST|SERVICE_PORT(_\\w{1,15})?|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)=.*"
+              + "|.*_PORT=(tcp|udp|sctp)://.*");
+
   private NodeConfigLoader() {}
 
   /**
@@ -65,73 +71,86 @@ public final class NodeConfigLoader {
       @Nullable Path file) {
     List<String> problems = new ArrayList<>();
     List<String> warnings = new ArrayList<>();
-    SmallRyeConfigBuilder builder = new SmallRyeConfigBuilder();
-    builder.withSources(source(usualDefaults(), DEFAULT, 100));
-    builder.withSources(source(defaults, DEFAULT, 150));
+    Map<String, Value> values = new LinkedHashMap<>();
+    Settings.ALL.forEach(s -> values.put(s.key(), new Value(s, s.defaultText(), DEFAULT)));
+    override(values, defaults, DEFAULT);
+    String usualFolder = environment.getOrDefault(DEFAULT_DATA_DIR, "");
+    if (!usualFolder.isEmpty()) {
+      override(values, Map.of(Settings.DATA_DIR.key(), usualFolder), DEFAULT);
+    }
     String named = environment.getOrDefault("CAIRN_CONFIG", "");
     Path yaml = file == null && !named.isEmpty() ? Path.of(named) : file;
-    if (yaml != null) {
-      Map<String, String> content = readYaml(yaml, problems);
-      checkKeys(content.keySet(), " in " + yaml, problems);
-      builder.withSources(source(content, yaml.toString(), 200));
+    ConfigFile content = yaml == null ? null : new ConfigFile(yaml, problems, warnings);
+    if (content != null) {
+      checkKeys(content.texts().keySet(), " in " + yaml, problems);
+      override(values, content.texts(), String.valueOf(yaml));
     }
-    builder.withSources(source(fromEnvironment(environment, problems, warnings), ENVIRONMENT, 300));
+    override(values, fromEnvironment(environment, problems, warnings), ENVIRONMENT);
     checkKeys(flags.keySet(), "", problems);
-    builder.withSources(source(flags, FLAG, 400));
-    SmallRyeConfig merged = builder.build();
-
-    List<LoadedConfig.Value> values = new ArrayList<>();
-    for (Setting setting : Settings.ALL) {
-      ConfigValue value = merged.getConfigValue(setting.key());
-      String text = value.getValue() == null ? "" : value.getValue();
-      String source = value.getConfigSourceName();
-      values.add(new LoadedConfig.Value(setting, text, source == null ? DEFAULT : source));
+    override(values, flags, FLAG);
+    if (content != null) {
+      keepFormerName(values, content, warnings);
+      warnOfOtherFolder(values, content, usualFolder, warnings);
     }
-    NodeConfig config = new ConfigReader(values, problems).read();
-    return new LoadedConfig(config, List.copyOf(values), List.copyOf(warnings));
+    NodeConfig config = new ConfigReader(List.copyOf(values.values()), problems).read();
+    return new LoadedConfig(config, List.copyOf(values.values()), List.copyOf(warnings));
   }
 
-  private static Map<String, String> usualDefaults() {
-    return Settings.ALL.stream().collect(Collectors.toMap(Setting::key, Setting::defaultText));
+  private static void override(
+      Map<String, Value> values, Map<String, String> texts, String source) {
+    values.replaceAll(
+        (key, old) -> {
+          String text = texts.get(key);
+          return text == null ? old : new Value(old.setting(), text, source);
+        });
   }
 
-  private static Map<String, String> readYaml(Path yaml, List<String> problems) {
+  private static Value value(Map<String, Value> values, Setting setting) {
+    return Objects.requireNonNull(values.get(setting.key()));
+  }
+
+  /** A cluster that was founded with {@code cluster.name: no} is called "false", and must open. */
+  private static void keepFormerName(
+      Map<String, Value> values, ConfigFile content, List<String> warnings) {
+    Value name = value(values, Settings.CLUSTER_NAME);
+    String former = content.formerTextOrNull(Settings.CLUSTER_NAME);
+    if (former != null
+        && name.value().equals(content.texts().get(name.setting().key()))
+        && identityIn(value(values, Settings.DATA_DIR).value())
+            .contains("cluster-name=" + former)) {
+      override(values, Map.of(name.setting().key(), former), name.source());
+      warnings.add(
+          ("An earlier release read cluster.name %s as \"%s\", and the cluster keeps that name:"
+                  + " write it in the file of each node, also of new ones.")
+              .formatted(name.value(), former));
+    }
+  }
+
+  /** A node that starts on another folder than its operator thinks looks as if it had lost all. */
+  private static void warnOfOtherFolder(
+      Map<String, Value> values, ConfigFile content, String usualFolder, List<String> warnings) {
+    Value used = value(values, Settings.DATA_DIR);
+    String inFile = content.texts().getOrDefault(used.setting().key(), used.value());
+    if (used.source().equals(ENVIRONMENT) && !inFile.equals(used.value())) {
+      warnings.add(
+          "CAIRN_DATA_DIR (%s) overrides data-dir (%s) of the configuration file."
+              .formatted(used.value(), inFile));
+    } else if (!usualFolder.isEmpty()
+        && identityIn(used.value()).isEmpty()
+        && !identityIn(usualFolder).isEmpty()) {
+      warnings.add(
+          "data-dir (%s) is new, but %s has the data of a node."
+              .formatted(used.value(), usualFolder));
+    }
+  }
+
+  /** Returns the lines of a data directory's identity; none if it cannot be read. */
+  private static List<String> identityIn(String dataDirectory) {
     try {
-      String text = Files.readString(yaml);
-      // The YAML library refuses an empty document, such as a file with nothing but comments.
-      boolean empty =
-          text.lines().allMatch(line -> line.isBlank() || line.stripLeading().startsWith("#"));
-      return empty
-          ? Map.of()
-          : unquoted(new YamlConfigSource(yaml.toString(), text).getProperties());
-    } catch (NoSuchFileException absent) {
-      problems.add("The configuration file " + yaml + " does not exist.");
-    } catch (IOException unreadable) {
-      problems.add(
-          "The configuration file " + yaml + " cannot be read: " + unreadable.getMessage());
-    } catch (RuntimeException malformed) {
-      problems.add(
-          "The configuration file "
-              + yaml
-              + " is not valid YAML: "
-              + oneLine(malformed.getMessage()));
+      return Files.readAllLines(Path.of(dataDirectory.trim(), "node.properties"));
+    } catch (IOException | InvalidPathException absent) {
+      return List.of();
     }
-    return Map.of();
-  }
-
-  private static ConfigSource source(Map<String, String> values, String name, int ordinal) {
-    return new MapBackedConfigSource(name, values, ordinal) {};
-  }
-
-  /** Removes the quotes that the YAML library puts around a key with dots. */
-  private static Map<String, String> unquoted(Map<String, String> values) {
-    Map<String, String> result = new HashMap<>();
-    values.forEach((key, value) -> result.put(key.replace("\"", ""), value));
-    return result;
-  }
-
-  private static String oneLine(@Nullable String message) {
-    return message == null ? "no reason given" : message.replaceAll("\\s+", " ").trim();
   }
 
   private static Map<String, String> fromEnvironment(
@@ -145,7 +164,10 @@ public final class NodeConfigLoader {
       String key = keys.get(name);
       if (key != null) {
         found.put(key, environment.getOrDefault(name, ""));
-      } else if (name.startsWith("CAIRN_") && !FOREIGN_VARIABLES.contains(name)) {
+      } else if (name.startsWith("CAIRN_")
+          && !name.equals(DEFAULT_DATA_DIR)
+          && !FOREIGN_VARIABLES.contains(name)
+          && !SERVICE_VARIABLE.matcher(name + "=" + environment.get(name)).matches()) {
         String nearest = NearestName.of(name, keys.keySet());
         if (nearest != null) {
           problems.add("Unknown environment variable " + name + "; did you mean " + nearest + "?");

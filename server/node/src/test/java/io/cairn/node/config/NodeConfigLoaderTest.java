@@ -2,8 +2,10 @@ package io.cairn.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -262,6 +264,108 @@ class NodeConfigLoaderTest {
                 .network()
                 .metricsListen())
         .isNull();
+  }
+
+  @Test
+  void textStaysTextAndListsAreLists() throws IOException {
+    Path file =
+        yaml(
+            """
+            node-id: 1
+            insecure: yes
+            limits.max-keys: 1_000
+            split-keys: [010, 1.10, null]
+            cluster:
+              name: no
+              zone: 2024-01-01
+              members:
+                - 1=127.0.0.1:1/2
+                - 2=127.0.0.1:3/4
+                - 3=127.0.0.1:5/6
+            tls:
+            """);
+
+    NodeConfig config = NodeConfigLoader.load(Map.of(), Map.of(), file).config();
+
+    assertThat(config.splitKeys()).containsExactly("010", "1.10", "null");
+    assertThat(config.network().insecure()).isTrue();
+    assertThat(config.cluster()).extracting("name", "zone").containsExactly("no", "2024-01-01");
+    assertThat(config.cluster()).extracting("members", LIST).hasSize(3);
+  }
+
+  @Test
+  void aClusterKeepsTheNameThatAnEarlierReleaseRead() throws IOException {
+    Files.writeString(directory.resolve("node.properties"), "cluster-name=false\n");
+    Map<String, String> flags = ofCluster("data-dir", directory.toString());
+    flags.remove("cluster.name");
+
+    LoadedConfig loaded = NodeConfigLoader.load(flags, Map.of(), yaml("cluster.name: no"));
+
+    assertThat(loaded.config().cluster()).extracting("name").isEqualTo("false");
+    assertThat(loaded.warnings()).singleElement().asString().contains("\"false\"");
+  }
+
+  @Test
+  void aSettingThatIsGivenTwiceIsNamed() throws IOException {
+    Path file = yaml("limits:\n  max-keys: 1\nlimits:\n  max-scans: 3\nlimits.max-keys: 2\n");
+
+    LoadedConfig loaded = NodeConfigLoader.load(Map.of(), Map.of(), file);
+
+    assertThat(loaded.config().limits().maxKeysPerRequest()).isEqualTo(2);
+    assertThat(loaded.warnings()).singleElement().asString().contains("limits.max-keys", "2 and 5");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8, \uFEFF", "UTF-16LE, \uFEFF", "UTF-16BE, \uFEFF", "windows-1252, ''"})
+  void aFileFromWindowsIsRead(String encoding, String mark) throws IOException {
+    Path file = yaml("");
+    Files.writeString(file, mark + "# Größe\r\nnode-id: 7\r\n", Charset.forName(encoding));
+
+    assertThat(NodeConfigLoader.load(Map.of(), Map.of(), file).config().nodeId()).isEqualTo(7);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "node-id=7, 'line 1: expected `name: value`'",
+    "'listen: [a, b]', listen takes one value",
+    "'split-keys: [\"a,b\"]', without a comma",
+    "'&a {a: *a}', Unknown setting a.a",
+    "data-dir: /srv/📦/data, the character 📦",
+    "'data-dir: \"a\\0b\"', is no path",
+  })
+  void aMistakeInTheFileIsExplained(String text, String told) throws IOException {
+    assertThat(problems(Map.of(), Map.of(), yaml(text))).singleElement().asString().contains(told);
+  }
+
+  @Test
+  void theVariablesOfKubernetesServicesAreIgnored() {
+    Map<String, String> environment =
+        Map.of(
+            "CAIRN_CLUSTER_PORT", "tcp://10.0.0.1:7400",
+            "CAIRN_NODE_1_PORT", "tcp://10.0.0.1:7400",
+            "CAIRN_METRICS_SERVICE_HOST", "10.0.0.1",
+            "CAIRN_SERVICE_PORT_GRPC", "7400",
+            "CAIRN_PORT_7400_TCP_ADDR", "10.0.0.1");
+
+    assertThat(NodeConfigLoader.load(Map.of(), environment, null).warnings()).isEmpty();
+  }
+
+  @Test
+  void theFolderOfTheFileCountsUnderSystemdAndIsNeverIgnoredInSilence() throws IOException {
+    Files.writeString(directory.resolve("node.properties"), "node-id=1\n");
+    Map<String, String> ofUnit = Map.of("CAIRN_DEFAULT_DATA_DIR", directory.toString());
+    Path file = yaml("data-dir: elsewhere");
+
+    LoadedConfig loaded = NodeConfigLoader.load(Map.of(), ofUnit, file);
+
+    assertThat(loaded.config().dataDirectory()).hasToString("elsewhere");
+    assertThat(loaded.warnings()).singleElement().asString().contains("has the data of a node");
+    assertThat(NodeConfigLoader.load(Map.of(), ofUnit, null).config().dataDirectory())
+        .isEqualTo(directory);
+    assertThat(NodeConfigLoader.load(Map.of(), Map.of("CAIRN_DATA_DIR", "here"), file).warnings())
+        .singleElement()
+        .asString()
+        .contains("overrides data-dir (elsewhere)");
   }
 
   private Path yaml(String text) throws IOException {

@@ -1,0 +1,182 @@
+package io.cairn.node.config;
+
+import io.cairn.node.config.Setting.Kind;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.constructor.SafeConstructor;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * The settings in a YAML file, nested or with dots. It reads YAML's nodes and not its values,
+ * because YAML would turn the name {@code no} into false and the key {@code 010} into 8.
+ */
+final class ConfigFile {
+
+  /** Deeper than any setting. An alias can make the nesting endless. */
+  private static final int MAX_DEPTH = 5;
+
+  private static final List<Setting> LISTS = List.of(Settings.CLUSTER_MEMBERS, Settings.SPLIT_KEYS);
+
+  private final Path file;
+  private final List<String> problems;
+  private final List<String> warnings;
+  private final Map<String, String> texts = new HashMap<>();
+  private final Map<String, String> yamlValues = new HashMap<>();
+  private final Map<String, Integer> lines = new HashMap<>();
+
+  /** Reads the file, and adds what is wrong or odd to the lists. */
+  ConfigFile(Path file, List<String> problems, List<String> warnings) {
+    this.file = file;
+    this.problems = problems;
+    this.warnings = warnings;
+    try {
+      for (Node document : yaml().composeAll(new StringReader(decode(Files.readAllBytes(file))))) {
+        add("", document, 0);
+      }
+    } catch (NoSuchFileException absent) {
+      problems.add("The configuration file " + file + " does not exist.");
+    } catch (IOException unreadable) {
+      problems.add(
+          "The configuration file " + file + " cannot be read: " + unreadable.getMessage());
+    } catch (YAMLException malformed) {
+      String why = String.valueOf(malformed.getMessage()).replace("in 'reader', ", "in ");
+      problems.add(
+          "The configuration file "
+              + file
+              + " is not valid YAML: "
+              + why.replaceAll("\\s+", " ").trim());
+    }
+  }
+
+  private static Yaml yaml() {
+    return new Yaml(new SafeConstructor(new LoaderOptions()));
+  }
+
+  /** Bytes that are not text become U+FFFD, which is harmless in a comment. */
+  private static String decode(byte[] bytes) {
+    boolean marked = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
+    return new String(bytes, marked ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+  }
+
+  private void add(String key, Node node, int depth) {
+    if (node.getTag().equals(Tag.NULL)) {
+      return;
+    }
+    if (node instanceof MappingNode mapping && depth < MAX_DEPTH) {
+      addAll(key, mapping, depth);
+    } else if (key.isEmpty()) {
+      problem(node, "expected `name: value`, with a space after the colon");
+    } else if (node instanceof ScalarNode scalar) {
+      yamlValues.put(key, yamlValue(scalar));
+      put(key, isText(key) ? scalar.getValue() : yamlValue(scalar), node);
+    } else if (node instanceof SequenceNode list
+        && LISTS.stream().anyMatch(s -> s.key().equals(key))) {
+      put(key, joined(key, list), node);
+    } else if (settingOrNull(key) == null) {
+      put(key, "", node); // reported as unknown
+    } else {
+      problem(node, key + " takes one value; quote a value that begins with [");
+    }
+  }
+
+  private void addAll(String prefix, MappingNode mapping, int depth) {
+    for (NodeTuple entry : mapping.getValue()) {
+      if (entry.getKeyNode().getTag().equals(Tag.MERGE)) {
+        add(prefix, entry.getValueNode(), depth + 1); // first, because the others override it
+      }
+    }
+    for (NodeTuple entry : mapping.getValue()) {
+      if (!(entry.getKeyNode() instanceof ScalarNode name)) {
+        problem(entry.getKeyNode(), "expected the name of a setting");
+      } else if (!name.getTag().equals(Tag.MERGE)) {
+        add(
+            (prefix.isEmpty() ? "" : prefix + ".") + name.getValue(),
+            entry.getValueNode(),
+            depth + 1);
+      }
+    }
+  }
+
+  private String joined(String key, SequenceNode list) {
+    List<String> items = new ArrayList<>();
+    for (Node item : list.getValue()) {
+      if (item instanceof ScalarNode scalar && !scalar.getValue().contains(",")) {
+        items.add(scalar.getValue());
+      } else {
+        problem(item, "each item of " + key + " must be one value without a comma");
+      }
+    }
+    return String.join(",", items);
+  }
+
+  private void put(String key, String text, Node node) {
+    if (text.indexOf('\uFFFD') >= 0) {
+      problem(node, key + " is not UTF-8; save the file as UTF-8");
+    }
+    Integer earlier = lines.put(key, line(node));
+    if (earlier != null) {
+      warnings.add(
+          "%s sets %s twice, in lines %s and %s; the last one counts."
+              .formatted(file, key, earlier, line(node)));
+    }
+    texts.put(key, text);
+  }
+
+  /** Returns what YAML makes of a value without quotes: true for yes, 1000 for 1_000. */
+  private String yamlValue(ScalarNode scalar) {
+    if (!List.of(Tag.BOOL, Tag.INT, Tag.FLOAT, Tag.TIMESTAMP).contains(scalar.getTag())) {
+      return scalar.getValue();
+    }
+    try {
+      Object value = yaml().load(scalar.getValue());
+      return String.valueOf(value);
+    } catch (YAMLException | NumberFormatException noValue) {
+      return scalar.getValue();
+    }
+  }
+
+  private static boolean isText(String key) {
+    Setting setting = settingOrNull(key);
+    return setting != null && (setting.kind() == Kind.TEXT || setting.kind() == Kind.PATH);
+  }
+
+  private static @Nullable Setting settingOrNull(String key) {
+    return Settings.ALL.stream().filter(s -> s.key().equals(key)).findFirst().orElse(null);
+  }
+
+  private void problem(Node node, String what) {
+    problems.add(file + ", line " + line(node) + ": " + what + ".");
+  }
+
+  private static int line(Node node) {
+    return node.getStartMark().getLine() + 1;
+  }
+
+  /** Returns the value of each name in the file. */
+  Map<String, String> texts() {
+    return texts;
+  }
+
+  /** Returns the value as releases up to 01994544 read it, if that differs from its text. */
+  @Nullable String formerTextOrNull(Setting setting) {
+    String former = yamlValues.get(setting.key());
+    return former == null || former.equals(texts.get(setting.key())) ? null : former;
+  }
+}
