@@ -18,7 +18,7 @@ final class Repository {
   static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
 
   private static final Pattern SOURCE =
-      Pattern.compile("[^.]+|.*\\.(java|proto|pml|xml|txt|yaml|service|js)");
+      Pattern.compile("[^.]+|.*\\.(java|proto|pml|xml|txt|yaml|service|js|go|py)");
 
   private static final Set<String> NO_SOURCES = Set.of("target", "node_modules", "cairn-data");
 
