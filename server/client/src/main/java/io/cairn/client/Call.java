@@ -116,6 +116,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private void checkAndSend(ShardMap map, boolean justLearnt) {
     FailureStatus refusal = write == null ? null : write.refusalOrNull(map.limits());
+    if (rpc.retryRule() == RetryRule.WRITE_ONCE && route.isToLeader()) { // a clear
+      refusal = map.rangeRefusalOrNull();
+    }
     if (refusal == null) {
       send();
     } else if (justLearnt || refusal.failure() == Failure.KEY_EMPTY) {

@@ -17,6 +17,9 @@ final class Failures {
 
   /** Reads the failure of a gRPC call. Names the node where gRPC's own message does not. */
   static FailureStatus read(Status status, @Nullable Metadata trailers, String node) {
+    if (status.getCause() instanceof Handshake.OlderNodeException older) {
+      return FailureStatus.ofRead(Failure.UNIMPLEMENTED, String.valueOf(older.getMessage()));
+    }
     FailureStatus failure = FailureStatus.read(status, trailers);
     return switch (failure.failure()) {
       case UNREACHABLE -> unreachable(node, status);

@@ -1,7 +1,9 @@
 package io.cairn.client;
 
 import com.google.protobuf.MessageLite;
+import io.cairn.api.Capability;
 import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.v1.ClusterGrpc;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
@@ -28,6 +30,7 @@ final class Node {
   private final int embeddedId;
   private final Supplier<ManagedChannel> opener;
   private final Timer timer;
+  private final Handshake handshake;
   private final AtomicLong lastReconnectNanos;
   private volatile @Nullable ManagedChannel channel;
   private boolean closed; // guarded by this
@@ -61,11 +64,16 @@ final class Node {
     this.embeddedId = embeddedId;
     this.opener = opener;
     this.timer = timer;
+    this.handshake = new Handshake(name, how -> newCall(ClusterGrpc.getDescribeMethod(), how));
     this.lastReconnectNanos = new AtomicLong(timer.nanoTime() - RECONNECT_PAUSE_NANOS);
   }
 
   String name() {
     return name;
+  }
+
+  Handshake handshake() {
+    return handshake;
   }
 
   /** The node's id if it runs in this process, otherwise 0. */
@@ -83,7 +91,8 @@ final class Node {
     Rpc.Piped<Q, A> piped = rpc.pipedOrNull();
     if (pipelining && piped != null && embeddedId == 0) {
       NodeStream open = streamOrNull(((MessageLite) request).getSerializedSize());
-      if (open != null) {
+      Capability needed = Capability.neededByOrNull(request);
+      if (open != null && (needed == null || handshake.allows(open.connectionOrNull(), needed))) {
         return open.exchange(piped, request, timeoutNanos, caller);
       }
     }
@@ -118,6 +127,12 @@ final class Node {
 
   void onStreamUnknown() {
     streamsUnknown = true;
+  }
+
+  /** Makes the gRPC call for a request. It fails unsent if the node is too old for the request. */
+  <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options, Q request) {
+    Capability needed = embeddedId == 0 ? Capability.neededByOrNull(request) : null;
+    return newCall(method, needed == null ? options : handshake.require(needed, options));
   }
 
   /**

@@ -11,6 +11,7 @@ import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PipelineResponse;
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -63,6 +64,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       new Deadlines(() -> Iterables.concat(unanswered.values(), outgoing.waiting()));
   private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
+  private volatile @Nullable Attributes connection;
   private volatile boolean started;
   private volatile boolean retired;
   private volatile @Nullable End end;
@@ -84,6 +86,11 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   boolean isOpen() {
     return end == null && !retired;
+  }
+
+  /** Null until the node has answered, because gRPC may still move the stream to another one. */
+  @Nullable Attributes connectionOrNull() {
+    return connection;
   }
 
   /** True if a request of this size fits into a message. */
@@ -280,6 +287,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   @Override
   public void onMessage(PipelineResponse response) {
     if (response.hasLimits()) {
+      connection = call.getAttributes();
       maxUnansweredBytes =
           Math.min(MAX_UNANSWERED_BYTES, response.getLimits().getMaxUnansweredBytes());
       maxMessageBytes = response.getLimits().getMaxMessageBytes();
@@ -302,6 +310,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     if (unknownMethod) {
       node.onStreamUnknown();
     }
+    node.handshake().forget();
     end =
         new End(Failures.ofStream(status, trailers, node.name()), status.getCause(), unknownMethod);
     outgoing.drain();

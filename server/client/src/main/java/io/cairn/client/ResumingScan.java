@@ -124,11 +124,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     /** The range to request from another node; null for none. */
     private @Nullable KeyRange rest;
 
-    Stream(Node node, ScanRpc<Q, A, T> rpc) {
+    Stream(Node node, ScanRpc<Q, A, T> rpc, Q request) {
       this.node = node;
       this.call =
           node.newCall(
-              rpc.method(), CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()));
+              rpc.method(), CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()), request);
     }
 
     void open(Q request) {
@@ -220,6 +220,14 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       throw fail(Failures.closedMeanwhile(), null);
     }
     ShardMap map = map();
+    if (isStrong() && map.rangeRefusalOrNull() != null) {
+      awaitMap(); // one node may lead them all by now
+      map = map();
+      FailureStatus refusal = map.rangeRefusalOrNull();
+      if (refusal != null) {
+        throw fail(refusal, null);
+      }
+    }
     int shard = nextShard(map);
     Node node =
         isStrong()
@@ -232,9 +240,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (node.equals(brokenNode)) {
       node.reconnect();
     }
-    Stream<Q, A, T> stream = new Stream<>(node, rpc);
+    Q request = request(map);
+    Stream<Q, A, T> stream = new Stream<>(node, rpc, request);
     current.set(stream);
-    stream.open(request(map));
+    stream.open(request);
   }
 
   /** Returns the shard that has the next keys. */

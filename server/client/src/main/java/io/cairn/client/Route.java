@@ -83,6 +83,11 @@ final class Route {
     return map.shardOf(keys.get(0));
   }
 
+  /** Returns the key under which the session keeps the offsets of this call's shard. */
+  private Key firstKey() {
+    return Key.of(map().placeOf(keys.get(0)));
+  }
+
   boolean isToLeader() {
     return toLeader;
   }
@@ -237,13 +242,13 @@ final class Route {
     } else {
       map()
           .session()
-          .onAnswer(Key.of(keys.get(0)), header.getShard(), header.getEpoch(), header.getOffset());
+          .onAnswer(firstKey(), header.getShard(), header.getEpoch(), header.getOffset());
     }
   }
 
   /** Returns the offset for the id of a new write. */
   long seenOffset() {
-    return map().session().writeOffset(Key.of(keys.get(0)));
+    return map().session().writeOffset(firstKey());
   }
 
   /** Returns how far the client has seen the keys, for a SESSION read. */
@@ -264,7 +269,7 @@ final class Route {
   boolean forgetOffset(long refused) {
     ShardMap map = map();
     int shard = shardIn(map);
-    if (!map.session().forgetWriteOffset(Key.of(keys.get(0)), refused)) {
+    if (!map.session().forgetWriteOffset(firstKey(), refused)) {
       return false;
     }
     Node leader = map.leaderOrNull(shard);

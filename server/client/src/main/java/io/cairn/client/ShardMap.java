@@ -2,6 +2,8 @@ package io.cairn.client;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import io.cairn.api.KeyRanges;
 import io.cairn.api.Positions;
 import io.cairn.replication.core.position.Bound;
@@ -22,6 +24,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +63,9 @@ final class ShardMap {
   private final Map<Integer, Node> nodes;
   private final KeyRanges ranges;
 
+  /** True for several shards of release 149962e. Their ranges are those of {@link #placeOf}. */
+  private final boolean isHashed;
+
   /** In the order of the ranges. */
   private final List<Shard> byKey = new ArrayList<>();
 
@@ -86,6 +92,7 @@ final class ShardMap {
     this.version = answer.getVersion();
     this.limits = answer.getLimits();
     this.nodes = nodes;
+    isHashed = isHashed(answer);
     List<ShardDescription> described = inKeyOrder(answer);
     ranges = KeyRanges.of(described.stream().map(shard -> shard.getStart().toByteArray()).toList());
     byNumber =
@@ -106,8 +113,19 @@ final class ShardMap {
     session.onMap(layout);
   }
 
+  private static boolean isHashed(DescribeResponse answer) {
+    return answer.getShardsCount() > 1
+        && answer.getShardsList().stream().allMatch(shard -> shard.getStart().isEmpty());
+  }
+
   /** Before the cluster has shards, calls wait for the leader of one that has every key. */
   private static List<ShardDescription> inKeyOrder(DescribeResponse answer) {
+    if (isHashed(answer)) {
+      return answer.getShardsList().stream()
+          .map(each -> each.toBuilder().setStart(ByteString.copyFrom(place(each.getShard()))))
+          .map(ShardDescription.Builder::build)
+          .toList();
+    }
     return answer.getShardsCount() == 0
         ? List.of(ShardDescription.getDefaultInstance())
         : answer.getShardsList().stream()
@@ -153,7 +171,29 @@ final class ShardMap {
 
   /** Returns the number of the shard that has a key. */
   int shardOf(byte[] key) {
-    return byKey.get(ranges.indexOf(key)).number;
+    return byKey.get(ranges.indexOf(placeOf(key))).number;
+  }
+
+  /** Returns the key, or with hashed shards a key that stands for all keys of its shard. */
+  @SuppressWarnings("deprecation") // nodes of that release still hash
+  byte[] placeOf(byte[] key) {
+    return isHashed ? place(io.cairn.api.Sharding.shardOf(key, byKey.size())) : key;
+  }
+
+  /** There were at most 256 hashed shards. */
+  private static byte[] place(int hashedShard) {
+    return hashedShard == 0 ? new byte[0] : new byte[] {(byte) hashedShard};
+  }
+
+  /** Returns why no leader can scan or clear a range: every hashed shard has some of its keys. */
+  @Nullable FailureStatus rangeRefusalOrNull() {
+    return isHashed
+            && byKey.stream().map(each -> each.leader.node).filter(Objects::nonNull).distinct().count() > 1
+        ? FailureStatus.ofRead(
+            Failure.UNIMPLEMENTED,
+            "A STRONG scan or a clear needs a newer node: this cluster has hashed shards with"
+                + " several leaders. Upgrade it, or let one node lead all shards.")
+        : null;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.cairn.client;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.v1.DescribeResponse;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -70,7 +71,8 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     this.call =
         node.newCall(
             rpc.method(),
-            departure == null ? ON_EVENT_LOOP : ON_EVENT_LOOP.withStreamTracerFactory(departure));
+            departure == null ? ON_EVENT_LOOP : ON_EVENT_LOOP.withStreamTracerFactory(departure),
+            request);
   }
 
   @Override
@@ -129,6 +131,9 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   @Override
   public void onMessage(A message) {
     answer = message;
+    if (message instanceof DescribeResponse description) {
+      node.handshake().onDescribed(call.getAttributes(), description); // saves asking again
+    }
   }
 
   @Override
@@ -149,8 +154,12 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     if (status.isOk() && answered != null) {
       caller.onAnswer(node, answered);
     } else {
+      FailureStatus failure = failure(status);
+      if (failure.failure() == Failure.UNREACHABLE) {
+        node.handshake().forget();
+      }
       boolean departed = departure != null && departure.happened;
-      caller.onFailure(node, failure(status), status.getCause(), departed);
+      caller.onFailure(node, failure, status.getCause(), departed);
     }
   }
 

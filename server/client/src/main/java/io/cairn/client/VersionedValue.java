@@ -15,6 +15,11 @@ import java.util.Arrays;
  */
 public record VersionedValue(byte[] value, long version, long modifiedMillis, long ttlMillis) {
 
+  /** A value that never expires. */
+  public VersionedValue(byte[] value, long version, long modifiedMillis) {
+    this(value, version, modifiedMillis, 0);
+  }
+
   /** Returns the value as text. Bytes that are not UTF-8 become U+FFFD. */
   public String text() {
     return new String(value, StandardCharsets.UTF_8);

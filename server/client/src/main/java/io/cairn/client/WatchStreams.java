@@ -96,6 +96,7 @@ final class WatchStreams implements AutoCloseable {
   private final class Stream extends ClientCall.Listener<WatchResponse> {
     private final WatchPlan.Stream<Node> planned;
     private final Node node;
+    private final WatchRequest request;
     private final ClientCall<WatchRequest, WatchResponse> call;
 
     /**
@@ -109,13 +110,14 @@ final class WatchStreams implements AutoCloseable {
     Stream(WatchPlan.Stream<Node> planned) {
       this.planned = planned;
       node = planned.node();
+      request = request();
       call =
           node.newCall(
               ChangeFeedGrpc.getWatchMethod(),
-              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()));
+              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()), request);
     }
 
-    void start() {
+    private WatchRequest request() {
       WatchRequest.Builder request =
           options.request().toBuilder().addAllShards(planned.namedShards());
       Cursor from = planned.fromOrNull();
@@ -126,10 +128,14 @@ final class WatchStreams implements AutoCloseable {
       } else {
         request.setNow(true);
       }
+      return request.build();
+    }
+
+    void start() {
       node.reconnect();
       call.start(this, new Metadata());
       call.request(MESSAGES_AHEAD);
-      call.sendMessage(request.build());
+      call.sendMessage(request);
       call.halfClose();
     }
 

@@ -38,6 +38,9 @@ final class FakeCluster {
   /** The changes of all shards, for {@link FakeFeed}. */
   final List<FakeFeed.Logged> log = new CopyOnWriteArrayList<>();
 
+  /** True to place the keys as release 149962e did. */
+  boolean isHashed;
+
   long version = 1;
   private final int[] leaders;
   private final long[] epochs;
@@ -81,8 +84,11 @@ final class FakeCluster {
     }
   }
 
+  @SuppressWarnings("deprecation")
   int shardOf(ByteString key) {
-    return ranges.indexOf(key.toByteArray());
+    return isHashed
+        ? io.cairn.api.Sharding.shardOf(key.toByteArray(), shardCount())
+        : ranges.indexOf(key.toByteArray());
   }
 
   int shardCount() {
@@ -122,8 +128,9 @@ final class FakeCluster {
                     .setClusterId(by.clusterId)
                     .setNodeId(Integer.toString(nodes.indexOf(by) + 1)))
             .setVersion(version)
+            .mergeFrom(by.announced)
             .setLimits(
-                Limits.newBuilder().setMaxKeyBytes(64 << 10).setMaxValueBytes(by.maxValueBytes));
+                Limits.newBuilder().setMaxMessageBytes(4 << 20).setMaxKeyBytes(64 << 10).setMaxValueBytes(by.maxValueBytes));
     for (int node = 0; node < nodes.size(); node++) {
       answer.addNodes(
           NodeDescription.newBuilder()
@@ -135,7 +142,7 @@ final class FakeCluster {
       ShardDescription.Builder described =
           ShardDescription.newBuilder()
               .setShard(shard)
-              .setStart(ByteString.copyFrom(ranges.start(shard)))
+              .setStart(isHashed ? ByteString.EMPTY : ByteString.copyFrom(ranges.start(shard)))
               .setLeader(leaders[shard] + 1)
               .setEpoch(epochs[shard])
               .setHighWatermark(by.offset);

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Capability;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ClearRequest;
@@ -96,6 +97,10 @@ final class FakeNode implements AutoCloseable {
           .setMaxUnansweredBytes(1 << 20)
           .setMaxMessageBytes(4 << 20)
           .build();
+
+  /** The part of a description by which a client tells the node's release. */
+  volatile DescribeResponse announced =
+      DescribeResponse.newBuilder().addAllCapabilities(Capability.names()).build();
 
   boolean knowsPipelines = true;
   int pipelines;
@@ -372,7 +377,11 @@ final class FakeNode implements AutoCloseable {
                 write(
                     request.getWriteId(),
                     () -> cluster.change(request.getKey(), value(request.getValue(), offset)));
-            return PutResponse.newBuilder().setHeader(header()).setVersion(version).build();
+            ResponseHeader.Builder header = header().toBuilder();
+            if (cluster.isHashed) {
+              header.setShard(cluster.shardOf(request.getKey()));
+            }
+            return PutResponse.newBuilder().setHeader(header).setVersion(version).build();
           });
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Capability;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ChangeFeedGrpc;
@@ -255,6 +256,32 @@ class RequestChecksTest {
     refused(
         Failure.INVALID_RANGE,
         () -> kv.keys(KeysRequest.newBuilder().setRange(both).build()).next());
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // as programs of release 149962e do
+  void aListOfShardsMustNameAllOfThem() {
+    kv.put(PutRequest.newBuilder().setKey(bytes("listed")).build());
+    KeyRange listed = KeyRange.newBuilder().setPrefix(bytes("listed")).build();
+    ExistsRequest exists = ExistsRequest.newBuilder().setKey(bytes("listed")).build();
+    ClearRequest.Builder clear = ClearRequest.newBuilder().setRange(listed).addShards(1);
+
+    refusedWrite(Failure.INVALID_RANGE, () -> kv.clear(clear.build()));
+    refused(
+        Failure.INVALID_RANGE, () -> kv.scan(ScanRequest.newBuilder().addShards(0).build()).next());
+    refused(
+        Failure.INVALID_RANGE, () -> kv.keys(KeysRequest.newBuilder().addShards(7).build()).next());
+    assertThat(kv.exists(exists).getExists()).isTrue();
+
+    kv.clear(clear.addShards(0).build());
+    assertThat(kv.exists(exists).getExists()).isFalse();
+  }
+
+  @Test
+  void theNodeAnnouncesEveryCapability() {
+    assertThat(ClusterGrpc.newBlockingStub(channel).describe(DescribeRequest.getDefaultInstance()))
+        .extracting(DescribeResponse::getCapabilitiesList)
+        .isEqualTo(Capability.names());
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.cairn.node.admin;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Capability;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
@@ -39,6 +40,7 @@ final class ClusterDescription {
             .addAllMetadataMembers(quorum.memberIds())
             .addAllForgottenNodes(metadata.forgotten())
             .setKeyChanges(metadata.keyChanges())
+            .addAllCapabilities(Capability.names())
             .setLimits(limits);
     for (MergedShard merged : metadata.former().merged()) {
       response.addMergedShardsBuilder().setShard(merged.shard()).setInto(merged.into());

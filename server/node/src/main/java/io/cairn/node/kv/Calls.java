@@ -1,6 +1,7 @@
 package io.cairn.node.kv;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.commit.CommandCalls;
 import io.cairn.node.kv.commit.Commits;
@@ -19,6 +20,7 @@ import io.cairn.node.request.Call.Access;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
+import io.cairn.node.request.ShardLists;
 import io.cairn.node.request.Surroundings;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
@@ -175,7 +177,7 @@ final class Calls {
             new Call<>(
                 metrics.call(NodeMetrics.Call.CLEAR),
                 Access.WRITE,
-                checks::clear,
+                request -> clearProblemOrNull(request, checks, around),
                 request ->
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
                         * around.shards().all().size(),
@@ -186,16 +188,31 @@ final class Calls {
         new Call<>(
             metrics.call(NodeMetrics.Call.SCAN),
             Access.READ,
-            checks::scan,
+            query -> scanProblemOrNull(query, checks, around),
             query -> scanBytes,
             scans::begin);
     keys =
         new Call<>(
             metrics.call(NodeMetrics.Call.KEYS),
             Access.READ,
-            checks::scan,
+            query -> scanProblemOrNull(query, checks, around),
             query -> scanBytes,
             scans::begin);
+  }
+
+  @SuppressWarnings("deprecation") // old programs still send the list of shards
+  private static @Nullable FailureStatus clearProblemOrNull(
+      ClearRequest request, Checks checks, Surroundings around) {
+    FailureStatus problem = checks.clear(request);
+    return problem != null
+        ? problem
+        : ShardLists.problemOrNull(request.getShardsList(), around.shards());
+  }
+
+  private static @Nullable FailureStatus scanProblemOrNull(
+      ScanQuery query, Checks checks, Surroundings around) {
+    FailureStatus problem = checks.scan(query);
+    return problem != null ? problem : ShardLists.problemOrNull(query.shards(), around.shards());
   }
 
   private static long bytes(ByteString key) {

@@ -16,6 +16,7 @@ import java.util.List;
  * @param seen what the client has seen, for a session read
  * @param maxStalenessMillis how old the data of a session read may be; 0 for any age
  * @param partial true if the client asks other nodes for what this one does not have
+ * @param shards see {@link ShardLists}
  */
 public record ScanQuery(
     KeyRange range,
@@ -25,8 +26,10 @@ public record ScanQuery(
     Consistency consistency,
     List<Seen> seen,
     int maxStalenessMillis,
-    boolean partial) {
+    boolean partial,
+    List<Integer> shards) {
 
+  @SuppressWarnings("deprecation") // old programs still send the list of shards
   public static ScanQuery of(ScanRequest request) {
     return new ScanQuery(
         request.getRange(),
@@ -36,9 +39,11 @@ public record ScanQuery(
         request.getConsistency(),
         request.getSeenList(),
         request.getMaxStalenessMillis(),
-        request.getPartial());
+        request.getPartial(),
+        request.getShardsList());
   }
 
+  @SuppressWarnings("deprecation") // old programs still send the list of shards
   public static ScanQuery of(KeysRequest request) {
     return new ScanQuery(
         request.getRange(),
@@ -48,7 +53,8 @@ public record ScanQuery(
         request.getConsistency(),
         request.getSeenList(),
         request.getMaxStalenessMillis(),
-        request.getPartial());
+        request.getPartial(),
+        request.getShardsList());
   }
 
   /** The limit as a number of entries. An unsigned limit too large for a long means no limit. */

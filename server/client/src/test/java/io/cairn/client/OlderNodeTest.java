@@ -1,0 +1,175 @@
+package io.cairn.client;
+
+import static io.cairn.client.ClientFixture.bytes;
+import static io.cairn.client.ConsistencyLevel.SESSION;
+import static io.cairn.client.ConsistencyLevel.STRONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.cairn.api.Failure;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.Setting;
+import io.cairn.v1.SplitShard;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The client at nodes of earlier releases. Like those, a fake node skips what it does not know. */
+@ParameterizedClass
+@ValueSource(booleans = {true, false})
+class OlderNodeTest {
+  private static final DescribeResponse OF_149962E = DescribeResponse.getDefaultInstance();
+  private static final DescribeResponse OF_01994544 =
+      DescribeResponse.newBuilder().addSettings(Setting.newBuilder().setName("read-lease")).build();
+
+  private static final byte[] KEY = bytes("k05");
+  private static final Duration TTL = Duration.ofSeconds(10);
+
+  @Parameter boolean pipelining;
+
+  private ClientFixture fixture;
+  private CairnClient client;
+  private FakeNode node;
+
+  @BeforeEach
+  void start() throws IOException {
+    fixture = ClientFixture.of(2, 2, 1, pipelining);
+    client = fixture.client;
+    node = fixture.node();
+  }
+
+  @AfterEach
+  void stop() {
+    fixture.close();
+  }
+
+  @Test
+  void nothingThatTheNodeWouldMisreadIsSent() {
+    fixture.nodes.forEach(each -> each.announced = OF_149962E);
+    client.put(KEY, bytes("first"));
+    node.requests.clear();
+    fixture.timer.hold = true; // a refusal needs no pause
+
+    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+    assertRefused(() -> client.putIf(KEY, new byte[100_000], Condition.absent()));
+    assertRefused(() -> client.deleteIf(KEY, Condition.value(KEY)));
+    assertRefused(() -> client.put(KEY, KEY, WriteOption.expireAfter(TTL)));
+    assertRefused(() -> client.lock(KEY, TTL));
+    assertRefused(() -> client.keep(KEY, KEY, TTL));
+    assertRefused(() -> client.increment(KEY, 1));
+    assertRefused(() -> client.txn(new Txn().put(KEY, KEY)));
+    assertRefused(() -> client.get(KEY, SESSION));
+    assertRefused(() -> client.exists(KEY, SESSION));
+    assertRefused(() -> client.multiGet(List.of(KEY), SESSION));
+    assertRefused(() -> client.scan(ScanOptions.all().at(SESSION)).hasNext());
+    assertRefused(() -> client.keys(ScanOptions.all().at(SESSION)).hasNext());
+    assertRefused(() -> client.watch(WatchOptions.key(KEY)));
+    assertRefused(
+        () ->
+            client.change(
+                ChangeRequest.newBuilder().setSplitShard(SplitShard.getDefaultInstance()).build()));
+
+    assertThat(node.requests).isEmpty();
+    assertThat(client.get(KEY)).extracting(VersionedValue::text).isEqualTo("first");
+  }
+
+  @Test
+  void theReleaseThatAnnouncesNothingButHasSettingsGetsConditions() {
+    node.announced = OF_01994544;
+
+    assertThat(client.putIf(KEY, KEY, Condition.absent()).done()).isTrue();
+  }
+
+  @Test
+  void eachNodeIsJudgedByItself() {
+    fixture.nodes.get(1).announced = OF_149962E;
+    fixture.cluster.lead(1, 1);
+
+    assertThat(client.putIf(fixture.keyIn(0), KEY, Condition.absent()).done()).isTrue();
+    assertRefused(() -> client.putIf(fixture.keyIn(1), KEY, Condition.absent()));
+  }
+
+  @Test
+  void aNodeIsAskedOnceForEachConnection() {
+    FakeNode other = fixture.nodes.get(1);
+    fixture.cluster.lead(1, 1);
+    client.put(fixture.keyIn(1), KEY);
+    assertThat(other.describeCalls).isZero();
+
+    for (int i = 0; i < 3; i++) {
+      client.putIf(fixture.keyIn(1), KEY, Condition.absent());
+    }
+
+    assertThat(other.describeCalls).isOne();
+  }
+
+  @Test
+  void aRollbackIsNoticedThoughNoCallHasFailed() {
+    byte[] tooLargeForTheStream = new byte[100_000];
+    client.putIf(KEY, tooLargeForTheStream, Condition.absent());
+
+    node.announced = OF_149962E;
+    Objects.requireNonNull(fixture.channels.get(node.address)).enterIdle();
+
+    assertRefused(() -> client.putIf(KEY, tooLargeForTheStream, Condition.absent()));
+    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent())); // opens a stream
+    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+    assertThat(node.applied).isOne();
+  }
+
+  @Test
+  void aRollbackBehindAProxyIsNoticedWhenACallBreaks() {
+    client.putIf(KEY, KEY, Condition.absent());
+    node.announced = OF_149962E;
+    node.faults.add(FakeNode.breakBefore());
+
+    client.get(KEY, ConsistencyLevel.EVENTUAL); // continues at the other node, without a new map
+
+    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+  }
+
+  @Test
+  void anUpgradeIsNoticed() {
+    node.announced = OF_149962E;
+    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+
+    node.announced = OF_01994544;
+    Objects.requireNonNull(fixture.channels.get(node.address)).enterIdle();
+
+    assertThat(client.putIf(KEY, KEY, Condition.absent()).done()).isTrue();
+  }
+
+  @Test
+  void hashedShardsGetTheirKeysAndTheirOwnOffsets() {
+    FakeNode other = fixture.nodes.get(1);
+    fixture.cluster.isHashed = true;
+    fixture.cluster.lead(1, 1);
+    other.offset = 5_000;
+
+    for (int i = 0; i < 20; i++) {
+      client.put(bytes("key" + i), KEY);
+    }
+
+    assertThat(node.requests.size() + other.requests.size()).as("no redirection").isEqualTo(20);
+    assertThat(node.writeIds).isNotEmpty().allMatch(id -> id.getSeenOffset() < 5_000);
+    assertThat(other.writeIds).last().matches(id -> id.getSeenOffset() > 5_000);
+    assertRefused(() -> client.clear(KeyRange.all(), STRONG));
+    assertRefused(() -> client.scan(ScanOptions.all()).hasNext());
+  }
+
+  private static void assertRefused(ThrowingCallable call) {
+    assertThatExceptionOfType(CairnException.class)
+        .isThrownBy(call)
+        .withMessageContaining("needs a newer node")
+        .matches(refusal -> refusal.reason() == Failure.UNIMPLEMENTED && !refusal.outcomeUnknown());
+  }
+}
