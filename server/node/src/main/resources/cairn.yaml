@@ -11,6 +11,10 @@
 # Keys at which a new cluster divides its data into shards, separated by commas. Matters only when the cluster is founded. Empty: one shard, which is the fastest on most machines.
 #split-keys: ""
 
+# Deprecated, and has no effect: shards split as they grow. For several shards from the start, use split-keys.
+# 0 to 256
+#shards: 0
+
 # Where clients call. Port 0: any free one.
 #listen: 127.0.0.1:7400
 

@@ -398,6 +398,7 @@ public final class RocksDbStore implements KeyValueStore {
       return new StoreStatistics(
           db.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
           db.getAggregatedLongProperty("rocksdb.size-all-mem-tables"),
+          db.getLongProperty(handles.data, "rocksdb.estimate-num-keys"),
           db.getLongProperty(handles.data, "rocksdb.num-running-compactions"),
           db.getLongProperty(handles.data, "rocksdb.is-write-stopped") != 0,
           db.getLongProperty(handles.data, "rocksdb.background-errors"));

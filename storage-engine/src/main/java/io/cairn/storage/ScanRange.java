@@ -17,6 +17,23 @@ public record ScanRange(byte[] start, byte[] end, boolean reverse, boolean keysO
     return new ScanRange(EMPTY, EMPTY, false, false);
   }
 
+  /** Returns the range of all keys that begin with the prefix. */
+  public static ScanRange prefix(byte[] prefix) {
+    return new ScanRange(prefix, endOfPrefix(prefix), false, false);
+  }
+
+  /** Returns the first possible key after all keys with a prefix; empty if there is none. */
+  public static byte[] endOfPrefix(byte[] prefix) {
+    for (int i = prefix.length - 1; i >= 0; i--) {
+      if (prefix[i] != (byte) 0xff) {
+        byte[] end = Arrays.copyOf(prefix, i + 1);
+        end[i]++;
+        return end;
+      }
+    }
+    return EMPTY;
+  }
+
   /** True if the range can contain no key. A scan of such a range returns nothing. */
   public boolean isEmpty() {
     return end.length > 0 && Arrays.compareUnsigned(start, end) >= 0;

@@ -103,8 +103,7 @@ final class Handshake {
     if (now.capabilities.contains(needed)) {
       applier.apply(new Metadata());
     } else {
-      applier.fail(
-          Status.UNIMPLEMENTED.withCause(new OlderNodeException(needed.refusal(node))));
+      applier.fail(Status.UNIMPLEMENTED.withCause(new OlderNodeException(needed.refusal(node))));
     }
     return true;
   }

@@ -128,7 +128,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       this.node = node;
       this.call =
           node.newCall(
-              rpc.method(), CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()), request);
+              rpc.method(),
+              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
+              request);
     }
 
     void open(Q request) {

@@ -188,7 +188,12 @@ final class ShardMap {
   /** Returns why no leader can scan or clear a range: every hashed shard has some of its keys. */
   @Nullable FailureStatus rangeRefusalOrNull() {
     return isHashed
-            && byKey.stream().map(each -> each.leader.node).filter(Objects::nonNull).distinct().count() > 1
+            && byKey.stream()
+                    .map(each -> each.leader.node)
+                    .filter(Objects::nonNull)
+                    .distinct()
+                    .count()
+                > 1
         ? FailureStatus.ofRead(
             Failure.UNIMPLEMENTED,
             "A STRONG scan or a clear needs a newer node: this cluster has hashed shards with"

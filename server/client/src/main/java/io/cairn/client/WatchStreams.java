@@ -114,7 +114,8 @@ final class WatchStreams implements AutoCloseable {
       call =
           node.newCall(
               ChangeFeedGrpc.getWatchMethod(),
-              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()), request);
+              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
+              request);
     }
 
     private WatchRequest request() {

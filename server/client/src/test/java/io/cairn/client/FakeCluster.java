@@ -130,7 +130,10 @@ final class FakeCluster {
             .setVersion(version)
             .mergeFrom(by.announced)
             .setLimits(
-                Limits.newBuilder().setMaxMessageBytes(4 << 20).setMaxKeyBytes(64 << 10).setMaxValueBytes(by.maxValueBytes));
+                Limits.newBuilder()
+                    .setMaxMessageBytes(4 << 20)
+                    .setMaxKeyBytes(64 << 10)
+                    .setMaxValueBytes(by.maxValueBytes));
     for (int node = 0; node < nodes.size(); node++) {
       answer.addNodes(
           NodeDescription.newBuilder()

@@ -22,6 +22,8 @@ import picocli.CommandLine.Command;
       ClusterBalanceCommand.class,
       ClusterSplitCommand.class,
       ClusterSetCommand.class,
+      FormerSetCommand.MinInsync.class,
+      FormerSetCommand.ReadLease.class,
       ClusterUpgradeCommand.class,
       ClusterForgetCommand.class,
       ClusterForceLeaderCommand.class

@@ -184,6 +184,21 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void theFormerCommandsStillSetAndNameTheNewForm() {
+    Result inSync = run("set-min-insync", "1");
+    assertThat(inSync.out()).contains("A STRONG write needs 1 of");
+    assertThat(inSync.err()).contains("use `cairn cluster set min-insync-replicas 1`");
+    assertThat(ok("set-min-insync", "0")).contains("needs a majority of");
+    assertThat(run("set-min-insync", "-1").exitCode()).isEqualTo(ExitCode.USAGE);
+
+    Result lease = run("set-read-lease", "200ms");
+    assertThat(lease.out()).contains("by a lease of 200 ms");
+    assertThat(lease.err()).contains("use `cairn cluster set read-lease 200ms`");
+    assertThat(ok("set-read-lease", "0")).contains("Every STRONG read asks");
+    assertThat(run("set-read-lease", "11s").exitCode()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
   void anUpgradeIsShownAndHeld() {
     assertThat(ok("upgrade"))
         .contains("1 to 2", "The cluster is at feature level 2. No upgrade is under way.");

@@ -92,6 +92,12 @@ public final class NodeConfigLoader {
       keepFormerName(values, content, warnings);
       warnOfOtherFolder(values, content, usualFolder, warnings);
     }
+    for (LoadedConfig.Value value : values.values()) {
+      Setting setting = value.setting();
+      if (setting.isDeprecated() && !value.source().equals(DEFAULT)) {
+        warnings.add(setting.key() + " (from " + value.source() + "): " + setting.meaning());
+      }
+    }
     NodeConfig config = new ConfigReader(List.copyOf(values.values()), problems).read();
     return new LoadedConfig(config, List.copyOf(values.values()), List.copyOf(warnings));
   }

@@ -36,6 +36,14 @@ public final class Settings {
           "Keys at which a new cluster divides its data into shards, separated by commas. Matters"
               + " only when the cluster is founded. Empty: one shard, which is the fastest on most"
               + " machines.");
+  public static final Setting SHARDS =
+      number(
+          "shards",
+          0,
+          0,
+          256,
+          "Deprecated, and has no effect: shards split as they grow. For several shards from the"
+              + " start, use split-keys.");
   public static final Setting LISTEN =
       text("listen", Kind.ADDRESS, "127.0.0.1:7400", "Where clients call. Port 0: any free one.");
   public static final Setting ADVERTISE =

@@ -34,6 +34,7 @@ public final class ShardLists {
             .orElse("The request names only some of the " + existing.size() + " shards");
     return FailureStatus.ofRead(
         Failure.INVALID_RANGE,
-        problem + ": leave the list of shards out and give a range of keys, or use a newer client.");
+        problem
+            + ": leave the list of shards out and give a range of keys, or use a newer client.");
   }
 }

@@ -49,6 +49,19 @@ class NodeConfigLoaderTest {
     assertThat(source(loaded, "listen")).isEqualTo("default");
   }
 
+  @Test
+  void theFormerNumberOfShardsIsAcceptedWithAWarning() throws IOException {
+    assertThat(
+            List.of(
+                NodeConfigLoader.load(Map.of(), Map.of(), yaml("shards: 0\n")),
+                NodeConfigLoader.load(Map.of(), Map.of("CAIRN_SHARDS", "1"), null),
+                NodeConfigLoader.load(Map.of("shards", "4"), Map.of(), null)))
+        .allSatisfy(
+            loaded ->
+                assertThat(loaded.warnings()).singleElement().asString().contains("split-keys"));
+    assertThat(NodeConfigLoader.load(Map.of(), Map.of(), null).warnings()).isEmpty();
+  }
+
   private static String source(LoadedConfig loaded, String key) {
     return loaded.values().stream()
         .filter(value -> value.setting().key().equals(key))
