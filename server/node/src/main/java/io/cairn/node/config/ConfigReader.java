@@ -78,6 +78,7 @@ final class ConfigReader {
     int nodeId = integer(Settings.NODE_ID);
     NodeConfig.Cluster cluster = new ClusterReader(problems).clusterOrNull(this, nodeId);
     List<String> splitKeys = splitKeys();
+    number(Settings.SHARDS); // it has no effect, but a wrong value is still a mistake
     long drainTimeoutMillis = number(Settings.DRAIN_TIMEOUT);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
