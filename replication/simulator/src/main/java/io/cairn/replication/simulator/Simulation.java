@@ -30,6 +30,8 @@ public final class Simulation {
   /** The number of subscribers, and of readers and lock clients if the run has any. */
   private static final int OF_EACH_KIND = 2;
 
+  private static final int OUTAGES_PER_MILLE = 100;
+
   private final World world;
   private final Cluster cluster;
   private final Nemesis nemesis;
@@ -76,7 +78,19 @@ public final class Simulation {
     cluster.machines().forEach(SimulatedNode::endFaults);
     operator.endFaults();
     world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
+    // A forced leader would hide that a shard has no other.
+    if (world.shape.replicas() > 1
+        && !world.shape.has(Trait.FORCED_LEADERS)
+        && world.chance.perMille(OUTAGES_PER_MILLE)) {
+      runOutage();
+    }
     finalChecks.check();
+  }
+
+  private void runOutage() {
+    Runnable newClient = () -> clients.add(new SimulatedClient(cluster, 300 + clients.size(), 40));
+    new Outage(cluster, this::handleOne).run(newClient);
+    world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
   }
 
   private void beginFaults() {

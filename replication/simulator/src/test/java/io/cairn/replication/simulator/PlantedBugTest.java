@@ -43,6 +43,7 @@ class PlantedBugTest {
             DiskBug.class,
             PeerBug.class,
             ClusterBug.class,
+            AbsenceBug.class,
             SplitBug.class,
             MergeBug.class,
             OperatorBug.class,

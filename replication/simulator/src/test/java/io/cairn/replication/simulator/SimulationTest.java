@@ -73,7 +73,7 @@ class SimulationTest {
           LOCKS_TAKEN ->
           100;
       case OFFERS_PLACED -> 71;
-      case UNMOUNTS, MISSING_FOLDERS -> 50;
+      case OUTAGES, UNMOUNTS, MISSING_FOLDERS -> 50;
       case MERGES, KEYS_COPIED -> 40;
       case MERGES_GIVEN_UP -> 25;
       case OLD_COPIES, TAKEOVERS, FORCED_LEADERS, FEEDS_TRIMMED -> 10;

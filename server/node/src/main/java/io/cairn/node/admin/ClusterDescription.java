@@ -7,7 +7,6 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -60,6 +59,7 @@ final class ClusterDescription {
       Shard open = shards.openOrNull(shard.shard());
       response.addShards(
           shard(shard)
+              .addAllInSyncReplicas(metadata.nodesInSync(shard))
               .setNeededInSync(metadata.minInsyncReplicas(shard.replicas().size()))
               .setHighWatermark(open == null ? 0 : open.status().highWatermark()));
     }
@@ -101,7 +101,6 @@ final class ClusterDescription {
         .setLeader(shard.leader())
         .setEpoch(shard.epoch())
         .addAllReplicas(shard.replicas())
-        .addAllInSyncReplicas(shard.isr().stream().map(IsrMember::nodeId).toList())
         .setAdding(pending == null ? 0 : pending.adding())
         .setRemoving(pending == null ? 0 : pending.removing())
         .setVersion(shard.version());

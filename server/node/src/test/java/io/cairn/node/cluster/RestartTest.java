@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.CairnNode;
 import io.cairn.replication.core.metadata.IsrMember;
+import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -46,6 +47,30 @@ class RestartTest {
             .extracting(IsrMember::nodeId)
             .contains(nodeId);
       }
+    }
+  }
+
+  /** Node 2 is still in the metadata quorum while node 3 could take it out of the ISR. */
+  @Test
+  void theTwoNodesThatWereStoppedFirstServe() {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, Map.of("cluster.failure-timeout", "400ms"))) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      cluster.stop(1);
+      cluster.awaitInSync(2);
+      TestCalls.put(cluster, "after", "node 1");
+      cluster.stop(2);
+      cluster.stop(3);
+
+      cluster.start(1);
+      cluster.start(2);
+
+      cluster.awaitAlive(1, true);
+      cluster.awaitAlive(3, false);
+      TestCalls.put(cluster, "with", "two nodes");
+      assertThat(TestCalls.get(cluster.node(2), "after", Consistency.CONSISTENCY_STRONG))
+          .isEqualTo("node 1");
     }
   }
 

@@ -301,7 +301,9 @@ public final class TestCluster implements AutoCloseable {
               ClusterMetadata metadata = metadata();
               return !metadata.shards().isEmpty()
                   && metadata.shards().values().stream()
-                      .allMatch(shard -> shard.hasLeader() && shard.isr().size() == replicas);
+                      .allMatch(
+                          shard ->
+                              shard.hasLeader() && metadata.nodesInSync(shard).size() == replicas);
             });
   }
 

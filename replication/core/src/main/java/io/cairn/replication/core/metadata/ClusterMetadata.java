@@ -203,6 +203,22 @@ public record ClusterMetadata(
     return configured == 0 ? ShardMetadata.majority(replicas) : Math.min(configured, replicas);
   }
 
+  /**
+   * Returns the size below which a leader keeps absent members in the ISR. Any majority of the
+   * replicas then includes one that may lead.
+   */
+  public int smallestIsr(ShardMetadata shard) {
+    int replicas = shard.replicas().size();
+    return Math.min(minInsyncReplicas(replicas), ShardMetadata.majority(replicas));
+  }
+
+  /** Returns the nodes of the ISR, without the failed ones that its leader keeps in it. */
+  public List<Integer> nodesInSync(ShardMetadata shard) {
+    List<IsrMember> running = shard.isr().stream().filter(this::isElectable).toList();
+    boolean keeps = shard.hasLeader() && running.size() < smallestIsr(shard);
+    return (keeps ? running : shard.isr()).stream().map(IsrMember::nodeId).toList();
+  }
+
   /** Returns the metadata after the change, or why it is refused. */
   public ChangeResult apply(MetadataChange change) {
     ChangeResult result = change.applyTo(this);

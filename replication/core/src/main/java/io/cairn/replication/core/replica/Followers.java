@@ -272,13 +272,13 @@ final class Followers {
     return unusedTicks >= options.restTicks();
   }
 
-  void onTick(ShardMetadata shard, Consumer<Effect> effects) {
+  void onTick(Consumer<Effect> effects) {
     boolean isolated = false;
     List<ReplicaStatus.Follower> seen = new ArrayList<>();
     for (FollowerProgress follower : byNode.values()) {
       follower.onTick(status.logEndOffset(), round);
       maybeRead(follower, effects);
-      boolean inSync = shard.memberOrNull(follower.nodeId()) != null;
+      boolean inSync = status.isr().contains(follower.nodeId());
       // A failed follower soon leaves the ISR, unless this leader is cut off.
       isolated |= inSync && follower.lagTicks() > 2 * options.isrLagTicks();
       seen.add(

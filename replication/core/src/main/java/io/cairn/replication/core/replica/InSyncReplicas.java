@@ -24,6 +24,7 @@ final class InSyncReplicas {
 
   private final ReplicaContext context;
   private final Followers followers;
+  private final AbsentReplicas absentReplicas;
 
   /** The log end when the epoch began. */
   private final long epochStartOffset;
@@ -54,6 +55,7 @@ final class InSyncReplicas {
     openingTicks = (2 * patience - 1) * context.options().replication().isrLagTicks();
     this.context = context;
     this.followers = followers;
+    absentReplicas = new AbsentReplicas(followers, context.options().replication());
     this.agreed = agreed;
     this.epochStartOffset = epochStartOffset;
     maximal = agreed.isr();
@@ -78,6 +80,7 @@ final class InSyncReplicas {
 
   void onTick() {
     ticksSinceProposal++;
+    absentReplicas.onTick();
   }
 
   /**
@@ -85,9 +88,16 @@ final class InSyncReplicas {
    * the maximal ISR.
    *
    * @param mayAdmit false if no replica may enter the ISR
+   * @param isAwaited true if a client waits for a commit or a read
    */
-  @Nullable AlterIsr nextProposalOrNull(ClusterMetadata metadata, boolean mayAdmit) {
+  @Nullable AlterIsr nextProposalOrNull(
+      ClusterMetadata metadata, boolean mayAdmit, boolean isAwaited) {
     List<ProcessId> wanted = wanted(metadata, mayAdmit);
+    List<IsrMember> absent = absent(wanted, metadata);
+    boolean anyLags = !absent.isEmpty() && anyOtherRuns(wanted, metadata);
+    absentReplicas
+        .keep(absent, metadata, isAwaited, anyLags)
+        .forEach(member -> wanted.add(unseen(member)));
     boolean isDue =
         proposed
             ? ticksSinceProposal >= patienceTicks
@@ -154,13 +164,44 @@ final class InSyncReplicas {
     return wanted;
   }
 
-  private boolean mayStay(IsrMember member, FollowerProgress follower, ClusterMetadata metadata) {
+  /**
+   * Returns the members that are not wanted but could still lead without loss. Returns none if the
+   * ISR is large enough without them.
+   */
+  private List<IsrMember> absent(List<ProcessId> wanted, ClusterMetadata metadata) {
+    if (wanted.size() >= metadata.smallestIsr(agreed)) {
+      return List.of();
+    }
+    List<Integer> settled = new ArrayList<>(wanted.stream().map(ProcessId::nodeId).toList());
+    PendingMembership pending = agreed.pending();
+    if (pending != null && settled.contains(pending.adding())) {
+      settled.add(pending.removing()); // the learner takes its place
+    }
+    return agreed.isr().stream()
+        .filter(member -> !settled.contains(member.nodeId()))
+        .filter(member -> isIntact(member, followers.progress(member.nodeId()), metadata))
+        .toList();
+  }
+
+  private boolean anyOtherRuns(List<ProcessId> wanted, ClusterMetadata metadata) {
+    return metadata.nodes().values().stream()
+        .filter(node -> node.alive() && agreed.involves(node.nodeId()))
+        .anyMatch(node -> wanted.stream().noneMatch(other -> other.nodeId() == node.nodeId()));
+  }
+
+  /** False if the member's disk was replaced, or has lost committed records. */
+  private boolean isIntact(IsrMember member, FollowerProgress follower, ClusterMetadata metadata) {
     NodeMetadata node = metadata.nodes().get(member.nodeId());
-    boolean isAlive = node != null && node.alive() && node.storeId().equals(member.storeId());
     boolean hasOtherDisk = follower.isJoined() && !follower.isOnDiskOf(member);
-    return isAlive
+    return node != null
+        && node.storeId().equals(member.storeId())
         && !hasOtherDisk
-        && !follower.lacksCommitted()
+        && !follower.lacksCommitted();
+  }
+
+  private boolean mayStay(IsrMember member, FollowerProgress follower, ClusterMetadata metadata) {
+    return metadata.isElectable(member)
+        && isIntact(member, follower, metadata)
         && !follower.isConnectionLost()
         && (!follower.lagsTooLong() || mayStillOpen(follower));
   }
@@ -181,7 +222,11 @@ final class InSyncReplicas {
   private ProcessId processOf(IsrMember member, FollowerProgress follower) {
     return follower.isOnDiskOf(member) && hasCommitted(follower)
         ? follower.process()
-        : new ProcessId(member.nodeId(), member.storeId(), AlterIsr.NOT_SEEN);
+        : unseen(member);
+  }
+
+  private static ProcessId unseen(IsrMember member) {
+    return new ProcessId(member.nodeId(), member.storeId(), AlterIsr.NOT_SEEN);
   }
 
   private boolean mayComeIn(FollowerProgress follower, ClusterMetadata metadata) {

@@ -38,6 +38,9 @@ final class Leader {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
+  /** The end of the epoch's first record. */
+  private long openedEndOffset;
+
   private ClusterMetadata metadata;
 
   Leader(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {
@@ -67,6 +70,7 @@ final class Leader {
   void open(long nowMillis, Consumer<Effect> effects) {
     status.role(Role.OPENING_EPOCH);
     writes.openEpoch(nowMillis, effects);
+    openedEndOffset = status.logEndOffset();
     if (earlierLeasesHaveExpired()) {
       writes.onEarlierLeasesExpired();
     }
@@ -129,7 +133,9 @@ final class Leader {
 
   private void applyMetadata() {
     ShardMetadata shard = isr.agreed();
-    status.lacksInSync(shard.isr().size() < metadata.minInsyncReplicas(shard.replicas().size()));
+    int needed = metadata.minInsyncReplicas(shard.replicas().size());
+    status.lacksInSync(metadata.nodesInSync(shard).size() < needed);
+    waiting.onIsr(shard.isr().size() < needed);
     reshaping.onMetadata(metadata, shard);
     reads.onLease(metadata.readLease());
     reads.onMaximalIsr();
@@ -141,11 +147,22 @@ final class Leader {
    * earlier leader's read lease to expire ({@link LeasePromises}).
    */
   private void maybePropose(Consumer<Effect> effects) {
-    IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, writes.mayConfirm());
+    IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, writes.mayConfirm(), isAwaited());
     if (change != null) {
       reads.onMaximalIsr(); // before anybody else can hear of the change
       effects.accept(new Effect.ProposeIsr(change));
     }
+  }
+
+  /**
+   * True if a client waits for the followers. Nobody waits for the epoch's first record, unless it
+   * brings the keys of a merge.
+   */
+  private boolean isAwaited() {
+    boolean bringsKeys = status.readRefusalOrNull(Consistency.STRONG) != null;
+    return waiting.reads() > 0
+        || status.logEndOffset() > Math.max(status.highWatermark(), openedEndOffset)
+        || bringsKeys;
   }
 
   // Commit
@@ -405,7 +422,7 @@ final class Leader {
     if (!reshaping.isPausing()) {
       incomingCopy.onTick(effects);
     }
-    followers.onTick(isr.agreed(), effects);
+    followers.onTick(effects);
     maybePropose(effects);
     advance(effects);
     maybeReshape(true, effects);

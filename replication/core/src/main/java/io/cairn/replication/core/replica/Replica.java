@@ -241,7 +241,7 @@ public final class Replica {
     cutOff.onKeys(metadata.keysOf(agreed));
     status.leader(agreed.leader());
     status.holdsShard(agreed.replicas().contains(self.nodeId()) && hasBegun(agreed));
-    status.isr(agreed.isr().stream().map(member -> member.nodeId()).toList());
+    status.isr(metadata.nodesInSync(agreed));
     if (leader != null) {
       if (agreed.leader() == self.nodeId()) {
         leader.onMetadata(metadata, agreed, effects);

@@ -50,9 +50,17 @@ final class WaitingRequests {
   private final ReplicaStatus status;
   private long arrivals;
   private long retryBytes;
+  private boolean isIsrTooSmall;
 
   WaitingRequests(ReplicaStatus status) {
     this.status = status;
+  }
+
+  /**
+   * @param isTooSmall true if a committed write has fewer copies than a STRONG write needs
+   */
+  void onIsr(boolean isTooSmall) {
+    isIsrTooSmall = isTooSmall;
   }
 
   void addWrite(long offset, Proposal proposal) {
@@ -156,7 +164,7 @@ final class WaitingRequests {
         "I1: a STRONG write confirmed before it was committed; offset, high watermark",
         offset,
         status.highWatermark());
-    boolean belowLevel = proposal.consistency() == Consistency.STRONG && status.lacksInSync();
+    boolean belowLevel = proposal.consistency() == Consistency.STRONG && isIsrTooSmall;
     effects.accept(
         new Effect.CompleteWrite(
             proposal,

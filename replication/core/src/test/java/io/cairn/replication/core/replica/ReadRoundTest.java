@@ -3,7 +3,9 @@ package io.cairn.replication.core.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.record.Key;
@@ -122,7 +124,9 @@ class ReadRoundTest {
                           shard, Key.of(new byte[] {shard}), List.of(1, 2, 3), 0)))
               .metadata();
     }
-    step(new Input.MetadataChanged(many, 0, 0));
+    // Otherwise the leader would keep its two silent followers.
+    ChangeSetting alone = new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 1);
+    step(new Input.MetadataChanged(((ChangeResult.Applied) many.apply(alone)).metadata(), 0, 0));
     while (effects.stream().noneMatch(Effect.ProposeIsr.class::isInstance)) {
       step(new Input.Tick(++tick * 50_000_000L));
     }

@@ -32,6 +32,7 @@ public final class SimulatedNode {
   /** True if no process will be started on it again. */
   private boolean retired;
 
+  private boolean isOff;
   private @Nullable SimulatedProcess process;
 
   /** The length of this node's clock ticks, in thousandths of the nominal length. */
@@ -132,12 +133,22 @@ public final class SimulatedNode {
   // Start and end
 
   public void start() {
-    if (process == null && !retired && hasFolder()) {
+    if (process == null && !retired && !isOff && hasFolder()) {
       starts++;
       process = new SimulatedProcess(cluster, this, disk);
       incarnations.add(process.self().incarnation());
       process.start();
     }
+  }
+
+  /** Starts no further process until {@link #switchOn}. */
+  public void keepOff() {
+    isOff = true;
+  }
+
+  public void switchOn() {
+    isOff = false;
+    start();
   }
 
   /** True if this machine has started the process. */

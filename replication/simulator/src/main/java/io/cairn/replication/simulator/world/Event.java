@@ -23,6 +23,8 @@ public enum Event {
   LEADERSHIPS,
   CRASHES,
   STOPS,
+  /** All nodes were stopped in turn, and only most of them were started. */
+  OUTAGES,
   PAUSES,
   PARTITIONS,
   CLOCK_JUMPS,
