@@ -247,7 +247,7 @@ public final class AsyncCairnClient {
     if (request.getWritesCount() == 0) {
       return call(Rpc.TXN_READ, route, request);
     }
-    Write write = txn.write(client, request.getSerializedSize());
+    Write write = txn.write(client);
     return new Call<>(
             client,
             Rpc.TXN,

@@ -155,6 +155,11 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
             write == null
                 ? WriteId.getDefaultInstance()
                 : write.nextId(maybeApplied, route.seenOffset()));
+    FailureStatus tooLarge = Oversize.refusalOrNull(message, client.cluster());
+    if (tooLarge != null) {
+      onTooLarge(tooLarge);
+      return;
+    }
     Exchange next =
         node.exchange(client.options().pipelining(), rpc, message, timeoutNanos(), this);
     atSilentLeader = timeouts > 0 && route.isToLeader();
@@ -165,6 +170,17 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     next.start(); // another thread may already make the next attempt when this returns
     if (isDone()) {
       next.cancel(BY_CALLER);
+    }
+  }
+
+  /** Asks for the limits once more, because an operator may have raised them. */
+  private void onTooLarge(FailureStatus refusal) {
+    if (lastFailure != null && lastFailure.failure() == refusal.failure()) {
+      fail(refusal, null);
+    } else {
+      lastFailure = refusal;
+      attempts--;
+      learnMapAndSend();
     }
   }
 

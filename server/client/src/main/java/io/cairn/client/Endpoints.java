@@ -45,16 +45,19 @@ final class Endpoints {
   /** Parses the address of one node; returns null if no channel can be made to it. */
   static @Nullable Endpoint usableOrNull(String address) {
     try {
-      Endpoint endpoint = parseOne(address, address);
-      var unusedAuthority = // as gRPC makes it
-          new URI(null, null, endpoint.host, endpoint.port, null, null, null);
-      return endpoint;
-    } catch (IllegalArgumentException | URISyntaxException e) {
+      return parseOne(address, address);
+    } catch (IllegalArgumentException e) {
       return null;
     }
   }
 
   private static Endpoint parseOne(String text, String all) {
+    if (text.contains("://")) {
+      throw wrong(text, all, "leave out " + text.substring(0, text.indexOf("://") + 3));
+    }
+    if (!text.startsWith("[") && text.indexOf(':') != text.lastIndexOf(':')) {
+      throw wrong(text, all, "an IPv6 address needs brackets, as in [::1]:7400");
+    }
     int hostEnd;
     String host;
     if (text.startsWith("[")) {
@@ -64,8 +67,8 @@ final class Endpoints {
       hostEnd = text.indexOf(':') < 0 ? text.length() : text.indexOf(':');
       host = text.substring(0, hostEnd);
     }
-    if (host.isEmpty() || !host.chars().allMatch(Endpoints::mayBeInHost)) {
-      throw wrong(text, all, "the host is missing or has characters that no host name has");
+    if (!host.chars().allMatch(Endpoints::mayBeInHost) || !isHost(host)) {
+      throw wrong(text, all, "the host is missing, or is neither a host name nor an IP address");
     }
     if (hostEnd == text.length()) {
       return new Endpoint(host, DEFAULT_PORT);
@@ -79,6 +82,16 @@ final class Endpoints {
       throw wrong(text, all, "the port must be from 1 to 65535");
     }
     return new Endpoint(host, number);
+  }
+
+  /** Checks as gRPC does, except for underscores; see {@link UnderscoreNames}. */
+  private static boolean isHost(String host) {
+    try {
+      return !host.isEmpty()
+          && new URI(null, null, host.replace('_', 'u'), DEFAULT_PORT, null, null, null).getHost() != null;
+    } catch (URISyntaxException malformed) {
+      return false;
+    }
   }
 
   private static boolean mayBeInHost(int c) {

@@ -52,7 +52,7 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
     ShardMap map = client.cluster().mapOrNull();
     if (refusal != null) {
       refuse(refusal);
-    } else if (map == null) {
+    } else if (map == null || hasTooMany(map)) { // an operator may have raised the limit
       client
           .cluster()
           .learn(client.options().deadline().toNanos(), this::sendToNodes, this::refuse);
@@ -67,7 +67,18 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
     completeExceptionally(CairnException.of(status, null));
   }
 
+  /** Each node sees only its part, so the limit would otherwise depend on where the leaders are. */
+  private boolean hasTooMany(ShardMap map) {
+    int limit = map.limits().getMaxKeysPerRequest();
+    return limit > 0 && keys.size() > limit;
+  }
+
   private void sendToNodes(ShardMap map) {
+    if (hasTooMany(map)) {
+      String fact = "The request asks for " + keys.size() + " keys";
+      refuse(Oversize.beyond(Failure.TOO_MANY_KEYS, fact, keys.size(), map.limits().getMaxKeysPerRequest()));
+      return;
+    }
     if (keys.isEmpty()) {
       complete(List.of());
     } else {

@@ -1,4 +1,5 @@
 package io.cairn.client;
+import io.cairn.api.GrpcProviders;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -39,8 +40,12 @@ final class Network implements AutoCloseable {
   }
 
   ManagedChannel open(Endpoints.Endpoint endpoint, ChannelCredentials credentials) {
+    GrpcProviders.complete();
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials)
+        endpoint.host().contains("_")
+            ? NettyChannelBuilder.forTarget(UnderscoreNames.target(endpoint.host(), endpoint.port()), credentials)
+            : NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials);
+    builder
             .directExecutor()
             .maxInboundMessageSize(MAX_ANSWER_BYTES)
             // Detects within 15 s that a node has vanished while a call waits for it.

@@ -230,6 +230,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
         throw fail(refusal, null);
       }
     }
+    FailureStatus tooLarge = Oversize.refusalOrNull(request(map), client.cluster());
+    if (tooLarge != null) {
+      throw fail(tooLarge, null);
+    }
     int shard = nextShard(map);
     Node node =
         isStrong()

@@ -185,7 +185,7 @@ public final class Txn {
     return request.build();
   }
 
-  Write write(ClientState client, int requestBytes) {
-    return new Write(client, hasEmptyKey ? 0 : Math.max(1, longestKey), longestValue, requestBytes);
+  Write write(ClientState client) {
+    return new Write(client, hasEmptyKey ? 0 : Math.max(1, longestKey), longestValue);
   }
 }

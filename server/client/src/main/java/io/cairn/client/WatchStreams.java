@@ -379,6 +379,10 @@ final class WatchStreams implements AutoCloseable {
     if (map == null || (!hasLearned && map.keyChanges() < plan.cursor().keyChanges())) {
       learn();
     } else if (!route.isPaused()) {
+      FailureStatus tooLarge = Oversize.refusalOrNull(options.request(), client.cluster());
+      if (tooLarge != null) {
+        throw fail(tooLarge);
+      }
       Set<Integer> withoutNode =
           plan.assign(new WatchShards(map), shard -> route.nodeOrNull(map, shard));
       followPlan();

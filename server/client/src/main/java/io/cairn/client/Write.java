@@ -20,28 +20,16 @@ final class Write {
   private final long sequence;
   private final int keyBytes;
   private final int valueBytes;
-  private final int requestBytes;
   private long seenOffset;
   private int attempt;
 
   /**
    * A write with the client's next sequence number.
    *
-   * @param valueBytes 0 if it has no value
+   * @param keyBytes of the longest key; 0 if one is empty
+   * @param valueBytes of the longest value; 0 if it has none
    */
   Write(ClientState client, int keyBytes, int valueBytes) {
-    this(client, keyBytes, valueBytes, 0);
-  }
-
-  /**
-   * A write of several keys.
-   *
-   * @param keyBytes of the longest key; 0 if one is empty
-   * @param valueBytes of the longest value
-   * @param requestBytes of the whole request; 0 if the other limits already keep it small enough
-   */
-  Write(ClientState client, int keyBytes, int valueBytes, int requestBytes) {
-    this.requestBytes = requestBytes;
     this.clientId = client.clientId();
     this.sequence = client.nextSequence();
     this.keyBytes = keyBytes;
@@ -58,20 +46,12 @@ final class Write {
           Failure.KEY_EMPTY, "The key is empty; it must have at least 1 byte.");
     }
     if (keyBytes > limits.getMaxKeyBytes()) {
-      return tooLarge(Failure.KEY_TOO_LARGE, "key", keyBytes, limits.getMaxKeyBytes());
+      return Oversize.tooLarge(Failure.KEY_TOO_LARGE, "key", keyBytes, limits.getMaxKeyBytes());
     }
     if (valueBytes > limits.getMaxValueBytes()) {
-      return tooLarge(Failure.VALUE_TOO_LARGE, "value", valueBytes, limits.getMaxValueBytes());
+      return Oversize.tooLarge(Failure.VALUE_TOO_LARGE, "value", valueBytes, limits.getMaxValueBytes());
     }
-    return requestBytes > limits.getMaxMessageBytes()
-        ? tooLarge(
-            Failure.INVALID_TRANSACTION, "transaction", requestBytes, limits.getMaxMessageBytes())
-        : null;
-  }
-
-  private static FailureStatus tooLarge(Failure failure, String what, int bytes, int limit) {
-    return FailureStatus.ofRead(
-        failure, "The " + what + " has " + bytes + " bytes; the limit is " + limit + ".");
+    return null;
   }
 
   /**

@@ -1,4 +1,5 @@
 package io.cairn.client;
+import java.util.concurrent.TimeUnit;
 
 import java.time.Duration;
 
@@ -25,7 +26,7 @@ record WriteOptions(ConsistencyLevel level, long ttlMillis) {
         ttl = given.ttl();
       }
     }
-    return new WriteOptions(level == null ? defaultLevel : level, ttl == null ? 0 : ttl.toMillis());
+    return new WriteOptions(level == null ? defaultLevel : level, ttl == null ? 0 : TimeUnit.MILLISECONDS.convert(ttl));
   }
 
   /** The options of a write that depends on the key's current value. */

@@ -67,10 +67,16 @@ class EndpointsProperties {
   }
 
   @Example
+  void aWrongFormIsToldHowToBeRight() {
+    assertThatThrownBy(() -> Endpoints.parse("::1")).hasMessageContaining("as in [::1]:7400");
+    assertThatThrownBy(() -> Endpoints.parse("http://a:1")).hasMessageContaining("out http://");
+  }
+
+  @Example
   void onlyAnAddressToWhichAChannelCanBeMadeIsUsable() {
     assertThat(Endpoints.usableOrNull("10.0.0.1:7401")).isEqualTo(new Endpoint("10.0.0.1", 7401));
     assertThat(Endpoints.usableOrNull("[::1]:7401")).isEqualTo(new Endpoint("::1", 7401));
-    for (String unusable : new String[] {"", "a:0", "a:7400,b:7400", "a_b:7400", "a b:7400"}) {
+    for (String unusable : new String[] {"", "a:0", "a:7400,b:7400", "a..b:7400", "a b:7400"}) {
       assertThat(Endpoints.usableOrNull(unusable)).as(unusable).isNull();
     }
   }

@@ -1,4 +1,5 @@
 package io.cairn.node;
+import io.cairn.api.GrpcProviders;
 
 import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
@@ -39,6 +40,7 @@ final class LocalServer {
    */
   synchronized ManagedChannel newChannel() {
     if (server == null) {
+      GrpcProviders.complete();
       server = start();
     }
     return InProcessChannelBuilder.forName(name)

@@ -123,7 +123,7 @@ class TransactionsTest {
       for (int i = 0; i < 1_001; i++) {
         many.get("key " + i);
       }
-      assertRefused(store, many, "1001 checks, gets and writes; limits.max-keys");
+      assertRefused(store, many, "1001 keys; limits.max-keys");
       Txn large = new Txn();
       for (int i = 0; i < 3; i++) {
         large.put("key " + i, "x".repeat(900_000));

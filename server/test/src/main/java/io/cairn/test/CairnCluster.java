@@ -28,8 +28,12 @@ public final class CairnCluster implements AutoCloseable {
 
   private final Path folder;
   private final List<TestNode> nodes = new ArrayList<>();
+
+  /** For the cluster's own questions. Tests get another client, which they may close. */
   private final CairnClient client;
-  private final DistributedKVStore store;
+
+  private CairnClient usersClient; // guarded by this
+  private DistributedKVStore store; // guarded by this
 
   private CairnCluster(int size, Map<String, String> settings) {
     folder = newFolder();
@@ -39,7 +43,8 @@ public final class CairnCluster implements AutoCloseable {
       nodes.add(new TestNode(nodes.size() + 1, own, folder));
     }
     client = CairnClient.connect(endpoints());
-    store = DistributedKVStore.over(client);
+    usersClient = CairnClient.connect(endpoints());
+    store = DistributedKVStore.over(usersClient);
   }
 
   /** Starts nodes with small files and otherwise the usual settings. */
@@ -79,14 +84,24 @@ public final class CairnCluster implements AutoCloseable {
 
   /**
    * A client connected to all nodes. It finds the leader by itself, and is closed with the cluster.
+   * After a test has closed it, this method returns a new one.
    */
-  public DistributedKVStore store() {
+  public synchronized DistributedKVStore store() {
+    reopenIfClosed();
     return store;
   }
 
   /** The same as {@link #store} for bytes. */
-  public CairnClient client() {
-    return client;
+  public synchronized CairnClient client() {
+    reopenIfClosed();
+    return usersClient;
+  }
+
+  private void reopenIfClosed() {
+    if (usersClient.isClosed() && !client.isClosed()) {
+      usersClient = CairnClient.connect(endpoints());
+      store = DistributedKVStore.over(usersClient);
+    }
   }
 
   /** The addresses of all nodes, for {@link DistributedKVStore#connect}. */
@@ -168,6 +183,7 @@ public final class CairnCluster implements AutoCloseable {
   @Override
   public void close() {
     client.close();
+    client().close();
     nodes.forEach(TestNode::kill);
     LocalNodes.delete(folder);
   }

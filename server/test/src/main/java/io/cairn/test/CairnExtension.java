@@ -1,4 +1,6 @@
 package io.cairn.test;
+import org.junit.platform.commons.support.AnnotationSupport;
+import java.util.LinkedHashMap;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
@@ -33,11 +35,10 @@ public final class CairnExtension
         AfterAllCallback,
         ParameterResolver {
   private final Map<String, String> settings = new HashMap<>();
-  private int nodes;
-  private volatile @Nullable CairnCluster cluster;
+  private final int nodes;
 
-  /** The id of the class or test for which the nodes were started. */
-  private String owner = "";
+  /** The running nodes, by the id of the class or test for which they were started. */
+  private final Map<String, CairnCluster> running = new LinkedHashMap<>(); // guarded by itself
 
   /** For {@link CairnTest}. */
   public CairnExtension() {
@@ -65,53 +66,76 @@ public final class CairnExtension
 
   /** Returns the nodes. They exist once the test class or the test has started. */
   public CairnCluster cluster() {
-    CairnCluster started = cluster;
-    if (started == null) {
-      throw new IllegalStateException(
-          "The nodes start before the first test, and do not run yet: is the field static?");
+    synchronized (running) {
+      return running.values().stream()
+          .findFirst()
+          .orElseThrow(
+              () ->
+                  new IllegalStateException(
+                      "The nodes start before the first test, and do not run yet: is the field static?"));
     }
-    return started;
   }
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    maybeStart(context);
+    clusterOf(context);
   }
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    maybeStart(context);
-    cluster().startAll();
+    clusterOf(context).startAll();
   }
 
-  private void maybeStart(ExtensionContext context) {
-    if (cluster == null) {
-      context.getElement().ifPresent(this::configure);
-      owner = context.getUniqueId();
-      cluster = CairnCluster.start(nodes, settings);
+  /**
+   * Returns the nodes of the nearest test or class that has the annotation or has nodes. Starts
+   * them if needed: with {@code PER_CLASS}, a constructor asks before any callback has run.
+   */
+  private CairnCluster clusterOf(ExtensionContext context) {
+    synchronized (running) {
+      ExtensionContext owner = ownerOf(context);
+      CairnCluster cluster = running.get(owner.getUniqueId());
+      if (cluster == null) {
+        cluster =
+            annotationOf(owner).map(this::start).orElseGet(() -> CairnCluster.start(nodes, settings));
+        running.put(owner.getUniqueId(), cluster);
+      }
+      return cluster;
     }
   }
 
-  private void configure(AnnotatedElement element) {
-    CairnTest wanted = element.getAnnotation(CairnTest.class);
-    if (wanted != null) {
-      nodes = wanted.nodes();
-      for (String setting : wanted.settings()) {
-        int equals = setting.indexOf('=');
-        if (equals < 0) {
-          throw new IllegalArgumentException(
-              "The setting '" + setting + "' has no value: write name=value.");
-        }
-        set(setting.substring(0, equals).strip(), setting.substring(equals + 1).strip());
+  private ExtensionContext ownerOf(ExtensionContext context) {
+    for (ExtensionContext at = context; at != null; at = at.getParent().orElse(null)) {
+      if (running.containsKey(at.getUniqueId()) || annotationOf(at).isPresent()) {
+        return at;
       }
     }
+    return context;
+  }
+
+  private static Optional<CairnTest> annotationOf(ExtensionContext context) {
+    return AnnotationSupport.findAnnotation(context.getElement(), CairnTest.class);
+  }
+
+  private CairnCluster start(CairnTest wanted) {
+    Map<String, String> all = new HashMap<>(settings);
+    for (String setting : wanted.settings()) {
+      int equals = setting.indexOf('=');
+      if (equals < 0) {
+        throw new IllegalArgumentException(
+            "The setting '" + setting + "' has no value: write name=value.");
+      }
+      all.put(setting.substring(0, equals).strip(), setting.substring(equals + 1).strip());
+    }
+    return CairnCluster.start(wanted.nodes(), all);
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    Optional<Throwable> failure = context.getExecutionException();
-    if (failure.isPresent()) {
-      System.err.println(cluster().logs());
+    synchronized (running) {
+      CairnCluster cluster = running.get(ownerOf(context).getUniqueId());
+      if (cluster != null && context.getExecutionException().isPresent()) {
+        System.err.println(cluster.logs());
+      }
     }
     maybeClose(context);
   }
@@ -122,10 +146,11 @@ public final class CairnExtension
   }
 
   private void maybeClose(ExtensionContext context) {
-    CairnCluster started = cluster;
-    if (started != null && owner.equals(context.getUniqueId())) {
-      cluster = null;
-      started.close();
+    synchronized (running) {
+      CairnCluster own = running.remove(context.getUniqueId());
+      if (own != null) {
+        own.close();
+      }
     }
   }
 
@@ -140,8 +165,9 @@ public final class CairnExtension
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Class<?> type = parameter.getParameter().getType();
+    CairnCluster cluster = clusterOf(context);
     return type == DistributedKVStore.class
-        ? cluster().store()
-        : type == CairnClient.class ? cluster().client() : cluster();
+        ? cluster.store()
+        : type == CairnClient.class ? cluster.client() : cluster;
   }
 }

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * CairnCluster}.
  *
  * <p>The nodes of a class are started once. All nodes are running when a test begins; the data of
- * earlier tests is still there.
+ * earlier tests is still there. A method or a nested class with an annotation of its own gets nodes
+ * of its own. It also works as part of a composed annotation.
  */
 @Documented
 @Inherited

@@ -65,11 +65,23 @@ final class ClusterReader {
           Settings.PEER_LISTEN,
           "is advertised to other nodes, which cannot call it: give this machine's name or IP address");
     }
+    if (own == null) {
+      checkHost(peerListen, Settings.PEER_LISTEN);
+    }
     if (own != null && peerListen.port() == 0) {
       reader.problem(
           Settings.PEER_LISTEN, "must have the port that the other nodes find in cluster.members");
     }
     return new NodeConfig.Cluster(name, members, peerListen, reader.text(Settings.ZONE));
+  }
+
+  /** The gRPC inside of Ratis cannot call such a host. */
+  private void checkHost(Address peer, Setting setting) {
+    if (peer.host().contains("_")) {
+      problems.add(
+          "%s has the host %s, but nodes cannot call a name with an underscore: give it an alias such as %s, or use its IP address."
+              .formatted(setting.key(), peer.host(), peer.host().replace('_', '-')));
+    }
   }
 
   private List<NodeConfig.Member> members(String text) {
@@ -100,6 +112,7 @@ final class ClusterReader {
                   + ") is not an address that other nodes can call: give the name or IP address of that"
                   + " machine, and both ports.");
         }
+        checkHost(peer, Settings.CLUSTER_MEMBERS);
         members.add(new NodeConfig.Member(nodeId, peer, metadataPort));
       } catch (IllegalArgumentException malformed) {
         problems.add("cluster.members (" + part.trim() + ") " + malformed.getMessage() + ".");

@@ -1,4 +1,5 @@
 package io.cairn.node.peer;
+import io.cairn.api.GrpcProviders;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
@@ -37,6 +38,7 @@ public final class PeerChannels {
    * @throws NodeStartException if the TLS files cannot be used
    */
   PeerChannels(NodeConfig.@Nullable Tls tls) {
+    GrpcProviders.complete();
     this.tls = tls;
     lastUsable = credentials(tls);
   }

@@ -44,6 +44,11 @@ public final class Checks {
   /** The most ranges that a transaction may have read. */
   private static final int MAX_UNCHANGED = 16;
 
+  /** Bounds a transaction that names its keys again and again: two checks, a get and a write. */
+  private static final int PARTS_PER_KEY = 4;
+
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
   private final NodeConfig.Limits limits;
 
   public Checks(NodeConfig.Limits limits) {
@@ -157,25 +162,25 @@ public final class Checks {
   }
 
   private @Nullable FailureStatus size(TxnRequest request, int maxBytes) {
-    int keys = request.getChecksCount() + request.getGetsCount() + request.getWritesCount();
-    if (keys + request.getUnchangedCount() == 0) {
+    int parts = request.getChecksCount() + request.getGetsCount() + request.getWritesCount();
+    if (parts + request.getUnchangedCount() == 0) {
       return invalid("has nothing to do.");
     }
-    if (keys > limits.maxKeysPerRequest()) {
-      return invalid(
-          "has "
-              + keys
-              + " checks, gets and writes; limits.max-keys of this node is "
-              + limits.maxKeysPerRequest()
-              + ".");
+    int maxKeys = limits.maxKeysPerRequest();
+    int keys = parts <= maxKeys ? parts : keysOf(request);
+    if (keys > maxKeys) {
+      return sized(
+          invalid("has " + keys + " keys; limits.max-keys of this node is " + maxKeys + "."), keys, maxKeys);
+    }
+    int maxParts = PARTS_PER_KEY * maxKeys;
+    if (parts > maxParts) {
+      return sized(
+          invalid("has " + parts + " checks, gets and writes; " + maxParts + " are allowed."), parts, maxParts);
     }
     if (request.getUnchangedCount() > MAX_UNCHANGED) {
-      return invalid(
-          "depends on "
-              + request.getUnchangedCount()
-              + " ranges; "
-              + MAX_UNCHANGED
-              + " are allowed.");
+      int ranges = request.getUnchangedCount();
+      return sized(
+          invalid("depends on " + ranges + " ranges; " + MAX_UNCHANGED + " are allowed."), ranges, MAX_UNCHANGED);
     }
     long bytes = 0;
     for (TxnWrite write : request.getWritesList()) {
@@ -183,12 +188,24 @@ public final class Checks {
     }
     return bytes <= maxBytes
         ? null
-        : invalid(
+        : sized(invalid(
             "writes "
                 + bytes
                 + " bytes; this node takes "
                 + maxBytes
-                + ", half of log.max-record or limits.max-message.");
+                + ", half of log.max-record or limits.max-message."), bytes, maxBytes);
+  }
+
+  /** Counts the different keys. A range that is deleted counts as one. */
+  private static int keysOf(TxnRequest request) {
+    Set<Object> keys = new HashSet<>(request.getGetsList());
+    request.getChecksList().forEach(check -> keys.add(check.getKey()));
+    request.getWritesList().forEach(write -> keys.add(write.hasClear() ? write : TxnKeys.of(write)));
+    return keys.size();
+  }
+
+  private static FailureStatus sized(FailureStatus refusal, long size, long limit) {
+    return refusal.withMetadata(Map.of("size", Long.toString(size), "limit", Long.toString(limit)));
   }
 
   private @Nullable FailureStatus write(TxnWrite write) {
@@ -245,9 +262,15 @@ public final class Checks {
                         + Integer.toUnsignedString(heartbeat)
                         + ": it must be 0, or from 100 to 60000."));
     for (int i = 0; problem == null && i < request.getRangesCount(); i++) {
-      problem = range(request.getRanges(i));
+      KeyRange range = request.getRanges(i);
+      problem = isOneKey(range) ? bound("The key", range.getStart()) : range(range);
     }
     return problem;
+  }
+
+  /** The range of one key ends one byte after it, which may be beyond the limit of keys. */
+  private static boolean isOneKey(KeyRange range) {
+    return range.getPrefix().isEmpty() && range.getEnd().equals(range.getStart().concat(ZERO));
   }
 
   private static @Nullable FailureStatus tooMany(int ranges, int limit) {

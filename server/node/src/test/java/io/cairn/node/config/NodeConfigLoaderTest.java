@@ -239,6 +239,7 @@ class NodeConfigLoaderTest {
     "peer-listen, 10.0.0.1:0, 'peer-listen (10.0.0.1:0,'",
     "cluster.members, 1=0.0.0.0:7401/7402, cluster.members (1=0.0.0.0:7401/7402)",
     "cluster.members, 1=[::]:7401/7402, cluster.members (1=[::]:7401/7402)",
+    "cluster.members, 1=cairn_node_1:7401/7402, such as cairn-node-1",
     "cluster.members, 1=10.0.0.1:7401/0, cluster.members (1=10.0.0.1:7401/0)",
   })
   void anAddressThatNobodyElseCanCallIsRefused(String key, String value, String told) {
