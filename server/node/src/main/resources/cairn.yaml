@@ -75,7 +75,7 @@
 # 1B to 16MiB
 #limits.max-value: 1MiB
 
-# Keys that one MultiGet may ask for.
+# Keys that one MultiGet or one transaction may name.
 # 1 to 100000
 #limits.max-keys: 1000
 

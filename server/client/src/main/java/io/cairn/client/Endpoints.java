@@ -88,7 +88,8 @@ final class Endpoints {
   private static boolean isHost(String host) {
     try {
       return !host.isEmpty()
-          && new URI(null, null, host.replace('_', 'u'), DEFAULT_PORT, null, null, null).getHost() != null;
+          && new URI(null, null, host.replace('_', 'u'), DEFAULT_PORT, null, null, null).getHost()
+              != null;
     } catch (URISyntaxException malformed) {
       return false;
     }

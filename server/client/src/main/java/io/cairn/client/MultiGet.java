@@ -76,7 +76,9 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
   private void sendToNodes(ShardMap map) {
     if (hasTooMany(map)) {
       String fact = "The request asks for " + keys.size() + " keys";
-      refuse(Oversize.beyond(Failure.TOO_MANY_KEYS, fact, keys.size(), map.limits().getMaxKeysPerRequest()));
+      refuse(
+          Oversize.beyond(
+              Failure.TOO_MANY_KEYS, fact, keys.size(), map.limits().getMaxKeysPerRequest()));
       return;
     }
     if (keys.isEmpty()) {

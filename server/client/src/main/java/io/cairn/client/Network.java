@@ -1,6 +1,6 @@
 package io.cairn.client;
-import io.cairn.api.GrpcProviders;
 
+import io.cairn.api.GrpcProviders;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -43,14 +43,15 @@ final class Network implements AutoCloseable {
     GrpcProviders.complete();
     NettyChannelBuilder builder =
         endpoint.host().contains("_")
-            ? NettyChannelBuilder.forTarget(UnderscoreNames.target(endpoint.host(), endpoint.port()), credentials)
+            ? NettyChannelBuilder.forTarget(
+                UnderscoreNames.target(endpoint.host(), endpoint.port()), credentials)
             : NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials);
     builder
-            .directExecutor()
-            .maxInboundMessageSize(MAX_ANSWER_BYTES)
-            // Detects within 15 s that a node has vanished while a call waits for it.
-            .keepAliveTime(10, TimeUnit.SECONDS)
-            .keepAliveTimeout(5, TimeUnit.SECONDS);
+        .directExecutor()
+        .maxInboundMessageSize(MAX_ANSWER_BYTES)
+        // Detects within 15 s that a node has vanished while a call waits for it.
+        .keepAliveTime(10, TimeUnit.SECONDS)
+        .keepAliveTimeout(5, TimeUnit.SECONDS);
     if (ownThread != null) {
       builder.eventLoopGroup(ownThread).channelType(NioSocketChannel.class);
     }

@@ -35,7 +35,9 @@ final class Oversize {
       return null;
     }
     ShardMap map = cluster.mapOrNull();
-    if (map == null || map.limits().getMaxMessageBytes() == 0 || message.getSerializedSize() <= map.limits().getMaxMessageBytes()) {
+    if (map == null
+        || map.limits().getMaxMessageBytes() == 0
+        || message.getSerializedSize() <= map.limits().getMaxMessageBytes()) {
       return null;
     }
     FailureStatus ofPart = ofPartOrNull(message, map.limits());

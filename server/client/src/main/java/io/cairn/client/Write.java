@@ -49,7 +49,8 @@ final class Write {
       return Oversize.tooLarge(Failure.KEY_TOO_LARGE, "key", keyBytes, limits.getMaxKeyBytes());
     }
     if (valueBytes > limits.getMaxValueBytes()) {
-      return Oversize.tooLarge(Failure.VALUE_TOO_LARGE, "value", valueBytes, limits.getMaxValueBytes());
+      return Oversize.tooLarge(
+          Failure.VALUE_TOO_LARGE, "value", valueBytes, limits.getMaxValueBytes());
     }
     return null;
   }

@@ -1,7 +1,7 @@
 package io.cairn.client;
-import java.util.concurrent.TimeUnit;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The combined options of one write.
@@ -26,7 +26,8 @@ record WriteOptions(ConsistencyLevel level, long ttlMillis) {
         ttl = given.ttl();
       }
     }
-    return new WriteOptions(level == null ? defaultLevel : level, ttl == null ? 0 : TimeUnit.MILLISECONDS.convert(ttl));
+    return new WriteOptions(
+        level == null ? defaultLevel : level, ttl == null ? 0 : TimeUnit.MILLISECONDS.convert(ttl));
   }
 
   /** The options of a write that depends on the key's current value. */

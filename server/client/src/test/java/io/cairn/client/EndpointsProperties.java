@@ -21,7 +21,11 @@ class EndpointsProperties {
   @Provide
   static Arbitrary<Endpoint> endpoints() {
     Arbitrary<String> names =
-        Arbitraries.strings().withCharRange('a', 'z').numeric().withChars("-.").ofMinLength(1);
+        Arbitraries.strings()
+            .withCharRange('a', 'z')
+            .numeric()
+            .withChars("-_")
+            .map(middle -> "a" + middle + "1.org");
     Arbitrary<String> addresses = Arbitraries.of("::1", "fe80::1%eth0", "2001:db8::7", "10.0.0.1");
     return Combinators.combine(
             Arbitraries.oneOf(names, addresses), Arbitraries.integers().between(1, 65535))

@@ -1,6 +1,6 @@
 package io.cairn.node;
-import io.cairn.api.GrpcProviders;
 
+import io.cairn.api.GrpcProviders;
 import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;

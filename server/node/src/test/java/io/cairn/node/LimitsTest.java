@@ -136,7 +136,9 @@ class LimitsTest {
     List<byte[]> large = Collections.nCopies(KEYS, filled(KEY));
     assertRefused(() -> client.multiGet(large), Failure.TOO_MANY_KEYS, MESSAGE);
     assertRefused(
-        () -> watch(WatchOptions.key(large.toArray(byte[][]::new))), Failure.INVALID_RANGE, MESSAGE);
+        () -> watch(WatchOptions.key(large.toArray(byte[][]::new))),
+        Failure.INVALID_RANGE,
+        MESSAGE);
   }
 
   /** The client adds a write id, which must not push an accepted request over the limit. */
@@ -162,7 +164,8 @@ class LimitsTest {
   void timesToLive() {
     client.put(SMALL, SMALL, WriteOption.expireAfter(Duration.ofDays(3653)));
 
-    for (Duration ttl : List.of(Duration.ofDays(3653).plusMillis(1), ChronoUnit.FOREVER.getDuration())) {
+    for (Duration ttl :
+        List.of(Duration.ofDays(3653).plusMillis(1), ChronoUnit.FOREVER.getDuration())) {
       assertRefused(
           () -> client.put(SMALL, SMALL, WriteOption.expireAfter(ttl)), Failure.INVALID_TTL, 10);
     }

@@ -1,14 +1,11 @@
 package io.cairn.test;
-import org.junit.platform.commons.support.AnnotationSupport;
-import java.util.LinkedHashMap;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
-import java.lang.reflect.AnnotatedElement;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -16,6 +13,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
  * Does the work of {@link CairnTest}. With {@code @RegisterExtension} it can be configured in code:
@@ -96,7 +94,9 @@ public final class CairnExtension
       CairnCluster cluster = running.get(owner.getUniqueId());
       if (cluster == null) {
         cluster =
-            annotationOf(owner).map(this::start).orElseGet(() -> CairnCluster.start(nodes, settings));
+            annotationOf(owner)
+                .map(this::start)
+                .orElseGet(() -> CairnCluster.start(nodes, settings));
         running.put(owner.getUniqueId(), cluster);
       }
       return cluster;

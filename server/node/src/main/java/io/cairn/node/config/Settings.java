@@ -152,7 +152,12 @@ public final class Settings {
   public static final Setting MAX_VALUE =
       size("limits.max-value", MIB, 1, 16 * MIB, "Largest value.");
   public static final Setting MAX_KEYS =
-      number("limits.max-keys", 1_000, 1, 100_000, "Keys that one MultiGet may ask for.");
+      number(
+          "limits.max-keys",
+          1_000,
+          1,
+          100_000,
+          "Keys that one MultiGet or one transaction may name.");
   public static final Setting MAX_MESSAGE =
       size(
           "limits.max-message",

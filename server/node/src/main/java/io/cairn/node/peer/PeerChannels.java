@@ -1,6 +1,6 @@
 package io.cairn.node.peer;
-import io.cairn.api.GrpcProviders;
 
+import io.cairn.api.GrpcProviders;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
 import io.grpc.ChannelCredentials;

@@ -170,17 +170,23 @@ public final class Checks {
     int keys = parts <= maxKeys ? parts : keysOf(request);
     if (keys > maxKeys) {
       return sized(
-          invalid("has " + keys + " keys; limits.max-keys of this node is " + maxKeys + "."), keys, maxKeys);
+          invalid("has " + keys + " keys; limits.max-keys of this node is " + maxKeys + "."),
+          keys,
+          maxKeys);
     }
     int maxParts = PARTS_PER_KEY * maxKeys;
     if (parts > maxParts) {
       return sized(
-          invalid("has " + parts + " checks, gets and writes; " + maxParts + " are allowed."), parts, maxParts);
+          invalid("has " + parts + " checks, gets and writes; " + maxParts + " are allowed."),
+          parts,
+          maxParts);
     }
     if (request.getUnchangedCount() > MAX_UNCHANGED) {
       int ranges = request.getUnchangedCount();
       return sized(
-          invalid("depends on " + ranges + " ranges; " + MAX_UNCHANGED + " are allowed."), ranges, MAX_UNCHANGED);
+          invalid("depends on " + ranges + " ranges; " + MAX_UNCHANGED + " are allowed."),
+          ranges,
+          MAX_UNCHANGED);
     }
     long bytes = 0;
     for (TxnWrite write : request.getWritesList()) {
@@ -188,19 +194,24 @@ public final class Checks {
     }
     return bytes <= maxBytes
         ? null
-        : sized(invalid(
-            "writes "
-                + bytes
-                + " bytes; this node takes "
-                + maxBytes
-                + ", half of log.max-record or limits.max-message."), bytes, maxBytes);
+        : sized(
+            invalid(
+                "writes "
+                    + bytes
+                    + " bytes; this node takes "
+                    + maxBytes
+                    + ", half of log.max-record or limits.max-message."),
+            bytes,
+            maxBytes);
   }
 
   /** Counts the different keys. A range that is deleted counts as one. */
   private static int keysOf(TxnRequest request) {
     Set<Object> keys = new HashSet<>(request.getGetsList());
     request.getChecksList().forEach(check -> keys.add(check.getKey()));
-    request.getWritesList().forEach(write -> keys.add(write.hasClear() ? write : TxnKeys.of(write)));
+    request
+        .getWritesList()
+        .forEach(write -> keys.add(write.hasClear() ? write : TxnKeys.of(write)));
     return keys.size();
   }
 

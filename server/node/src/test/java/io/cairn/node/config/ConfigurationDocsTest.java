@@ -60,6 +60,10 @@ class ConfigurationDocsTest {
             `cairn config show` prints every value and where it came from. Sizes have a unit (B, KiB, MiB, GiB), and so have
             durations (ms, s, m, h).
 
+            In the file, names, paths and keys are taken as they are spelt, also `no` or `010`. `cluster.members` and
+            `split-keys` may be lists. Of a setting that is given twice the last counts, with a warning. The variables that
+            Kubernetes sets for Services, such as `CAIRN_CLUSTER_PORT`, are ignored.
+
             The node checks all settings before it touches any data, and reports every mistake at once. For an unknown name it
             suggests the nearest one that exists.
 
