@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Futures complete on the connection's event loop. A failed one has a {@link CairnException}.
  * Functions that depend on a future must not block; give longer work to a pool of your own ({@code
- * thenApplyAsync}). Cancelling a future cancels the call, but a write that was sent may still be
- * applied. Arrays are copied. Thread-safe.
+ * thenApplyAsync}). A blocking call of the same client throws there. Cancelling a future cancels
+ * the call, but a write that was sent may still be applied. Arrays are copied. Thread-safe.
  */
 public final class AsyncCairnClient {
 
@@ -43,9 +43,21 @@ public final class AsyncCairnClient {
    */
   private final boolean mayWait;
 
+  /** True if calls of single keys ignore that limit, so that a busy program keeps its locks. */
+  private final boolean isOwn;
+
   AsyncCairnClient(ClientState client, boolean mayWait) {
+    this(client, mayWait, false);
+  }
+
+  private AsyncCairnClient(ClientState client, boolean mayWait, boolean isOwn) {
     this.client = client;
     this.mayWait = mayWait;
+    this.isOwn = isOwn;
+  }
+
+  static AsyncCairnClient ofOwnCalls(ClientState client) {
+    return new AsyncCairnClient(client, false, true);
   }
 
   /** Returns the value of a key, or null if the key does not exist. */
@@ -313,7 +325,7 @@ public final class AsyncCairnClient {
    */
   private <Q, A, R extends @Nullable Object> CompletableFuture<R> ask(
       Rpc<Q, A, R> rpc, Route route, Function<WriteId, Q> request) {
-    return new Call<>(client, rpc, route, null, request, client.timer().nanoTime()).start(mayWait);
+    return start(new Call<>(client, rpc, route, null, request, client.timer().nanoTime()));
   }
 
   /**
@@ -326,6 +338,15 @@ public final class AsyncCairnClient {
       Rpc<Q, A, R> rpc, byte[] key, int valueBytes, Function<WriteId, Q> request) {
     Write write = new Write(client, key.length, valueBytes);
     Route route = Route.toShardOf(client, key, true);
-    return new Call<>(client, rpc, route, write, request, client.timer().nanoTime()).start(mayWait);
+    return start(new Call<>(client, rpc, route, write, request, client.timer().nanoTime()));
+  }
+
+  private <R extends @Nullable Object> CompletableFuture<R> start(Call<?, ?, R> call) {
+    if (!isOwn) {
+      return call.start(mayWait);
+    }
+    client.enter();
+    call.begin();
+    return call;
   }
 }

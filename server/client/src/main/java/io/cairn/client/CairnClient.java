@@ -230,12 +230,14 @@ public final class CairnClient implements AutoCloseable {
    * has begun, so that no later change is missed.
    */
   public Changes watch(WatchOptions options) {
+    client.callbacks().requireMayBlock();
     KeptCursor kept = KeptCursor.ofOrNull(client, options);
     return Changes.open(client, kept == null ? options : await(kept.read(), false), kept);
   }
 
   /** Watches keys and calls a listener. Otherwise like {@link #watch(WatchOptions)}. */
   public Watch watch(WatchOptions options, Consumer<ChangeBatch> listener) {
+    client.callbacks().requireMayBlock();
     return await(awaited.watch(options, listener), false);
   }
 
@@ -245,27 +247,29 @@ public final class CairnClient implements AutoCloseable {
    * @param ttl the time from the program's death until the key expires; at least 1 s in practice
    */
   public KeptKey keep(byte[] key, byte[] value, Duration ttl) {
-    return KeptKey.put(client, this, key, value, ttl);
+    return KeptKey.put(client, key, value, ttl);
   }
 
   /**
-   * Waits for a lock.
+   * Waits for a lock, as long as the nodes answer.
    *
    * @param key of the lock, which must have no other use
    * @param ttl the time from the holder's death until the lock is free; at least 1 s in practice
+   * @throws IllegalStateException if this thread already holds the lock
    */
   public Lock lock(byte[] key, Duration ttl) {
-    return Objects.requireNonNull(Lock.acquireOrNull(client, this, key, holder(), ttl, null));
+    return Objects.requireNonNull(new LockWait(client, key, holder(), ttl, null).acquireOrNull());
   }
 
   /**
    * Waits for a lock, but not for longer than {@code wait}, which may be zero. Returns null if
    * somebody else still holds the lock after that time.
    *
+   * @throws UnavailableException if no node answers at the end of the wait, or within 2 s after it
    * @see #lock
    */
   public @Nullable Lock tryLock(byte[] key, Duration ttl, Duration wait) {
-    return Lock.acquireOrNull(client, this, key, holder(), ttl, wait);
+    return new LockWait(client, key, holder(), ttl, Objects.requireNonNull(wait)).acquireOrNull();
   }
 
   private static String holder() {
@@ -307,22 +311,29 @@ public final class CairnClient implements AutoCloseable {
     return await(awaited.change(request), true);
   }
 
-  private static <T extends @Nullable Object> T await(CompletableFuture<T> future, boolean write) {
+  static <T extends @Nullable Object> T await(CompletableFuture<T> future, boolean write) {
     try {
       return future.get();
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof CairnException cairn) {
-        cairn.fillInStackTrace(); // shows the caller's stack instead of the event loop's
-        throw cairn;
-      }
-      throw new IllegalStateException("A call failed in an unexpected way.", e.getCause());
+      RuntimeException thrown = thrownBy(e);
+      thrown.fillInStackTrace(); // shows the caller's stack instead of the event loop's
+      throw thrown;
     } catch (InterruptedException e) {
-      future.cancel(true);
       Thread.currentThread().interrupt();
+      if (!future.cancel(true) && !future.isCompletedExceptionally()) {
+        return future.join(); // it has just succeeded, and may be a watch that must be closed
+      }
       throw interrupted(write, e);
     } catch (CancellationException e) {
       throw interrupted(write, e);
     }
+  }
+
+  /** Returns the exception to throw for a future that has failed. */
+  static RuntimeException thrownBy(Exception ofFuture) {
+    return ofFuture.getCause() instanceof CairnException cairn
+        ? cairn
+        : new IllegalStateException("A call failed in an unexpected way.", ofFuture.getCause());
   }
 
   private static CairnException interrupted(boolean write, Exception cause) {
@@ -343,8 +354,9 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
-   * Cancels the calls under way and closes the connections. Later calls fail with CLIENT_CLOSED.
-   * Closing twice is allowed.
+   * Ends the client's elections, locks, watches and kept keys. Waits up to 5 s for their functions
+   * and listeners, and up to 5 s for their last writes. Then cancels the calls under way and closes
+   * the connections. Later calls fail with CLIENT_CLOSED. Closing twice is allowed.
    */
   @Override
   public void close() {

@@ -215,13 +215,17 @@ public final class CairnClientBuilder {
     // Preloads the classes for failures. Delayed, because a program that makes a single call does
     // not need them.
     CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(FailureStatus::load);
-    return new CairnClient(
+    ClientState state =
         new ClientState(
             nodes(timer),
             options,
             timer,
             () -> ThreadLocalRandom.current().nextDouble(),
-            newClientId()));
+            newClientId());
+    if (embedded != null) {
+      state.endBefore(embedded);
+    }
+    return new CairnClient(state);
   }
 
   private Nodes nodes(Timer timer) {
@@ -250,7 +254,7 @@ public final class CairnClientBuilder {
 
   private Node node(Endpoints.Endpoint endpoint, Timer timer, Network network) {
     ChannelCredentials asSetNow = credentials;
-    return new Node(endpoint.toString(), () -> network.open(endpoint, asSetNow), timer);
+    return new Node(new NodeAddress(endpoint, spelt -> network.open(spelt, asSetNow)), timer);
   }
 
   private @Nullable Node nodeOrNull(String address, Timer timer, Network network) {

@@ -216,7 +216,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     if (route.isToLeader()) {
       client.waiting().onLeaderAnswered(route);
     }
-    complete(rpc.result().apply(answer));
+    client.callbacks().complete(this, rpc.result().apply(answer), null);
   }
 
   /**
@@ -229,6 +229,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     maybeApplied |= departed && rpc.retryRule().isWrite() && !Failures.isNotApplied(failure);
     if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
       timeouts++;
+    }
+    if (Failures.isLost(failure) && !isDone()) {
+      node.onLost();
     }
     retryOrFail(node, failure, cause);
   }
@@ -315,10 +318,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     FailureStatus told =
         rpc.retryRule().isWrite() ? failure.withWriteOutcome(finalOutcome(failure)) : failure;
     long spentNanos = client.timer().nanoTime() - startNanos;
-    completeExceptionally(
-        CairnException.of(
-            Failures.withStory(told, attempts, spentNanos, client.cluster().foreignerOrNull()),
-            cause));
+    FailureStatus story =
+        Failures.withStory(told, attempts, spentNanos, client.cluster().foreignerOrNull());
+    client.callbacks().complete(this, null, CairnException.of(story, cause));
   }
 
   private WriteOutcome finalOutcome(FailureStatus failure) {

@@ -5,6 +5,7 @@ import io.cairn.api.FailureStatus;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -34,20 +35,33 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   private static final long LONGEST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Semaphore news = new Semaphore(0);
+  private final ClientState client;
   private final WatchStreams streams;
   private final @Nullable KeptCursor kept;
 
   /** The batch last returned to the reader. Kept until the reader asks for the next batch. */
   private @Nullable ChangeBatch taken;
 
+  private volatile boolean isClientClosed;
+
+  private final Dependents.Dependent dependent =
+      () -> {
+        isClientClosed = true;
+        var unused = end(); // the client waits for it
+        return Dependents.DONE;
+      };
+
   private Changes(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {
+    this.client = client;
     this.kept = kept;
     streams = new WatchStreams(client, options, news::release);
   }
 
   /** Opens a watch. Returns when it has begun, so that no later change is missed. */
   static Changes open(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {
+    client.callbacks().requireMayBlock();
     Changes changes = new Changes(client, options, kept);
+    client.dependents().add(changes.dependent);
     boolean begun = false;
     try {
       changes.streams.start();
@@ -55,13 +69,13 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
         changes.await(LONGEST_WAIT_NANOS);
       }
       if (kept != null) {
-        kept.begin(changes.streams.cursor()).join();
+        CairnClient.await(kept.begin(changes.streams.cursor()).copy(), false);
       }
       begun = true;
       return changes;
     } finally {
       if (!begun) {
-        changes.close();
+        var unused = changes.end(); // no change was handled
       }
     }
   }
@@ -81,7 +95,12 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
 
   /** Waits for the next changes, at most for this time. Returns null if there were none. */
   public @Nullable ChangeBatch next(Duration timeout) {
-    return nextOrNull(timeout.toNanos());
+    return nextOrNull(nanosOf(timeout));
+  }
+
+  /** Converts a wait. A negative one counts as zero, and one of centuries as the longest. */
+  static long nanosOf(Duration wait) {
+    return Math.max(0, TimeUnit.NANOSECONDS.convert(wait));
   }
 
   private @Nullable ChangeBatch nextOrNull(long nanos) {
@@ -95,6 +114,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
       ChangeBatch batch = streams.pollOrNull();
       long leftNanos = nanos - (System.nanoTime() - beganNanos);
       if (batch != null || leftNanos <= 0 || streams.isClosed()) {
+        requireOpenClient();
         taken = batch;
         return batch;
       }
@@ -102,7 +122,15 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     }
   }
 
+  private void requireOpenClient() {
+    if (isClientClosed) {
+      throw CairnException.of(Failures.closedMeanwhile(), null);
+    }
+  }
+
   private void await(long nanos) {
+    requireOpenClient();
+    client.callbacks().requireMayBlock();
     FailureStatus lost = streams.lostOrNull();
     if (lost != null) {
       throw CairnException.of(lost, null);
@@ -147,9 +175,13 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   /** Ends the watch, and wakes a thread that is waiting for changes. Closing twice is allowed. */
   @Override
   public void close() {
+    client.callbacks().awaitIfMayBlock(end(), client.options().deadline().toNanos());
+  }
+
+  private CompletableFuture<?> end() {
     streams.close();
-    if (kept != null) {
-      kept.end().join();
-    }
+    CompletableFuture<?> saved = kept == null ? Dependents.DONE : kept.end();
+    client.dependents().remove(dependent);
+    return saved;
   }
 }

@@ -1,14 +1,11 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
@@ -49,16 +46,11 @@ final class ClientState implements AutoCloseable {
   private final Places places;
   private final Cluster cluster;
   private final WaitingCalls waiting;
-
-  /** Runs the listeners of watches. It has threads only while there are changes to deliver. */
-  private final ThreadPoolExecutor listeners =
-      new ThreadPoolExecutor(
-          0,
-          Integer.MAX_VALUE,
-          1,
-          TimeUnit.SECONDS,
-          new SynchronousQueue<>(),
-          new ThreadFactoryBuilder().setNameFormat("cairn-client-watch").setDaemon(true).build());
+  private final Callbacks callbacks = new Callbacks();
+  private final Dependents dependents = new Dependents();
+  private final Locks locks = new Locks();
+  private final AsyncCairnClient ownCalls = AsyncCairnClient.ofOwnCalls(this);
+  private volatile Runnable onClosed = () -> {};
 
   private volatile boolean closed;
 
@@ -102,6 +94,9 @@ final class ClientState implements AutoCloseable {
    * @return why the call must fail; null if it may start
    */
   @Nullable FailureStatus enterOrRefuse(boolean mayWait) {
+    if (mayWait) {
+      callbacks.requireMayBlock();
+    }
     FailureStatus refusal = null;
     if (!places.tryTake()) {
       refusal = mayWait ? awaitPlace() : tooMany();
@@ -164,9 +159,30 @@ final class ClientState implements AutoCloseable {
     return waiting;
   }
 
-  /** Runs the listeners of watches, which may take long. Rejects tasks after {@link #close}. */
-  Executor listeners() {
-    return listeners;
+  Callbacks callbacks() {
+    return callbacks;
+  }
+
+  Dependents dependents() {
+    return dependents;
+  }
+
+  Locks locks() {
+    return locks;
+  }
+
+  /** Makes the calls of locks, kept keys and cursors. */
+  AsyncCairnClient ownCalls() {
+    return ownCalls;
+  }
+
+  /** Ends the locks, elections, watches and kept keys before the node in this process stops. */
+  void endBefore(EmbeddedNode node) {
+    onClosed =
+        node.beforeClose(
+            () -> {
+              var unused = dependents.end(); // the first caller has waited
+            });
   }
 
   long clientId() {
@@ -187,11 +203,20 @@ final class ClientState implements AutoCloseable {
 
   @Override
   public void close() {
+    if (callbacks.mayBlock() || dependents.isEmpty()) {
+      var unused = dependents.end().thenRun(this::disconnect); // it does not fail
+    } else {
+      callbacks.execute(this::close); // this thread has to bring the answers to the last writes
+    }
+  }
+
+  private void disconnect() {
     closed = true;
+    onClosed.run();
     timer.close();
     nodes.close();
     cluster.close();
     waiting.retryAll(); // they fail now: the timer would not wake them
-    listeners.shutdown();
+    callbacks.close();
   }
 }

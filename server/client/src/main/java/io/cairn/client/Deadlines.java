@@ -41,13 +41,22 @@ final class Deadlines {
     while (deadlineNanos < planned) {
       if (nextNanos.compareAndSet(planned, deadlineNanos)) {
         long pause = Math.max(PAUSE_NANOS, deadlineNanos - System.nanoTime());
-        // On the common pool, because the timer thread belongs to the whole JVM and a timeout may
-        // run code of the user.
-        CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS).execute(this::endLate);
+        CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Deadlines::runAlone)
+            .execute(this::endLate);
         return;
       }
       planned = nextNanos.get();
     }
+  }
+
+  /**
+   * A timeout may run code of the user, so it must leave the timer thread of the JVM. The common
+   * pool will not do, because the program may keep it busy.
+   */
+  private static void runAlone(Runnable task) {
+    Thread thread = new Thread(task, "cairn-client-deadlines");
+    thread.setDaemon(true);
+    thread.start();
   }
 
   private void endLate() {

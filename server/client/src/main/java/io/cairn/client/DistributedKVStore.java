@@ -44,7 +44,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   private DistributedKVStore(EmbeddedNodes.Shared shared) {
-    this(shared.client(), () -> EmbeddedNodes.release(shared));
+    this(shared.newClient(), () -> EmbeddedNodes.release(shared));
   }
 
   private DistributedKVStore(CairnClient client, Runnable onClose) {
@@ -76,7 +76,7 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Uses a client that the caller has built. Closing the store closes the client. */
   public static DistributedKVStore over(CairnClient client) {
-    return new DistributedKVStore(client, client::close);
+    return new DistributedKVStore(client, () -> {});
   }
 
   /** Sets a key to a value. */
@@ -281,6 +281,7 @@ public final class DistributedKVStore implements AutoCloseable {
    *
    * @param name a key that has no other use
    * @param ttl the time from the holder's death until the lock is free; at least 1 s in practice
+   * @throws IllegalStateException if this thread already holds the lock
    */
   public Lock lock(String name, Duration ttl) {
     return client.lock(Text.encode("name", name), ttl);
@@ -343,12 +344,14 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Closes the store. An embedded node stops when the last store on its directory is closed.
-   * Closing twice is allowed.
+   * Closes the store with its elections, locks, watches and kept keys ({@link CairnClient#close}).
+   * An embedded node stops when the last store on its directory is closed. Closing twice is
+   * allowed.
    */
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
+      client.close();
       onClose.run();
     }
   }

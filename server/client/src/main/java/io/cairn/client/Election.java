@@ -6,6 +6,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -19,9 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each candidate waits for the same {@link Lock} on a thread of its own. The one that gets it is
  * elected, and its function is called on that thread. It leads until the function returns or
- * throws. It then rests for half a second, so that a waiting candidate is elected, and waits for
- * the lock again. If the lock is lost meanwhile, the thread is interrupted: stop then, because
- * somebody else may lead already.
+ * throws. It then rests for half a second, and waits for the lock again, behind the other
+ * candidates. If the lock is lost or the client is closed meanwhile, the thread is interrupted:
+ * stop then, because somebody else may lead already.
  *
  * <p>An exception of the function goes to the thread's {@linkplain
  * Thread#getUncaughtExceptionHandler handler of uncaught exceptions}. So does a refusal of the lock
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * candidacy. While no node answers, the candidate logs one warning and keeps trying.
  */
 public final class Election implements AutoCloseable {
-  /** Much longer than a waiting candidate needs to hear of a free lock and to ask for it. */
+  /** Keeps a function that fails at once from running in a tight loop. */
   private static final Duration REST = Duration.ofMillis(500);
 
   private final ClientState state;
@@ -38,9 +39,34 @@ public final class Election implements AutoCloseable {
   private final String candidate;
   private final Duration ttl;
   private final Consumer<Lock> leads;
-  private final Thread thread;
-  private volatile @Nullable Lock lock;
+  private final Candidate thread = new Candidate();
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+  private volatile @Nullable Lock lock; // written under the lock of ended
   private volatile boolean closed;
+
+  /** The thread that waits for the lock, and runs the function. */
+  final class Candidate extends Thread {
+    private final Dependents.Dependent dependent = Election.this::withdraw;
+
+    private Candidate() {
+      super("cairn-election");
+      setDaemon(true);
+    }
+
+    boolean isAtWork() {
+      return !ended.isDone();
+    }
+
+    @Override
+    public void run() {
+      try {
+        campaign();
+      } finally {
+        state.dependents().remove(dependent);
+        ended.complete(true);
+      }
+    }
+  }
 
   private Election(
       ClientState state,
@@ -52,11 +78,9 @@ public final class Election implements AutoCloseable {
     this.state = state;
     this.client = client;
     this.key = key;
-    this.candidate = candidate;
+    this.candidate = Objects.requireNonNull(candidate, "candidate");
     this.ttl = ttl;
-    this.leads = leads;
-    thread = new Thread(this::run, "cairn-election");
-    thread.setDaemon(true);
+    this.leads = Objects.requireNonNull(leads, "leads");
   }
 
   static Election begin(
@@ -73,14 +97,15 @@ public final class Election implements AutoCloseable {
           null);
     }
     Election election = new Election(state, client, key.clone(), candidate, ttl, leads);
+    state.dependents().add(election.thread.dependent);
     election.thread.start();
     return election;
   }
 
-  private void run() {
+  private void campaign() {
     String lastRefusal = null; // a refusal that repeats is reported once
     while (!isOver()) {
-      try (Lock won = Lock.acquireOrNull(state, client, key, candidate, ttl, null)) {
+      try (Lock won = new LockWait(state, key, candidate, ttl, null).acquireOrNull()) {
         lastRefusal = null;
         lead(Objects.requireNonNull(won));
       } catch (InvalidRequestException invalid) {
@@ -88,6 +113,9 @@ public final class Election implements AutoCloseable {
         return;
       } catch (RuntimeException refused) {
         String refusal = refused instanceof CairnException known ? known.reason().name() : "other";
+        if (refusal.equals(Failure.CLIENT_CLOSED.name())) {
+          return;
+        }
         if (!isOver() && !refusal.equals(lastRefusal)) {
           onRefused(refused);
         }
@@ -107,18 +135,34 @@ public final class Election implements AutoCloseable {
   private void lead(Lock won) {
     lock = won;
     try {
-      var unused = won.whenLost().thenRun(thread::interrupt); // it does not fail
+      var unused = won.whenLost().thenRun(() -> interruptTerm(won)); // it does not fail
       leads.accept(won);
-    } catch (RuntimeException failure) {
-      boolean isCancelled =
-          failure instanceof CairnException known && known.reason() == Failure.CANCELLED;
+    } catch (Throwable failure) {
       boolean wasToldToStop = isOver() || !won.isHeld();
-      if (!isCancelled || !wasToldToStop) {
+      if (!wasToldToStop || !isInterruption(failure)) {
         report(failure);
       }
     } finally {
-      lock = null;
+      synchronized (ended) {
+        lock = null;
+      }
     }
+  }
+
+  /** Does nothing if that term is over, because the interrupt would hit the next. */
+  private void interruptTerm(Lock won) {
+    synchronized (ended) {
+      if (won.equals(lock) && !closed) {
+        thread.interrupt();
+      }
+    }
+  }
+
+  private static boolean isInterruption(Throwable failure) {
+    return failure instanceof InterruptedException
+        || failure.getCause() instanceof InterruptedException
+        || (failure instanceof CairnException known
+            && (known.reason() == Failure.CANCELLED || known.reason() == Failure.CLIENT_CLOSED));
   }
 
   private void onRefused(RuntimeException refused) {
@@ -130,7 +174,7 @@ public final class Election implements AutoCloseable {
     }
   }
 
-  private void report(RuntimeException failure) {
+  private void report(Throwable failure) {
     thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
   }
 
@@ -138,7 +182,7 @@ public final class Election implements AutoCloseable {
     try {
       Thread.sleep(REST.toMillis());
     } catch (InterruptedException closedMeanwhile) {
-      // The loop in run() checks whether the election was closed.
+      // The loop in campaign() checks whether the election was closed.
     }
   }
 
@@ -161,18 +205,23 @@ public final class Election implements AutoCloseable {
 
   /**
    * Withdraws this candidate. If this candidate leads, its thread is interrupted, and this method
-   * waits until its callback has returned.
+   * waits until its function has returned and the lock is released. An interrupt ends that wait.
    */
   @Override
   public void close() {
-    closed = true;
-    thread.interrupt();
     try {
-      if (Thread.currentThread() != thread) {
+      if (!withdraw().isDone() && state.callbacks().mayBlock()) {
         thread.join();
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** The future completes when the function has returned; at once if the function is the caller. */
+  private CompletableFuture<?> withdraw() {
+    closed = true;
+    thread.interrupt();
+    return thread.equals(Thread.currentThread()) ? Dependents.DONE : ended;
   }
 }

@@ -25,27 +25,20 @@ final class EmbeddedNodes {
 
   private EmbeddedNodes() {}
 
-  /** A node and the client that its stores share. */
+  /** A node that stores share. Each has its own client, whose locks and watches end with it. */
   static final class Shared {
 
     private final Path directory;
     private final EmbeddedNode node;
-    private final CairnClient client;
     private int users; // guarded by EmbeddedNodes.class
 
     private Shared(Path directory, EmbeddedNode node) {
       this.directory = directory;
       this.node = node;
-      this.client = CairnClient.builder().embedded(node).build();
     }
 
-    CairnClient client() {
-      return client;
-    }
-
-    private void stop() {
-      client.close();
-      node.close();
+    CairnClient newClient() {
+      return CairnClient.builder().embedded(node).build();
     }
   }
 
@@ -96,7 +89,7 @@ final class EmbeddedNodes {
   static synchronized void release(Shared shared) {
     shared.users--;
     if (shared.users == 0 && RUNNING.remove(shared.directory, shared)) {
-      shared.stop();
+      shared.node.close();
     }
   }
 

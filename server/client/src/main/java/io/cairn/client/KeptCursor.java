@@ -36,7 +36,7 @@ final class KeptCursor {
 
   private KeptCursor(ClientState state, WatchOptions options, byte[] key) {
     this.state = state;
-    this.client = new AsyncCairnClient(state, false);
+    this.client = state.ownCalls();
     this.options = options;
     this.key = key;
   }
@@ -99,7 +99,7 @@ final class KeptCursor {
 
   /** Stores the newest cursor if needed. The future completes when that has succeeded or failed. */
   synchronized CompletableFuture<?> end() {
-    return put.thenCompose(earlier -> endOf());
+    return state.dependents().finishBeforeEnd(put.thenCompose(earlier -> endOf()));
   }
 
   private synchronized CompletableFuture<?> endOf() {

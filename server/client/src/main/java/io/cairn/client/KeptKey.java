@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A key that exists as long as this program runs, for example the address of a service:
@@ -15,28 +16,52 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class KeptKey implements AutoCloseable {
   private final ClientState state;
-  private final CairnClient client;
   private final byte[] key;
   private final byte[] value;
   private final Duration ttl;
-  private boolean closed; // guarded by this
-  private CompletableFuture<?> renewal = CompletableFuture.completedFuture(null); // guarded by this
+  private final Dependents.Dependent dependent =
+      () -> {
+        var unused = delete(); // the client waits for it
+        return Dependents.DONE;
+      };
 
-  private KeptKey(ClientState state, CairnClient client, byte[] key, byte[] value, Duration ttl) {
+  // Guarded by this
+  private CompletableFuture<?> put = Dependents.DONE;
+  private @Nullable CompletableFuture<?> deleted;
+
+  private KeptKey(ClientState state, byte[] key, byte[] value, Duration ttl) {
     this.state = state;
-    this.client = client;
     this.key = key;
     this.value = value;
     this.ttl = ttl;
   }
 
   /** Writes the key and schedules its renewal. Returns when the write is confirmed. */
-  static KeptKey put(
-      ClientState state, CairnClient client, byte[] key, byte[] value, Duration ttl) {
-    KeptKey kept = new KeptKey(state, client, key.clone(), value.clone(), ttl);
-    client.put(key, value, ConsistencyLevel.STRONG, WriteOption.expireAfter(ttl));
+  static KeptKey put(ClientState state, byte[] key, byte[] value, Duration ttl) {
+    state.callbacks().requireMayBlock();
+    KeptKey kept = new KeptKey(state, key.clone(), value.clone(), ttl);
+    CompletableFuture<Long> first = kept.begin();
+    try {
+      CairnClient.await(first.copy(), true); // an interrupt cancels only the copy
+    } catch (CairnException failure) {
+      var unused = kept.delete(); // the put may be applied, now or later
+      throw failure;
+    }
     kept.renewLater(3);
     return kept;
+  }
+
+  private synchronized CompletableFuture<Long> begin() {
+    WriteOption.expireAfter(ttl); // rejects an invalid ttl before anything is registered
+    state.dependents().add(dependent);
+    return write();
+  }
+
+  private synchronized CompletableFuture<Long> write() {
+    CompletableFuture<Long> sent =
+        state.ownCalls().put(key, value, ConsistencyLevel.STRONG, WriteOption.expireAfter(ttl));
+    put = sent;
+    return sent;
   }
 
   private void renewLater(int part) {
@@ -44,28 +69,32 @@ public final class KeptKey implements AutoCloseable {
   }
 
   private synchronized void renew() {
-    if (!closed) {
-      renewal =
-          client
-              .async()
-              .put(key, value, ConsistencyLevel.STRONG, WriteOption.expireAfter(ttl))
-              .whenComplete((version, failure) -> renewLater(failure == null ? 3 : 10));
+    if (deleted == null) {
+      var unused = // the callback handles both endings
+          write().whenComplete((version, failure) -> renewLater(failure == null ? 3 : 10));
     }
-  }
-
-  private synchronized CompletableFuture<?> lastRenewal() {
-    closed = true;
-    return renewal;
   }
 
   /**
    * Deletes the key, unless somebody has changed it. Works even if the thread is interrupted. If no
-   * node can be reached, the key expires. Closing twice is allowed.
+   * node answers, this returns after the client's deadline or the time to live, whichever is
+   * shorter, and the key expires. Closing twice is allowed.
    */
   @Override
   public void close() {
-    // A renewal under way could bring the key back.
-    lastRenewal().handle((version, failure) -> true).join();
-    client.async().deleteIf(key, Condition.value(value)).handle((done, failure) -> true).join();
+    long nanos = Math.min(ttl.toNanos(), state.options().deadline().toNanos());
+    state.callbacks().awaitIfMayBlock(delete(), nanos);
+  }
+
+  /** Deletes only once, because a successor may keep the same key with the same value. */
+  private synchronized CompletableFuture<?> delete() {
+    if (deleted == null) {
+      CompletableFuture<?> deletion =
+          put.handle((version, failure) -> true) // a put under way could bring the key back
+              .thenCompose(over -> state.ownCalls().deleteIf(key, Condition.value(value)));
+      deleted = state.dependents().finishBeforeEnd(deletion);
+      state.dependents().remove(dependent);
+    }
+    return deleted;
   }
 }

@@ -58,6 +58,10 @@ public final class KeyRange {
         && (end.length == 0 || Arrays.compareUnsigned(key, end) < 0);
   }
 
+  boolean isReversed() {
+    return end().length > 0 && Arrays.compareUnsigned(start(), end()) > 0;
+  }
+
   /** Returns the first possible key. */
   byte[] start() {
     return (range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix()).toByteArray();

@@ -1,13 +1,11 @@
 package io.cairn.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.HexFormat;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,137 +28,93 @@ import org.jspecify.annotations.Nullable;
  * is larger than all earlier ones, and the system must refuse a token that is smaller than one it
  * has seen.
  *
- * <p>Thread-safe. Not reentrant: each call competes for the lock, even on a thread that already
- * holds it.
+ * <p>Waiters get the lock in the order in which they came. Thread-safe. Not reentrant.
  */
 public final class Lock implements AutoCloseable {
-  private static final SecureRandom RANDOM = new SecureRandom();
+  /** The timer cannot cancel a task, so none may keep a closed lock in memory for longer. */
+  private static final long LONGEST_TICK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /**
-   * The longest random delay before a waiter tries again. It keeps the waiters from all trying at
-   * once when the lock becomes free.
-   */
-  private static final int JITTER_MILLIS = 50;
+  private static final long RELEASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final ClientState state;
-  private final CairnClient client;
   private final byte[] key;
   private final byte[] owner;
-  private final long ttlNanos;
+  private final Duration ttl;
   private final long token;
-  private final CompletableFuture<@Nullable Void> lost = new CompletableFuture<>();
+  private final Thread taker = Thread.currentThread();
+
+  /** The time of taking, less the time for which the client held the lock just before. */
+  private final long streakSinceNanos;
+
+  private final Dependents.Dependent dependent =
+      new Dependents.Dependent() {
+        @Override
+        public CompletableFuture<?> stop() {
+          return lose();
+        }
+
+        @Override
+        public void leave() {
+          // The next leader must not begin beside one that is still at work.
+          boolean isAtWork = taker instanceof Election.Candidate leader && leader.isAtWork();
+          if (!isAtWork || isTakenByThisThread()) {
+            var unused = release(); // the client waits for it
+          }
+        }
+      };
 
   /** The time until which the lock counts as held, on the client's monotonic clock. */
   private volatile long heldUntilNanos;
 
-  private volatile boolean closed;
+  private volatile boolean isLost;
+  private volatile CompletableFuture<?> queueLeft = Dependents.DONE;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
-  private Lock(
+  /** The futures that {@link #whenLost} has returned. */
+  private final List<CompletableFuture<@Nullable Void>> listeners =
+      new ArrayList<>(); // guarded by itself
+
+  /**
+   * @param sentNanos when the request that took the lock was sent
+   * @param streakNanos as from {@link Locks#streakNanos}
+   */
+  Lock(
       ClientState state,
-      CairnClient client,
       byte[] key,
       byte[] owner,
-      long ttlNanos,
+      Duration ttl,
       long token,
-      long sentNanos) {
+      long sentNanos,
+      long streakNanos) {
     this.state = state;
-    this.client = client;
     this.key = key;
     this.owner = owner;
-    this.ttlNanos = ttlNanos;
+    this.ttl = ttl;
     this.token = token;
-    onRenewed(sentNanos);
+    streakSinceNanos = state.timer().nanoTime() - streakNanos;
+    heldUntilNanos = sentNanos + heldNanos();
+  }
+
+  private long heldNanos() {
+    return ttl.toNanos() / 8 * 7;
   }
 
   /**
-   * Waits for the lock.
+   * Begins to renew the lock.
    *
-   * @param holder the holder's name, which is stored in the key's value
-   * @return null after the timeout
+   * @throws CairnException if the client is being closed
    */
-  static @Nullable Lock acquireOrNull(
-      ClientState state,
-      CairnClient client,
-      byte[] name,
-      String holder,
-      Duration ttl,
-      @Nullable Duration wait) {
-    byte[] key = name.clone();
-    WriteOption expires = WriteOption.expireAfter(ttl);
-    long beganNanos = System.nanoTime();
-    Changes releases = null;
-    try {
-      while (true) {
-        long sentNanos = state.timer().nanoTime();
-        byte[] owner = newOwner(holder);
-        Written written = client.putIf(key, owner, Condition.absent(), expires);
-        if (written.done()) {
-          Lock lock =
-              new Lock(state, client, key, owner, ttl.toNanos(), written.version(), sentNanos);
-          if (lock.isHeld()) {
-            return lock;
-          }
-          lock.close(); // the answer took so long, perhaps over a failover, that the lock is lost
-        }
-        long leftNanos =
-            wait == null ? Long.MAX_VALUE : wait.toNanos() - (System.nanoTime() - beganNanos);
-        if (leftNanos <= 0) {
-          return null;
-        }
-        if (written.done()) {
-          continue;
-        }
-        if (releases == null) {
-          releases = client.watch(WatchOptions.key(key).keysOnly());
-        } else {
-          awaitRelease(releases, written.found(), leftNanos);
-        }
-      }
-    } finally {
-      if (releases != null) {
-        releases.close();
-      }
-    }
+  void begin() {
+    state.dependents().add(dependent);
+    state.locks().onTaken(this);
+    renewAt(heldUntilNanos - heldNanos() + ttl.toNanos() / 3);
+    watchTime();
   }
 
-  private static byte[] newOwner(String holder) {
-    byte[] random = new byte[8];
-    RANDOM.nextBytes(random);
-    return (holder + " " + HexFormat.of().formatHex(random)).getBytes(UTF_8);
-  }
-
-  /** Waits until the lock may be free: it was released, or has expired. */
-  private static void awaitRelease(
-      Changes releases, @Nullable VersionedValue holder, long leftNanos) {
-    if (holder != null && holder.ttlMillis() == 0) {
-      throw new IllegalStateException(
-          "The key of the lock has a value that never expires, so it is not a lock: use another name,"
-              + " or delete the key.");
-    }
-    long holderMillis = holder == null ? JITTER_MILLIS : holder.ttlMillis();
-    long nanos = Math.min(leftNanos, TimeUnit.MILLISECONDS.toNanos(holderMillis));
-    long beganNanos = System.nanoTime();
-    for (long rest = nanos; rest > 0; rest = nanos - (System.nanoTime() - beganNanos)) {
-      ChangeBatch batch = releases.next(Duration.ofNanos(rest));
-      if (batch != null && !batch.changes().isEmpty()) {
-        // A renewal is a change, too, but does not end the wait. The next attempt finds out how
-        // long the lock has left.
-        boolean free = batch.changes().get(batch.changes().size() - 1).isGone();
-        long jitter = ThreadLocalRandom.current().nextLong(JITTER_MILLIS);
-        if (free) {
-          pause(Math.min(rest, TimeUnit.MILLISECONDS.toNanos(jitter)));
-          return;
-        }
-      }
-    }
-  }
-
-  private static void pause(long nanos) {
-    try {
-      TimeUnit.NANOSECONDS.sleep(nanos);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt(); // makes the next call fail
-    }
+  /** Makes {@link #close} also wait until the holder has left the queue. */
+  void closeAfter(CompletableFuture<?> left) {
+    queueLeft = left;
   }
 
   byte[] key() {
@@ -170,6 +124,10 @@ public final class Lock implements AutoCloseable {
   /** Returns the value that the key has while this holder has the lock. */
   byte[] owner() {
     return owner;
+  }
+
+  boolean isTakenByThisThread() {
+    return taker.equals(Thread.currentThread());
   }
 
   /** Returns this holder's fencing token. Later holders of the lock have larger ones. */
@@ -182,65 +140,141 @@ public final class Lock implements AutoCloseable {
    * live after the last renewal was sent, because clocks differ in speed.
    */
   public boolean isHeld() {
-    return !closed && !lost.isDone() && state.timer().nanoTime() - heldUntilNanos < 0;
+    return !closed.get() && !isLost && state.timer().nanoTime() - heldUntilNanos < 0;
   }
 
   /**
-   * Returns a future that completes when the lock is lost. It never does after {@link #close}. Its
-   * callbacks run on a thread of the client, and must not block.
+   * Returns a future that completes when the lock is lost, or its client is closed. It never does
+   * after {@link #close}. Its callbacks get a thread of their own, and may block.
    */
   public CompletableFuture<@Nullable Void> whenLost() {
-    return lost.copy();
+    CompletableFuture<@Nullable Void> listener = new CompletableFuture<>();
+    synchronized (listeners) {
+      if (isLost) {
+        listener.complete(null);
+      } else {
+        listeners.add(listener);
+      }
+    }
+    return listener;
+  }
+
+  /** Tells the holder. The future completes when the holder's callbacks have returned. */
+  private CompletableFuture<?> lose() {
+    List<CompletableFuture<?>> told = new ArrayList<>();
+    synchronized (listeners) {
+      if (!closed.get()) {
+        isLost = true;
+        for (CompletableFuture<@Nullable Void> listener : listeners) {
+          told.add(CompletableFuture.runAsync(() -> listener.complete(null), state.callbacks()));
+        }
+      }
+      listeners.clear();
+    }
+    return Dependents.allOf(told);
   }
 
   // Renewal
 
-  private void onRenewed(long sentNanos) {
-    heldUntilNanos = sentNanos + ttlNanos / 8 * 7;
-    long now = state.timer().nanoTime();
-    state.timer().schedule(this::renew, Math.max(0, sentNanos + ttlNanos / 3 - now));
-    state.timer().schedule(this::checkTime, Math.max(0, heldUntilNanos - now));
-  }
-
-  private void checkTime() {
-    if (!closed && state.timer().nanoTime() - heldUntilNanos >= 0) {
-      lost.complete(null);
+  private void watchTime() {
+    long leftNanos = heldUntilNanos - state.timer().nanoTime();
+    if (leftNanos <= 0) {
+      var unused = lose(); // nobody waits for the callbacks
+    } else if (!closed.get() && !isLost) {
+      state.timer().schedule(this::watchTime, Math.min(leftNanos, LONGEST_TICK_NANOS));
     }
   }
 
-  private void renew() {
-    if (!isHeld()) {
+  private void renewAt(long dueNanos) {
+    long nanos = Math.max(0, Math.min(dueNanos - state.timer().nanoTime(), LONGEST_TICK_NANOS));
+    state.timer().schedule(() -> maybeRenew(dueNanos), nanos);
+  }
+
+  /** Continues while the client is being closed, because the holder may need time to stop. */
+  private void maybeRenew(long dueNanos) {
+    long sentNanos = state.timer().nanoTime();
+    if (closed.get() || sentNanos - heldUntilNanos >= 0) {
       return;
     }
-    long sentNanos = state.timer().nanoTime();
-    WriteOption expires = WriteOption.expireAfter(Duration.ofNanos(ttlNanos));
-    // The result is handled here, and the callback does not throw.
-    var unused =
-        client
-            .async()
-            .putIf(key, owner, Condition.value(owner), expires)
-            .whenComplete(
-                (written, failure) -> {
-                  if (failure != null) {
-                    state.timer().schedule(this::renew, ttlNanos / 10);
-                  } else if (written.done()) {
-                    onRenewed(sentNanos);
-                  } else if (!closed) {
-                    lost.complete(null);
-                  }
-                });
+    if (sentNanos - dueNanos < 0) {
+      renewAt(dueNanos);
+      return;
+    }
+    var unused = // the callback handles both endings
+        state
+            .ownCalls()
+            .putIf(key, owner, Condition.value(owner), WriteOption.expireAfter(ttl))
+            .whenComplete((written, failure) -> onRenewal(sentNanos, written));
   }
 
   /**
-   * Releases the lock, even if the thread is interrupted. If no node can be reached, the lock is
-   * free when it expires. Closing twice is allowed.
+   * @param written null if the renewal has failed
+   */
+  private void onRenewal(long sentNanos, @Nullable Written written) {
+    long nowNanos = state.timer().nanoTime();
+    if (written == null) {
+      renewAt(nowNanos + ttl.toNanos() / 10);
+    } else if (written.done() && nowNanos - heldUntilNanos < 0) {
+      heldUntilNanos = sentNanos + heldNanos();
+      renewAt(sentNanos + ttl.toNanos() / 3);
+    } else {
+      var unused = lose(); // nobody waits for the callbacks
+    }
+  }
+
+  // Release
+
+  /**
+   * Releases the lock, even if the thread is interrupted. If no node answers, this returns after
+   * the client's deadline or the time to live, whichever is shorter; the client keeps trying until
+   * the lock has expired. Closing twice is allowed.
    */
   @Override
   public void close() {
-    if (!closed) {
-      closed = true;
-      // A failure is fine: the lock expires.
-      client.async().deleteIf(key, Condition.value(owner)).handle((done, failure) -> true).join();
+    long nanos = Math.min(ttl.toNanos(), state.options().deadline().toNanos());
+    state.callbacks().awaitIfMayBlock(CompletableFuture.allOf(release(), queueLeft), nanos);
+  }
+
+  private CompletableFuture<?> release() {
+    if (closed.compareAndSet(false, true)) {
+      long heldNanos = state.timer().nanoTime() - streakSinceNanos;
+      var unused = // it does not fail
+          state
+              .dependents()
+              .finishBeforeEnd(release(state, key, owner, ttl))
+              .thenRun(() -> onReleased(heldNanos));
+      state.dependents().remove(dependent);
     }
+    return released;
+  }
+
+  private void onReleased(long heldNanos) {
+    state.locks().onReleased(this, heldNanos, state.timer().nanoTime());
+    released.complete(true);
+  }
+
+  /** Deletes the key if it has this value. Tries again until the key has expired by itself. */
+  static CompletableFuture<Boolean> release(
+      ClientState state, byte[] key, byte[] owner, Duration ttl) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    long untilNanos = state.timer().nanoTime() + ttl.toNanos();
+    new Runnable() {
+      @Override
+      public void run() {
+        var unused = // the callback handles both endings
+            state.ownCalls().deleteIf(key, Condition.value(owner)).whenComplete(this::onEnd);
+      }
+
+      private void onEnd(@Nullable Written written, @Nullable Throwable failure) {
+        if (failure instanceof CairnException known
+            && known.reason().isRetryable()
+            && state.timer().nanoTime() - untilNanos < 0) {
+          state.timer().schedule(this, RELEASE_PAUSE_NANOS);
+        } else {
+          over.complete(true);
+        }
+      }
+    }.run();
+    return over;
   }
 }

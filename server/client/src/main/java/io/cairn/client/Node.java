@@ -10,9 +10,12 @@ import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,19 +24,35 @@ import org.jspecify.annotations.Nullable;
  * A node as the client sees it: one channel, and on it one pipelined stream and gRPC calls. Channel
  * and stream are opened with the first request that needs them. A stream that broke is replaced
  * with the next request. Thread-safe.
+ *
+ * <p>A node limits the calls on one connection, and a watch is a call that never ends. So watches
+ * get half of that limit here. Further ones go through siblings, which have their own connections.
  */
 final class Node {
 
   private static final long RECONNECT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /** Assumed for a node that does not report its limit of calls on a connection. */
+  private static final int UNKNOWN_MAX_CALLS = 32;
+
   private final String name;
   private final int embeddedId;
   private final Supplier<ManagedChannel> opener;
+
+  /** Null for a channel that the client has not made itself. */
+  private final @Nullable NodeAddress address;
+
   private final Timer timer;
   private final Handshake handshake;
   private final AtomicLong lastReconnectNanos;
   private volatile @Nullable ManagedChannel channel;
   private boolean closed; // guarded by this
+
+  private final List<Node> siblings = new CopyOnWriteArrayList<>();
+  private final AtomicInteger watches = new AtomicInteger();
+
+  /** The channels to former addresses, while they finish their calls. */
+  private final List<ManagedChannel> replaced = new CopyOnWriteArrayList<>();
 
   private final Object streamLock = new Object();
   private volatile @Nullable NodeStream stream; // written under streamLock
@@ -51,15 +70,25 @@ final class Node {
    * @param opener called at most once
    */
   Node(String name, Supplier<ManagedChannel> opener, Timer timer) {
-    this(name, 0, opener, timer);
+    this(name, 0, opener, null, timer);
+  }
+
+  Node(NodeAddress address, Timer timer) {
+    this(address.toString(), 0, address::open, address, timer);
   }
 
   /** A node in this process. */
   Node(EmbeddedNode embedded, Timer timer) {
-    this("the node in this process", embedded.nodeId(), embedded::newChannel, timer);
+    this("the node in this process", embedded.nodeId(), embedded::newChannel, null, timer);
   }
 
-  private Node(String name, int embeddedId, Supplier<ManagedChannel> opener, Timer timer) {
+  private Node(
+      String name,
+      int embeddedId,
+      Supplier<ManagedChannel> opener,
+      @Nullable NodeAddress address,
+      Timer timer) {
+    this.address = address;
     this.name = name;
     this.embeddedId = embeddedId;
     this.opener = opener;
@@ -149,6 +178,29 @@ final class Node {
     }
   }
 
+  /**
+   * Returns this node or a sibling, for one more watch. Call {@link #onWatchEnded} on it later.
+   *
+   * @param maxCalls the node's limit of calls on a connection; 0 if it is not known
+   */
+  synchronized Node forWatch(int maxCalls) {
+    int limit = maxCalls == 0 ? UNKNOWN_MAX_CALLS : maxCalls;
+    Node chosen = this;
+    if (address != null && !closed && watches.get() >= limit / 2) {
+      chosen = siblings.stream().filter(it -> it.watches.get() < limit).findFirst().orElse(null);
+      if (chosen == null) {
+        chosen = new Node(address, timer);
+        siblings.add(chosen);
+      }
+    }
+    chosen.watches.incrementAndGet();
+    return chosen;
+  }
+
+  void onWatchEnded() {
+    watches.decrementAndGet();
+  }
+
   /** Registers a gRPC call that has started, so that it is timed out at its deadline. */
   void onStarted(SingleExchange<?, ?> call) {
     calls.add(call);
@@ -197,21 +249,56 @@ final class Node {
     }
   }
 
+  /** A call has failed in a way that a new address of the node's name would explain. */
+  void onLost() {
+    if (address != null) {
+      address.check(this::replaceChannel);
+    }
+  }
+
+  /**
+   * @param endsCalls true if the calls under way are certainly at the wrong address
+   */
+  private void replaceChannel(boolean endsCalls) {
+    siblings.forEach(sibling -> sibling.replaceChannel(endsCalls));
+    ManagedChannel old;
+    synchronized (this) {
+      old = channel;
+      if (old == null || closed) {
+        return;
+      }
+      replaced.removeIf(ManagedChannel::isTerminated);
+      replaced.add(old);
+      channel = null;
+    }
+    shutDown(old);
+    if (endsCalls) {
+      replaced.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+
   /** Takes no more calls. Those under way continue. */
   void retire() {
     ManagedChannel open = closeOrNull();
+    siblings.forEach(Node::retire);
     if (open != null) {
-      NodeStream openStream = stream;
-      if (openStream != null) {
-        openStream.retire(); // otherwise it would keep the channel alive
-      }
-      open.shutdown();
+      shutDown(open);
     }
+  }
+
+  private void shutDown(ManagedChannel open) {
+    NodeStream openStream = stream;
+    if (openStream != null) {
+      openStream.retire(); // otherwise it would keep the channel alive
+    }
+    open.shutdown();
   }
 
   /** Ends all calls. */
   void close() {
     ManagedChannel open = closeOrNull();
+    siblings.forEach(Node::close);
+    replaced.forEach(ManagedChannel::shutdownNow);
     if (open != null) {
       calls.forEach(call -> call.cancel("The client is closed.")); // some use no transport
       open.shutdownNow();
@@ -229,7 +316,9 @@ final class Node {
 
   boolean isTerminated() {
     ManagedChannel open = channel;
-    return open == null || open.isTerminated();
+    return (open == null || open.isTerminated())
+        && siblings.stream().allMatch(Node::isTerminated)
+        && replaced.stream().allMatch(ManagedChannel::isTerminated);
   }
 
   void awaitTermination(long nanos) throws InterruptedException {

@@ -88,6 +88,7 @@ final class Nodes implements AutoCloseable {
 
   /** A call failed at a node. If that is the preferred node, prefers the next one. */
   void leave(Node node) {
+    node.onLost();
     leave(node, Set.of());
   }
 

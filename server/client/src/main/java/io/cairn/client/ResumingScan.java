@@ -217,6 +217,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   private void open() {
+    client.callbacks().requireMayBlock();
     beginWaiting();
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), null);

@@ -2,9 +2,8 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +19,18 @@ import org.jspecify.annotations.Nullable;
  * exception handler, which prints it by default.
  */
 public final class Watch implements AutoCloseable {
+  private final ClientState client;
   private final WatchStreams streams;
   private final Consumer<ChangeBatch> listener;
-  private final Executor executor;
   private final @Nullable KeptCursor kept;
-  private final CompletableFuture<Watch> begun = new CompletableFuture<>();
+  private final CompletableFuture<Watch> begun;
+
+  /** Completes when the listener has returned for the last time. */
+  private final CompletableFuture<Boolean> quiet = new CompletableFuture<>();
+
+  /** Completes when the cursor is saved too. Unlike {@link #ended}, it has no user's callbacks. */
+  private final CompletableFuture<Boolean> saved = new CompletableFuture<>();
+
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   /**
@@ -35,47 +41,78 @@ public final class Watch implements AutoCloseable {
 
   private volatile boolean isEndAwaited;
 
+  /** The thread that is calling the listener, or the callbacks of {@link #begun}. */
+  private volatile @Nullable Thread reporter;
+
+  private final Dependents.Dependent dependent =
+      new Dependents.Dependent() {
+        @Override
+        public CompletableFuture<?> stop() {
+          streams.close();
+          return isReporter() ? Dependents.DONE : quiet;
+        }
+
+        @Override
+        public void leave() {
+          if (kept != null) {
+            var unused = kept.end(); // the client waits for it
+          }
+        }
+      };
+
   private Watch(
       ClientState client,
       WatchOptions options,
       Consumer<ChangeBatch> listener,
-      @Nullable KeptCursor kept) {
+      @Nullable KeptCursor kept,
+      CompletableFuture<Watch> begun) {
+    this.client = client;
     this.listener = listener;
     this.kept = kept;
-    executor = client.listeners();
+    this.begun = begun;
     streams = new WatchStreams(client, options, this::onNews);
   }
 
-  /** Begins a watch. The future completes when no later change can be missed. */
+  /**
+   * Begins a watch. The future completes when no later change can be missed. Cancelling it before
+   * that closes the watch.
+   */
   static CompletableFuture<Watch> begin(
       ClientState client, WatchOptions options, Consumer<ChangeBatch> listener) {
+    Objects.requireNonNull(listener, "listener");
     KeptCursor kept = KeptCursor.ofOrNull(client, options);
-    return kept == null
-        ? begin(client, options, listener, null)
-        : kept.read().thenCompose(whole -> begin(client, whole, listener, kept));
+    CompletableFuture<Watch> begun = new CompletableFuture<>();
+    var unused = // its failure is passed on
+        (kept == null ? CompletableFuture.completedFuture(options) : kept.read())
+            .thenAccept(whole -> new Watch(client, whole, listener, kept, begun).start())
+            .whenComplete(
+                (started, failure) -> {
+                  if (failure != null) {
+                    begun.completeExceptionally(failure.getCause());
+                  }
+                });
+    return begun;
   }
 
-  private static CompletableFuture<Watch> begin(
-      ClientState client,
-      WatchOptions options,
-      Consumer<ChangeBatch> listener,
-      @Nullable KeptCursor kept) {
-    Watch watch = new Watch(client, options, listener, kept);
+  private void start() {
+    client.dependents().add(dependent);
     try {
-      watch.streams.start();
+      streams.start();
     } catch (CairnException invalid) {
-      return CompletableFuture.failedFuture(invalid);
+      begun.completeExceptionally(invalid);
     }
-    return watch.begun;
+    var unused = // the callback only closes
+        begun.whenComplete(
+            (watch, failure) -> {
+              if (failure != null) {
+                streams.close();
+              }
+            });
   }
 
   private void onNews() {
     if (news.getAndIncrement() == 0) {
-      try {
-        executor.execute(this::run);
-      } catch (RejectedExecutionException clientClosed) {
-        end(null);
-      }
+      client.callbacks().execute(this::run);
     }
   }
 
@@ -83,14 +120,23 @@ public final class Watch implements AutoCloseable {
     int seen;
     do {
       seen = news.get();
+      reporter = Thread.currentThread();
       try {
         report();
       } catch (Throwable failure) {
-        keepCursor();
         end(failure);
         return; // the count stays above 0, so nothing runs again
       }
+      if (streams.isClosed()) {
+        end(null);
+        return;
+      }
+      reporter = null;
     } while (news.addAndGet(-seen) != 0);
+  }
+
+  private boolean isReporter() {
+    return Thread.currentThread().equals(reporter);
   }
 
   private void report() {
@@ -107,28 +153,29 @@ public final class Watch implements AutoCloseable {
       }
       begun.complete(this);
     }
+    if (begun.isCompletedExceptionally()) {
+      streams.close(); // the caller has given up
+    }
     for (ChangeBatch batch = streams.pollOrNull(); batch != null; batch = streams.pollOrNull()) {
       listener.accept(batch);
       if (kept != null) {
         kept.onHandled(batch);
       }
     }
-    if (streams.isClosed()) {
-      keepCursor();
-      end(null);
-    }
-  }
-
-  private void keepCursor() {
-    if (kept != null) {
-      kept.end().join();
-    }
   }
 
   private void end(@Nullable Throwable failure) {
     streams.close();
+    quiet.complete(true);
+    if (kept != null) {
+      Dependents.await(kept.end(), client.options().deadline().toNanos());
+    }
+    client.dependents().remove(dependent);
+    saved.complete(true);
+    reporter = null;
     boolean byUser =
         failure == null
+            || begun.isCompletedExceptionally()
             || (failure instanceof CairnException cairn && cairn.reason() == Failure.CLIENT_CLOSED);
     if (!begun.isDone()) {
       begun.completeExceptionally(
@@ -153,9 +200,16 @@ public final class Watch implements AutoCloseable {
     return ended.copy();
   }
 
-  /** Ends the watch. The listener may still be running. Closing twice is allowed. */
+  /**
+   * Ends the watch. The listener may still be running. But a watch that {@linkplain
+   * WatchOptions#cursorIn keeps its cursor} waits up to 5 s until the listener has returned and the
+   * cursor is saved. Closing twice is allowed.
+   */
   @Override
   public void close() {
     streams.close();
+    if (kept != null && !isReporter()) {
+      client.callbacks().awaitIfMayBlock(saved, Dependents.PATIENCE_NANOS);
+    }
   }
 }

@@ -96,6 +96,10 @@ final class WatchStreams implements AutoCloseable {
   private final class Stream extends ClientCall.Listener<WatchResponse> {
     private final WatchPlan.Stream<Node> planned;
     private final Node node;
+
+    /** The node, or its sibling that carries this call. */
+    private final Node carrier;
+
     private final WatchRequest request;
     private final ClientCall<WatchRequest, WatchResponse> call;
 
@@ -111,8 +115,9 @@ final class WatchStreams implements AutoCloseable {
       this.planned = planned;
       node = planned.node();
       request = request();
+      carrier = node.forWatch(map().map().limits().getMaxCallsPerConnection());
       call =
-          node.newCall(
+          carrier.newCall(
               ChangeFeedGrpc.getWatchMethod(),
               CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
               request);
@@ -133,7 +138,7 @@ final class WatchStreams implements AutoCloseable {
     }
 
     void start() {
-      node.reconnect();
+      carrier.reconnect();
       call.start(this, new Metadata());
       call.request(MESSAGES_AHEAD);
       call.sendMessage(request);
@@ -149,6 +154,7 @@ final class WatchStreams implements AutoCloseable {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      carrier.onWatchEnded();
       events.add(new End(this, Failures.read(status, trailers, node.name())));
       onNews.run();
     }
@@ -355,10 +361,16 @@ final class WatchStreams implements AutoCloseable {
     client.cluster().refresh();
   }
 
-  /** A node finds no watched key in the named shards if it or the client has a stale map. */
-  private static FailureStatus ofNamed(FailureStatus failure) {
+  /**
+   * A node finds no watched key in the named shards if it or the client has a stale map. It gives
+   * the same reason for a limit, which it then names, and for a range that ends before its start.
+   */
+  private FailureStatus ofNamed(FailureStatus failure) {
     boolean findsNoKeys =
-        failure.failure() == Failure.INVALID_RANGE && failure.message().startsWith("No shard");
+        failure.failure() == Failure.INVALID_RANGE
+            && !failure.metadata().containsKey("limit")
+            && options.ranges().stream().anyMatch(range -> range.contains(range.start()))
+            && options.ranges().stream().noneMatch(KeyRange::isReversed);
     return findsNoKeys ? OTHER_SHARDS : failure;
   }
 

@@ -3,10 +3,12 @@ package io.cairn.client;
 import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.v1.GetResponse;
 import io.cairn.v1.PutResponse;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 /** Tests a lock that expires before its holder gets the answer. */
@@ -24,16 +26,42 @@ class LateLockTest {
     };
   }
 
+  @SuppressWarnings("unchecked")
+  private static FakeNode.Fault absent() {
+    return (apply, caller) -> {
+      ((StreamObserver<GetResponse>) caller).onNext(GetResponse.getDefaultInstance());
+      caller.onCompleted();
+    };
+  }
+
   @Test
   void isAskedForAgain() throws IOException {
     try (ClientFixture fixture = ClientFixture.of(1, false)) {
       fixture.timer.hold = true;
+      fixture.node().faults.addAll(Collections.nCopies(2, absent())); // the queue and the lock
       fixture.node().faults.add(late(fixture.timer, 7));
 
       Lock lock = fixture.client.lock(bytes("job"), TTL);
 
       assertThat(lock.isHeld()).isTrue();
       assertThat(lock.token()).isGreaterThan(7);
+      assertThat(fixture.node().faults).isEmpty();
+    }
+  }
+
+  @Test
+  void aClientThatTakesALockBackToBackLeavesAGapForOlderWaiters() throws IOException {
+    try (ClientFixture fixture = ClientFixture.of(1, false)) {
+      fixture.timer.hold = true;
+      try (Lock lock = fixture.client.lock(bytes("job"), TTL)) {
+        fixture.timer.advance(TTL.toNanos() / 4);
+        assertThat(lock.isHeld()).isTrue();
+      }
+      long releasedNanos = System.nanoTime();
+
+      fixture.client.lock(bytes("job"), TTL);
+
+      assertThat(System.nanoTime() - releasedNanos).isGreaterThanOrEqualTo(Locks.GAP_NANOS);
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +46,9 @@ public final class CairnMember implements EmbeddedNode {
 
   /** All open clients of this member. May also contain clients that are already closed. */
   private final Set<CairnClient> clients = new HashSet<>(); // guarded by this
+
+  private final Set<Runnable> lastTasks = ConcurrentHashMap.newKeySet();
+  private boolean closed; // guarded by this
 
   private CairnMember(CairnNode node) {
     this.node = node;
@@ -183,6 +187,9 @@ public final class CairnMember implements EmbeddedNode {
     CairnClient client = CairnClient.builder().embedded(this).build();
     clients.removeIf(CairnClient::isClosed);
     clients.add(client);
+    if (closed) {
+      client.close();
+    }
     return client;
   }
 
@@ -212,19 +219,28 @@ public final class CairnMember implements EmbeddedNode {
   }
 
   @Override
+  public Runnable beforeClose(Runnable task) {
+    lastTasks.add(task);
+    return () -> lastTasks.remove(task);
+  }
+
+  @Override
   public ChannelCredentials credentials() {
     return PeerChannels.credentials(node.config().network().tls());
   }
 
   /**
-   * Hands over the leadership, finishes running requests within {@code drain-timeout}, writes
-   * everything to disk and stops. May be called twice.
+   * Ends the elections, locks, watches and kept keys of its clients. Then hands over the
+   * leadership, finishes running requests within {@code drain-timeout}, writes everything to disk
+   * and stops. May be called twice.
    */
   @Override
   public void close() {
+    lastTasks.forEach(Runnable::run);
     node.close();
     List<CairnClient> open;
     synchronized (this) {
+      closed = true;
       open = List.copyOf(clients);
       clients.clear();
     }

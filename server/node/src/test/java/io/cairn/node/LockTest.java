@@ -85,12 +85,16 @@ class LockTest {
   void theLockOfADeadHolderIsFreeAfterItsTimeToLive() {
     try (CairnNode node = TestNodes.start(directory);
         DistributedKVStore store = connect(node)) {
-      DistributedKVStore dead = connect(node);
+      Line line = new Line();
+      DistributedKVStore dead = DistributedKVStore.over(line.to(node).build());
       Lock lost = dead.lock("job", SHORT);
-      dead.close();
+      line.holdRequests();
       try (Lock next = store.lock("job", TTL)) {
         assertThat(next.token()).isGreaterThan(lost.token());
-        await().until(() -> !lost.isHeld());
+        assertThat(lost.isHeld()).isFalse();
+      } finally {
+        line.release();
+        dead.close();
       }
     }
   }
@@ -243,16 +247,19 @@ class LockTest {
   void aKeptKeyStaysUntilItIsClosedOrTheProgramDies() {
     try (CairnNode node = TestNodes.start(directory);
         DistributedKVStore store = connect(node)) {
-      DistributedKVStore other = connect(node);
+      Line line = new Line();
+      DistributedKVStore other = DistributedKVStore.over(line.to(node).build());
       KeptKey kept = other.keep("service/1", "here", SHORT);
       KeptKey closed = other.keep("service/2", "here", SHORT);
       closed.close();
       assertThat(store.keys()).containsExactly("service/1");
       store.delete("service/1");
       await().until(() -> store.exists("service/1"));
-      other.close();
+      line.holdRequests();
       await().until(() -> !store.exists("service/1"));
+      line.release();
       kept.close();
+      other.close();
     }
   }
 

@@ -18,6 +18,16 @@ public interface EmbeddedNode extends AutoCloseable {
     return InsecureChannelCredentials.create();
   }
 
+  /**
+   * Has {@link #close} run a task first, while the node still serves. A client releases its locks
+   * then.
+   *
+   * @return withdraws the task
+   */
+  default Runnable beforeClose(Runnable task) {
+    return () -> {};
+  }
+
   /** Finishes the requests under way, writes all data to disk and stops. May be called twice. */
   @Override
   void close();

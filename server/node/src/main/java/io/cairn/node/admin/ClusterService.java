@@ -123,6 +123,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .setMaxKeysPerRequest(limits.maxKeysPerRequest())
         .setMaxMessageBytes(limits.maxMessageBytes())
         .setMaxInFlightBytes(limits.maxInFlightBytes())
+        .setMaxCallsPerConnection(limits.maxCallsPerConnection())
         .build();
   }
 

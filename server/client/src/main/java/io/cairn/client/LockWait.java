@@ -1,0 +1,399 @@
+package io.cairn.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One thread's wait for a {@link Lock}. The lock goes to the caller that creates its key. Waiters
+ * take turns by a {@link LockQueue}: the first asks as soon as the lock is free, and the others
+ * only if it stays free.
+ *
+ * <p>However the wait ends, it leaves nothing behind. A put whose answer nobody waits for is undone
+ * in the background.
+ */
+final class LockWait implements Dependents.Dependent {
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  /** A waiter that leaves a free lock alone for this long counts as dead. */
+  private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** After this many unused turns every waiter asks, so that many dead ones cost no more. */
+  private static final int MAX_UNUSED_TURNS = 3;
+
+  /** The time for an answer, even if the caller's wait ends sooner. */
+  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** How long a waiter that was passed over asks without a pause. */
+  private static final long INSIST_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** The pause between two looks at the lock while a watch reports its release. */
+  private static final long WATCHED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final ClientState state;
+  private final byte[] key;
+  private final String holder;
+  private final Duration ttl;
+  private final WriteOption expires;
+  private final boolean isLimited;
+  private final long waitNanos;
+  private final long beganNanos = System.nanoTime();
+  private final long streakNanos;
+  private final LockQueue queue;
+  private final Semaphore news = new Semaphore(0);
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+  private volatile boolean isStopped;
+
+  // Used only by the waiting thread
+  private final List<CompletableFuture<?>> cleanups = new ArrayList<>();
+  private @Nullable WatchStreams watch;
+  private boolean isWatched;
+  private boolean isFree;
+  private long freeSinceNanos;
+
+  /** The holder that this waiter comes right after; null if others are ahead. */
+  private byte @Nullable [] predecessor;
+
+  private long insistUntilNanos = beganNanos;
+  private long inTimeNanos = beganNanos;
+  private @Nullable CairnException lastFailure;
+
+  /**
+   * @param holder the holder's name, which is stored in the key's value
+   * @param wait null to wait as long as the nodes answer
+   */
+  LockWait(ClientState state, byte[] name, String holder, Duration ttl, @Nullable Duration wait) {
+    this.state = state;
+    this.key = name.clone();
+    this.holder = holder;
+    this.ttl = ttl;
+    expires = WriteOption.expireAfter(ttl);
+    isLimited = wait != null;
+    waitNanos = wait == null ? Long.MAX_VALUE : Changes.nanosOf(wait);
+    streakNanos = state.locks().streakNanos(key, state.timer().nanoTime());
+    queue = new LockQueue(state.ownCalls(), key, randomId());
+  }
+
+  private static String randomId() {
+    return HexFormat.of().toHexDigits(RANDOM.nextLong());
+  }
+
+  /** Returns null if somebody else has the lock when the wait is over. */
+  @Nullable Lock acquireOrNull() {
+    state.callbacks().requireMayBlock();
+    if (!isLimited && state.locks().isHeldByThisThread(key)) {
+      throw new IllegalStateException(
+          "This thread already holds the lock, so it would wait for itself: locks are not"
+              + " reentrant.");
+    }
+    state.dependents().add(this);
+    Lock lock = null;
+    try {
+      lock = awaitOrNull();
+      return lock;
+    } finally {
+      end(lock);
+    }
+  }
+
+  private @Nullable Lock awaitOrNull() {
+    while (true) {
+      requireNotStopped();
+      boolean isLast = leftNanos() <= 0; // the last attempt does not respect the queue
+      try {
+        if (!isLast && !isMyTurn()) {
+          lookAndWait();
+          continue;
+        }
+        Lock lock = takeOrNull();
+        if (lock != null || isLast) {
+          return lock;
+        }
+      } catch (CairnException failure) {
+        boolean passes = failure.reason().isRetryable();
+        lastFailure = passes ? failure : null;
+        if (!passes || !isLimited || leftNanos() <= 0) {
+          throw failure;
+        }
+        isFree = false;
+        awaitNews(Math.min(leftNanos(), PAUSE_NANOS));
+      }
+    }
+  }
+
+  private long leftNanos() {
+    return waitNanos - (System.nanoTime() - beganNanos);
+  }
+
+  private boolean isMyTurn() {
+    return insistUntilNanos - System.nanoTime() > 0 || (isFree && untilMyTurnNanos() <= 0);
+  }
+
+  /** Only while the lock is free. */
+  private long untilMyTurnNanos() {
+    long nanos = Math.min(queue.ahead().size(), MAX_UNUSED_TURNS) * TURN_NANOS;
+    nanos += Locks.isGapDue(streakNanos) ? Locks.GAP_NANOS : 0;
+    return nanos - (System.nanoTime() - freeSinceNanos);
+  }
+
+  // Taking
+
+  private @Nullable Lock takeOrNull() {
+    long sentNanos = state.timer().nanoTime();
+    byte[] owner = (holder + " " + randomId()).getBytes(UTF_8);
+    CompletableFuture<Written> put =
+        state.ownCalls().putIf(key, owner, Condition.absent(), expires);
+    try {
+      Written written = answerOf(put);
+      if (!written.done()) {
+        onHeld(written.found());
+        return null;
+      }
+      long streak = Locks.isGapDue(streakNanos) ? 0 : streakNanos;
+      Lock lock = new Lock(state, key, owner, ttl, written.version(), sentNanos, streak);
+      if (lock.isHeld()) {
+        lock.begin();
+        return lock;
+      }
+    } catch (CairnException failure) {
+      cleanups.add(undo(put, owner));
+      throw failure;
+    }
+    onLate(undo(put, owner));
+    return null;
+  }
+
+  /** Releases the lock if the put has taken it, or still does. */
+  private CompletableFuture<?> undo(CompletableFuture<Written> put, byte[] owner) {
+    cleanups.removeIf(CompletableFuture::isDone);
+    return state
+        .dependents()
+        .finishBeforeEnd(
+            put.handle((written, failure) -> failure == null ? written.done() : mayApply(failure))
+                .thenCompose(
+                    taken ->
+                        taken
+                            ? Lock.release(state, key, owner, ttl)
+                            : CompletableFuture.completedFuture(true)));
+  }
+
+  private static boolean mayApply(Throwable failure) {
+    return failure instanceof OutcomeUnknownException || failure instanceof BelowLevelException;
+  }
+
+  /**
+   * Insists after the lock went from one holder to another although this waiter was first. That
+   * client knows no queue, and asks again the moment its release is confirmed. Only a request that
+   * arrives while the release is being forced to disk comes before it.
+   */
+  private void onHeld(@Nullable VersionedValue found) {
+    isFree = false;
+    inTimeNanos = System.nanoTime();
+    byte[] owner = found == null ? null : requireLock(found).value();
+    if (predecessor != null && !Arrays.equals(predecessor, owner)) {
+      insistUntilNanos = System.nanoTime() + INSIST_NANOS;
+    }
+    predecessor = queue.ahead().isEmpty() ? owner : null;
+  }
+
+  private static VersionedValue requireLock(VersionedValue value) {
+    if (value.ttlMillis() == 0) {
+      throw new IllegalStateException(
+          "The key of the lock has a value that never expires, so it is not a lock: use another name,"
+              + " or delete the key.");
+    }
+    return value;
+  }
+
+  /** The answer took so long, perhaps over a failover, that the lock is already lost. */
+  private void onLate(CompletableFuture<?> release) {
+    answerOf(release);
+    if (System.nanoTime() - inTimeNanos > state.options().deadline().toNanos()) {
+      throw failure(
+          Failure.DEADLINE_EXCEEDED,
+          "The lock expires before a node confirms it: give a time to live of more than "
+              + ttl.toMillis()
+              + " ms.");
+    }
+  }
+
+  // Waiting
+
+  private void lookAndWait() {
+    List<String> before = queue.ahead();
+    CompletableFuture<?> queueRead = queue.read();
+    VersionedValue found = answerOf(state.ownCalls().get(key, ConsistencyLevel.STRONG));
+    answerOf(queueRead);
+    if (!queue.ahead().equals(before)) {
+      isFree = false; // a new turn has begun
+    }
+    if (found == null) {
+      onFree();
+    } else {
+      onHeld(found);
+    }
+    if (!isMyTurn()) {
+      answerOf(queue.join());
+      predecessor = queue.ahead().isEmpty() ? predecessor : null; // others may have joined first
+      long nanos =
+          found == null
+              ? untilMyTurnNanos()
+              : Math.max(PAUSE_NANOS, TimeUnit.MILLISECONDS.toNanos(found.ttlMillis()));
+      awaitChange(Math.min(nanos, leftNanos()));
+    }
+    inTimeNanos = System.nanoTime();
+  }
+
+  private void onFree() {
+    if (!isFree) {
+      isFree = true;
+      freeSinceNanos = System.nanoTime();
+    }
+  }
+
+  /** Waits until there is a reason to look again. Without a watch, the waiter looks more often. */
+  private void awaitChange(long longestNanos) {
+    long nanos = Math.min(longestNanos, isWatched ? WATCHED_PAUSE_NANOS : PAUSE_NANOS);
+    long sinceNanos = System.nanoTime();
+    for (long rest = nanos; rest > 0; rest = nanos - (System.nanoTime() - sinceNanos)) {
+      news.drainPermits(); // any event from now on releases a new permit
+      requireNotStopped();
+      if (hasChanged()) {
+        return;
+      }
+      awaitNews(rest);
+    }
+  }
+
+  private boolean hasChanged() {
+    WatchStreams open = watch == null ? openWatch() : watch;
+    try {
+      if (!isWatched) {
+        isWatched = open.hasBegun();
+        return isWatched; // a release may have come before it began
+      }
+      boolean any = false;
+      for (ChangeBatch batch = open.pollOrNull(); batch != null; batch = open.pollOrNull()) {
+        for (Change change : batch.changes()) {
+          any |= onChange(change);
+        }
+      }
+      return any;
+    } catch (CairnException watchEnded) {
+      if (isWatched) { // one that never began would fail again
+        watch = null;
+        isWatched = false;
+      }
+      return false;
+    }
+  }
+
+  private WatchStreams openWatch() {
+    WatchStreams opened =
+        new WatchStreams(state, WatchOptions.key(key, queue.key()).keysOnly(), news::release);
+    watch = opened;
+    opened.start();
+    return opened;
+  }
+
+  /** Returns true if the change may have made it this waiter's turn, or ended the present one. */
+  private boolean onChange(Change change) {
+    boolean wasFree = isFree;
+    if (!change.concerns(key)) {
+      return wasFree || queue.ahead().size() == 1;
+    }
+    if (change.isGone()) {
+      onFree();
+    } else {
+      isFree = false;
+    }
+    return wasFree || isFree;
+  }
+
+  /** Waits for the end of a call, which continues if this method gives up. */
+  private <T extends @Nullable Object> T answerOf(CompletableFuture<T> call) {
+    var unused = call.whenComplete((result, failure) -> news.release()); // reported below
+    long nanos = Math.max(leftNanos(), ANSWER_NANOS);
+    long sinceNanos = System.nanoTime();
+    while (!call.isDone()) {
+      long rest = nanos - (System.nanoTime() - sinceNanos);
+      if (rest <= 0) {
+        throw lastFailure != null
+            ? lastFailure
+            : failure(Failure.DEADLINE_EXCEEDED, "No node answered within the wait for the lock.");
+      }
+      awaitNews(rest);
+    }
+    try {
+      T result = call.join();
+      lastFailure = null;
+      return result;
+    } catch (CompletionException failed) {
+      RuntimeException thrown = CairnClient.thrownBy(failed);
+      thrown.fillInStackTrace(); // shows the caller's stack instead of the event loop's
+      throw thrown;
+    }
+  }
+
+  private void awaitNews(long nanos) {
+    try {
+      var unusedNews = news.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    requireNotStopped();
+  }
+
+  private void requireNotStopped() {
+    if (isStopped) {
+      throw CairnException.of(Failures.closedMeanwhile(), null);
+    }
+    if (Thread.currentThread().isInterrupted()) {
+      throw failure(Failure.CANCELLED, "The thread was interrupted while it waited for the lock.");
+    }
+  }
+
+  private static CairnException failure(Failure reason, String message) {
+    return CairnException.of(FailureStatus.ofRead(reason, message), null);
+  }
+
+  // The end
+
+  private void end(@Nullable Lock lock) {
+    if (watch != null) {
+      watch.close();
+    }
+    boolean skipped = lock != null && isFree && untilMyTurnNanos() <= 0;
+    CompletableFuture<?> left =
+        state.dependents().finishBeforeEnd(queue.leave(skipped ? queue.ahead() : List.of()));
+    state.dependents().remove(this);
+    ended.complete(true);
+    if (lock != null) {
+      lock.closeAfter(left);
+    } else if (lastFailure == null) { // otherwise no node answers
+      cleanups.add(left);
+      Dependents.await(Dependents.allOf(cleanups), ANSWER_NANOS);
+    }
+  }
+
+  @Override
+  public CompletableFuture<?> stop() {
+    isStopped = true;
+    news.release();
+    return ended;
+  }
+}
