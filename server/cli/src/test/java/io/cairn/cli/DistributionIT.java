@@ -268,6 +268,21 @@ class DistributionIT {
     assertThat(out).isEqualTo("free\n");
   }
 
+  /** The output ends only when {@code sleep} has ended too. */
+  @Test
+  void theCommandOfALockHasTheUsersEnvironmentAndEndsWithAKill() throws Exception {
+    String out =
+        pipeline(
+            folder.resolve("kill.err"),
+            """
+            unset LC_ALL LC_CTYPE
+            LANG=C release=7 "$0" lock killed --ttl 1m --endpoints "$1" -- sh -c \
+              'echo ${LC_ALL-none} $release; sleep 600 & kill -KILL $PPID; wait'
+            """,
+            shared);
+    assertThat(out).isEqualTo("none 7\n");
+  }
+
   @Test
   void aValueComesThroughAPipe() throws Exception {
     Path err = folder.resolve("pipe.err");

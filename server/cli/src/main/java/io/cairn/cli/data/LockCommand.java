@@ -1,5 +1,7 @@
 package io.cairn.cli.data;
 
+import com.google.common.collect.Comparators;
+import io.cairn.api.Failure;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
@@ -7,15 +9,14 @@ import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Interruption;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
 import io.cairn.client.Lock;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,6 +44,8 @@ public final class LockCommand extends ClientCommand {
    * own. A process that exits earlier leaves the lock taken for its whole time to live.
    */
   private static final Duration RELEASE_PATIENCE = Duration.ofMinutes(1);
+
+  private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "A key that has no other use.")
   String name;
@@ -73,56 +76,52 @@ public final class LockCommand extends ClientCommand {
   @Nullable Duration wait;
 
   @Override
-  protected int run(CairnClient client) throws IOException, InterruptedException {
+  protected int run(CairnClient client) throws IOException {
     byte[] key = new BytesOption().parse("NAME", name);
-    Lock lock = wait == null ? client.lock(key, ttl) : client.tryLock(key, ttl, wait);
-    if (lock == null) {
-      throw CliException.failed("Somebody else has the lock " + name + ".");
-    }
-    CompletableFuture<Void> signalled = new CompletableFuture<>();
-    Interruption interruption = new Interruption(() -> signalled.complete(null), RELEASE_PATIENCE);
-    try (lock) {
-      ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-      builder.environment().put("CAIRN_LOCK_TOKEN", Long.toString(lock.token()));
-      return await(builder.start(), lock, signalled);
+    Thread main = Thread.currentThread();
+    Interruption interruption = new Interruption(main::interrupt, RELEASE_PATIENCE);
+    try (client) { // closing waits until the lock and the place in its queue are given up
+      client.describe(); // a wrong address fails now, and connecting does not use up the wait
+      try (Lock lock = client.tryLock(key, ttl, wait == null ? FOREVER : wait)) {
+        if (lock == null) {
+          throw CliException.failed("Somebody else has the lock " + name + ".");
+        }
+        return runUnder(lock);
+      }
+    } catch (CairnException failure) {
+      if (failure.reason() == Failure.CANCELLED) {
+        return ExitCode.FAILED; // by the signal, which needs no message
+      }
+      throw failure;
     } finally {
       interruption.end();
     }
   }
 
-  /**
-   * Waits until the child process exits. Terminates it if this process gets a signal or loses the
-   * lock.
-   */
-  private int await(Process process, Lock lock, CompletableFuture<Void> signalled)
-      throws InterruptedException {
-    try {
-      CompletableFuture.anyOf(process.onExit(), lock.whenLost(), signalled).get();
-    } catch (ExecutionException impossible) {
-      throw new IllegalStateException(impossible);
-    }
-    if (!process.isAlive()) {
-      return process.exitValue();
-    }
-    if (!signalled.isDone()) {
+  /** Waits until the command exits. Ends it if this process gets a signal or loses the lock. */
+  private int runUnder(Lock lock) throws IOException {
+    // After a kill, the lock stays taken for two thirds of its time to live at least.
+    try (LockedProcess process = new LockedProcess(command, lock.token(), patience(3))) {
+      CompletableFuture<Process> exit = process.onExit();
+      try {
+        CompletableFuture.anyOf(exit, lock.whenLost()).get();
+      } catch (InterruptedException signalled) {
+        process.end(PATIENCE);
+        return ExitCode.FAILED;
+      } catch (ExecutionException impossible) {
+        throw new IllegalStateException(impossible);
+      }
+      if (exit.isDone()) {
+        return exit.join().exitValue();
+      }
       shell().err().println("cairn: the lock " + name + " is lost, so the command is ended.");
+      process.end(patience(8)); // the next holder may begin after the last eighth
+      return ExitCode.FAILED;
     }
-    end(process);
-    return ExitCode.FAILED;
   }
 
-  /** Terminates the child process and its descendants, which work under the lock too. */
-  private static void end(Process process) throws InterruptedException {
-    List<ProcessHandle> all =
-        Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
-    all.forEach(ProcessHandle::destroy);
-    try {
-      CompletableFuture.allOf(
-              all.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new))
-          .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException stillRunning) {
-      all.forEach(ProcessHandle::destroyForcibly);
-      process.waitFor();
-    }
+  /** Returns {@link #PATIENCE}, or this part of the time to live if that is shorter. */
+  private Duration patience(int part) {
+    return Comparators.min(PATIENCE, ttl.dividedBy(part));
   }
 }

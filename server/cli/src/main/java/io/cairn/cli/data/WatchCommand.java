@@ -7,6 +7,7 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.Interruption;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
@@ -47,6 +48,8 @@ import picocli.CommandLine.Parameters;
       "  cairn watch --cursor-file place           continue where the last watch with it ended"
     })
 public final class WatchCommand extends ClientCommand {
+  /** How long a signal waits until the last batch is printed and its cursor is saved. */
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   @Parameters(
       arity = "0..*",
@@ -133,7 +136,7 @@ public final class WatchCommand extends ClientCommand {
       options = options.cursorIn(bytes.parse("--cursor-key", key));
     }
     try (Changes changes = client.watch(options)) {
-      print(changes);
+      printUntilSignal(changes);
     } catch (CairnException e) {
       String place = cursorKey == null ? String.valueOf(cursorFile) : "the key " + cursorKey;
       if ((cursorKey != null || cursorFile != null)
@@ -144,6 +147,17 @@ public final class WatchCommand extends ClientCommand {
       throw e;
     }
     return ExitCode.OK;
+  }
+
+  /** A signal ends the loop after a whole batch, so that the next watch repeats nothing. */
+  private void printUntilSignal(Changes changes) throws IOException {
+    Interruption interruption = new Interruption(changes::close, PATIENCE);
+    try {
+      print(changes);
+      changes.close();
+    } finally {
+      interruption.end();
+    }
   }
 
   private void print(Changes changes) throws IOException {
