@@ -1,98 +1,149 @@
 package io.cairn.storage;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.PerfContext;
 import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDB;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.TableProperties;
 
 /**
- * Estimates how many keys a store has. RocksDB counts only its entries, which include old values
- * and deletions. A sample shows which share of the entries are live keys.
+ * Estimates how many keys a store has. Those in memory are counted. For the files, RocksDB knows
+ * only the number of entries, which include old values and deleted keys. Samples show which share
+ * of them are live keys. Keys lie next to their values, so every limit here is also one of bytes.
  */
 final class KeyEstimate {
-  private static final int SAMPLED_KEYS = 4096;
-  private static final int MAX_PLACES = 16;
+  /** A store whose files are within both limits is counted exactly. */
+  private static final long COUNTED_ENTRIES = 100_000;
 
-  /** Sampling at one position stops after skipping this many old values and deletions. */
+  private static final long COUNTED_BYTES = 32 << 20;
+
+  private static final int ATTEMPTS = 3;
+  private static final int SAMPLES = 32;
+  private static final int SAMPLE_KEYS = 128;
+  private static final int SAMPLE_BYTES = 64 << 10;
+
+  /** A sample ends when it has skipped this many old values and deletions in a row. */
   private static final int MAX_SKIPPED = 4096;
 
-  private final RocksHandles handles;
-  private long keys;
-  private boolean sawAll;
+  /** RocksDB measures ranges in whole blocks, so a gap of a few blocks proves nothing. */
+  private static final int GAP_BLOCKS = 4;
 
+  private static final int BLOCK_BYTES = 16 << 10;
+  private static final byte[] FIRST = {StoreFormat.KEY_SPACE};
+  private static final byte[] END = {StoreFormat.KEY_SPACE_END};
+
+  private final RocksHandles handles;
+  private final RangeSize inFiles;
+
+  /** Use it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
   KeyEstimate(RocksHandles handles) {
     this.handles = handles;
+    inFiles = RangeSize.inFiles(handles);
   }
 
-  /**
-   * Returns the estimate, which is exact for few keys. Call it inside {@link RocksHandles#enter}.
-   */
+  /** Tries again if a compaction has replaced files, because the samples then miss old entries. */
   long estimate() throws RocksDBException {
-    List<LiveFileMetaData> files =
-        handles.db.getLiveFilesMetaData().stream()
-            .filter(file -> Arrays.equals(file.columnFamilyName(), RocksDB.DEFAULT_COLUMN_FAMILY))
-            .toList();
-    PerfContext counters = handles.db.getPerfContext();
-    counters.reset();
-    sample(places(files));
-    if (sawAll) {
-      return keys;
-    }
-    long sampledEntries =
-        counters.getInternalKeySkippedCount() + counters.getInternalDeleteSkippedCount();
-    long entries =
-        files.stream().mapToLong(LiveFileMetaData::numEntries).sum()
-            + handles.db.getLongProperty(handles.data, "rocksdb.num-entries-active-mem-table")
-            + handles.db.getLongProperty(handles.data, "rocksdb.num-entries-imm-mem-tables");
-    return Math.round((double) entries * keys / Math.max(1, Math.max(keys, sampledEntries)));
-  }
-
-  /**
-   * Returns the positions to sample at: the start of the store and the first keys of some files.
-   * They are evenly spread, because files have about the same size.
-   */
-  private static List<byte[]> places(List<LiveFileMetaData> files) {
-    List<byte[]> places = new ArrayList<>();
-    places.add(new byte[] {StoreFormat.KEY_SPACE});
-    List<byte[]> begins =
-        files.stream().map(LiveFileMetaData::smallestKey).sorted(Arrays::compareUnsigned).toList();
-    int step = Math.max(1, begins.size() / (MAX_PLACES - 1));
-    for (int i = step / 2; i < begins.size(); i += step) {
-      places.add(begins.get(i));
-    }
-    return places;
-  }
-
-  private void sample(List<byte[]> places) {
-    try (ReadOptions options =
-            new ReadOptions().setFillCache(false).setMaxSkippableInternalKeys(MAX_SKIPPED);
-        RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
-      for (int place = 0; place < places.size() && !sawAll; place++) {
-        iterator.seek(places.get(place));
-        for (int i = 0; i < SAMPLED_KEYS / places.size() && iterator.isValid(); i++) {
-          keys++;
-          iterator.next();
-        }
-        sawAll = place == 0 && isAtEnd(iterator);
+    for (int attempt = 1; ; attempt++) {
+      List<LiveFileMetaData> files = handles.dataFiles();
+      long keys = estimate(files);
+      if (attempt == ATTEMPTS || names(handles.dataFiles()).containsAll(names(files))) {
+        return keys;
       }
     }
   }
 
-  private static boolean isAtEnd(RocksIterator iterator) {
-    if (iterator.isValid()) {
-      return false;
+  private static List<String> names(List<LiveFileMetaData> files) {
+    return files.stream().map(LiveFileMetaData::fileName).toList();
+  }
+
+  private long estimate(List<LiveFileMetaData> files) throws RocksDBException {
+    // After a start, the list of files has the number of entries only for a few of them.
+    Map<String, TableProperties> tables = new HashMap<>();
+    handles
+        .db
+        .getPropertiesOfAllTables(handles.data)
+        .forEach((path, table) -> tables.put(name(path), table));
+    long entries = tables.values().stream().mapToLong(TableProperties::getNumEntries).sum();
+    long bytes =
+        tables.values().stream().mapToLong(one -> one.getRawKeySize() + one.getRawValueSize()).sum();
+    if (entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
+      return walk(ReadTier.READ_ALL_TIER, FIRST, END).keys;
     }
-    try {
+    double step = (double) entries / SAMPLES;
+    double next = step / 2;
+    double shares = 0;
+    int samples = 0;
+    for (LiveFileMetaData file : files) {
+      TableProperties table = tables.get(name(file.fileName()));
+      long own = table == null ? 0 : table.getNumEntries();
+      for (; table != null && next < own; next += step) {
+        byte[] place = inFiles.place(file.smallestKey(), file.largestKey(), next / own);
+        shares += liveShare(place, (table.getRawKeySize() + table.getRawValueSize()) / own);
+        samples++;
+      }
+      next -= own;
+    }
+    return Math.round(entries * shares / Math.max(1, samples))
+        + walk(ReadTier.MEMTABLE_TIER, FIRST, END).keys;
+  }
+
+  private static String name(String path) {
+    return String.valueOf(Path.of(path).getFileName());
+  }
+
+  /** Returns the share of the files' entries near a place that are live keys, and not in memory. */
+  private double liveShare(byte[] place, long entryBytes) throws RocksDBException {
+    long most = Math.max(2, Math.min(SAMPLE_KEYS, SAMPLE_BYTES / Math.max(1, entryBytes)));
+    Walk all;
+    byte[] end;
+    try (ReadOptions options =
+            new ReadOptions().setFillCache(false).setMaxSkippableInternalKeys(MAX_SKIPPED);
+        RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
+      iterator.seek(place);
+      // RocksDB jumps over a deleted range without counting its entries.
+      if (!iterator.isValid()
+          || inFiles.bytes(place, iterator.key()) > GAP_BLOCKS * Math.max(BLOCK_BYTES, entryBytes)) {
+        return 0;
+      }
+      place = iterator.key();
+      all = walk(iterator, most);
+      end = iterator.isValid() ? iterator.key() : END;
+    }
+    Walk memory = walk(ReadTier.MEMTABLE_TIER, place, end);
+    long keys = Math.max(0, all.keys - memory.keys);
+    return (double) keys / Math.max(Math.max(1, keys), all.entries - memory.entries);
+  }
+
+  /** The live keys that an iterator has passed, and all entries that it has passed. */
+  private record Walk(long keys, long entries) {}
+
+  private Walk walk(ReadTier tier, byte[] from, byte[] to) throws RocksDBException {
+    try (Slice end = new Slice(to);
+        ReadOptions options =
+            new ReadOptions().setFillCache(false).setReadTier(tier).setIterateUpperBound(end);
+        RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
+      iterator.seek(from);
+      Walk walk = walk(iterator, Long.MAX_VALUE);
       iterator.status();
-      return true;
-    } catch (RocksDBException stopped) {
-      // Too many skipped entries, or a damaged block. Damage is reported by reads and checks.
-      return false;
+      return walk;
     }
+  }
+
+  private Walk walk(RocksIterator iterator, long mostKeys) {
+    PerfContext counters = handles.db.getPerfContext();
+    counters.reset();
+    long keys = 0;
+    for (; keys < mostKeys && iterator.isValid(); keys++) {
+      iterator.next();
+    }
+    return new Walk(
+        keys, counters.getInternalKeySkippedCount() + counters.getInternalDeleteSkippedCount());
   }
 }

@@ -112,8 +112,21 @@ public interface KeyValueStore extends AutoCloseable {
 
   StoreStatistics statistics();
 
-  /** Estimates the number of keys. Reads a few thousand of them and may wait for the disk. */
+  /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
+
+  /** Estimates how many bytes deleted keys still take; 0 if none do. Reads no data. */
+  default long deletedBytes() {
+    return 0;
+  }
+
+  /**
+   * Frees disk space that deleted keys take, and waits until that is done. Some may be left for the
+   * next call. Reads and writes continue, and {@link #close} cuts the work short.
+   *
+   * @param roomBytes about how much disk space the work may take meanwhile
+   */
+  default void reclaim(long roomBytes) {}
 
   /** Waits for running calls, flushes and closes. Closing twice is allowed. */
   @Override

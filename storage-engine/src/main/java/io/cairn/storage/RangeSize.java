@@ -25,10 +25,21 @@ final class RangeSize {
   private final RocksHandles handles;
   private final byte[] start;
   private final byte[] end;
+  private final SizeApproximationFlag alsoCounted;
 
   /** Use it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
   RangeSize(RocksHandles handles, ScanRange range) {
+    this(handles, range, SizeApproximationFlag.INCLUDE_MEMTABLES);
+  }
+
+  /** Like the constructor, for all keys, and without the data in memory. */
+  static RangeSize inFiles(RocksHandles handles) {
+    return new RangeSize(handles, ScanRange.all(), SizeApproximationFlag.INCLUDE_FILES);
+  }
+
+  private RangeSize(RocksHandles handles, ScanRange range, SizeApproximationFlag alsoCounted) {
     this.handles = handles;
+    this.alsoCounted = alsoCounted;
     start = StoreFormat.lowerBound(range.start());
     end = StoreFormat.upperBound(range.end());
   }
@@ -37,7 +48,8 @@ final class RangeSize {
     return bytes(start, end);
   }
 
-  private long bytes(byte[] from, byte[] to) {
+  /** Takes stored keys. */
+  long bytes(byte[] from, byte[] to) {
     try (Slice first = new Slice(from);
         Slice last = new Slice(to)) {
       return handles
@@ -46,7 +58,7 @@ final class RangeSize {
               handles.data,
               List.of(new Range(first, last)),
               SizeApproximationFlag.INCLUDE_FILES,
-              SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
+              alsoCounted)[0];
     }
   }
 
@@ -68,7 +80,7 @@ final class RangeSize {
         return null;
       }
       long all = bytes();
-      byte[] place = place(first, last, all);
+      byte[] place = place(start, first, last, all / 2.0);
       iterator.seek(place);
       byte[] key = keyOrNull(iterator);
       iterator.seekForPrev(place);
@@ -96,8 +108,12 @@ final class RangeSize {
     return iterator.key();
   }
 
-  /** Returns the smallest stored key, existing or not, with at least half of the data before it. */
-  private byte[] place(byte[] first, byte[] last, long all) {
+  /** Returns the smallest stored key, existing or not, with this share of the data between two keys before it. */
+  byte[] place(byte[] first, byte[] last, double share) {
+    return place(first, first, last, share * bytes(first, Arrays.copyOf(last, last.length + 1)));
+  }
+
+  private byte[] place(byte[] from, byte[] first, byte[] last, double wanted) {
     byte[] low = first;
     byte[] high = last;
     for (int step = 0; step < MAX_STEPS; step++) {
@@ -105,7 +121,7 @@ final class RangeSize {
       if (middle == null) {
         break;
       }
-      if (bytes(start, middle) * 2 < all) {
+      if (bytes(from, middle) < wanted) {
         low = middle;
       } else {
         high = middle;

@@ -1,5 +1,7 @@
 package io.cairn.storage;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Arrays;
 
 /**
@@ -44,6 +46,8 @@ final class RocksDbBatch implements StoreBatch {
 
   /** Records for the meta family, which are not counted as operations. */
   private int metaRecords;
+
+  private final List<ScanRange> deletedRanges = new ArrayList<>();
 
   /** Reused arrays for passing the batch to RocksDB; the one at index n has 2^n bytes. */
   private final byte[][] sealed = new byte[Integer.SIZE][];
@@ -150,6 +154,12 @@ final class RocksDbBatch implements StoreBatch {
       byte[] array, int startPosition, int startLength, int endPosition, int endLength) {
     reserve(startLength, endLength + 1);
     int before = position;
+    deletedRanges.add(
+        new ScanRange(
+            Arrays.copyOfRange(array, startPosition, startPosition + startLength),
+            Arrays.copyOfRange(array, endPosition, endPosition + endLength),
+            false,
+            false));
     buffer[position++] = TAG_DELETE_RANGE;
     addKey(array, startPosition, startLength);
     if (endLength == 0) {
@@ -168,12 +178,17 @@ final class RocksDbBatch implements StoreBatch {
         // RocksDB refuses a range that ends before it starts, but only half-way through the batch.
         // Such a range contains no key, so an empty range replaces it.
         position = before;
+        deletedRanges.remove(deletedRanges.size() - 1);
         buffer[position++] = TAG_DELETE_RANGE;
         addKey(array, startPosition, startLength);
         addKey(array, startPosition, startLength);
       }
     }
     count++;
+  }
+
+  List<ScanRange> deletedRanges() {
+    return deletedRanges;
   }
 
   @Override
@@ -191,6 +206,7 @@ final class RocksDbBatch implements StoreBatch {
     position = HEADER_BYTES;
     count = 0;
     metaRecords = 0;
+    deletedRanges.clear();
     if (buffer.length > KEPT_BYTES) {
       buffer = new byte[KEPT_BYTES];
       Arrays.fill(sealed, null);

@@ -327,6 +327,9 @@ public final class RocksDbStore implements KeyValueStore {
     handles.enter();
     try (WriteBatch nativeBatch = new WriteBatch(rocksDbBatch.seal(newAppliedOffset))) {
       handles.db.write(handles.writeOptions, nativeBatch);
+      if (!rocksDbBatch.deletedRanges().isEmpty()) {
+        rocksDbBatch.deletedRanges().forEach(handles.deleted::onDeleted);
+      }
       appliedOffset = newAppliedOffset;
     } catch (RocksDBException e) {
       throw handles.errors.of("apply", e);
@@ -372,8 +375,8 @@ public final class RocksDbStore implements KeyValueStore {
   @Override
   public long checkpoint(Path directory) {
     handles.enter();
-    try (Checkpoint checkpoint = Checkpoint.create(handles.db)) {
-      checkpoint.createCheckpoint(directory.toAbsolutePath().toString());
+    try {
+      StoreCheckpoint.make(handles, path, directory.toAbsolutePath());
       return CheckpointReader.appliedOffset(directory.toAbsolutePath());
     } catch (RocksDBException e) {
       throw handles.errors.of("checkpoint into " + directory, e);
@@ -422,6 +425,30 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public long deletedBytes() {
+    handles.enter();
+    try {
+      return handles.deleted.bytes();
+    } catch (RocksDBException e) {
+      throw handles.errors.of("reading statistics", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Override
+  public void reclaim(long roomBytes) {
+    handles.enter();
+    try {
+      handles.deleted.reclaim(roomBytes);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("removing deleted data", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Override
   public void close() {
     handles.close(
         () -> {
@@ -439,6 +466,11 @@ public final class RocksDbStore implements KeyValueStore {
   /** Closes without flushing, which leaves the files as a crash would; for tests. */
   void crash() {
     handles.close(() -> {});
+  }
+
+  /** Makes a checkpoint as on a file system without hard links; for tests. */
+  void copyTo(Path directory) throws RocksDBException, IOException {
+    StoreCheckpoint.copy(handles, path, directory);
   }
 
   /** One thread's buffers for RocksDB's keys and values. */

@@ -1,5 +1,7 @@
 package io.cairn.storage;
 
+import org.rocksdb.LiveFileMetaData;
+import java.util.Arrays;
 import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,6 +41,7 @@ final class RocksHandles {
   final ReadOptions cachedReadOptions;
   final ReadOptions persistedReadOptions;
   final FlushOptions flushOptions;
+  final DeletedData deleted;
 
   private final CloseGuard guard;
   private final Deque<AutoCloseable> owned;
@@ -94,6 +97,7 @@ final class RocksHandles {
                 families));
     data = own(families.get(0));
     meta = own(families.get(1));
+    deleted = own(new DeletedData(this));
     checkFormat(path);
   }
 
@@ -183,6 +187,13 @@ final class RocksHandles {
     return (long) StoredValue.LONG.get(value, 0);
   }
 
+  /** Returns the files with keys and values. Call it between {@link #enter} and {@link #exit}. */
+  List<LiveFileMetaData> dataFiles() {
+    return db.getLiveFilesMetaData().stream()
+        .filter(file -> Arrays.equals(file.columnFamilyName(), RocksDB.DEFAULT_COLUMN_FAMILY))
+        .toList();
+  }
+
   /** Registers a cursor to be closed with the store. Call it after {@link #enter}. */
   void add(RocksDbCursor cursor) {
     cursors.add(cursor);
@@ -196,6 +207,10 @@ final class RocksHandles {
    * @param last runs when all calls have ended, before the database is closed
    */
   void close(Runnable last) {
+    if (tryEnter()) {
+      deleted.cancel();
+      exit();
+    }
     if (!guard.closeAndWait()) {
       return;
     }

@@ -43,7 +43,7 @@ final class StoreErrors {
 
   private static String advice(RocksDBException e) {
     return switch (category(e)) {
-      case NO_SPACE -> "; free disk space, and the store recovers automatically";
+      case NO_SPACE -> "; free disk space or inodes, and the store recovers automatically";
       case BUSY -> "; try again";
       case CORRUPTION, FAILED -> "";
     };

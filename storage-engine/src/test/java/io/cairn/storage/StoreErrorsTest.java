@@ -38,7 +38,7 @@ class StoreErrorsTest {
             "No space left", new Status(Status.Code.IOError, Status.SubCode.NoSpace, "x"));
     assertThat(new StoreErrors("store /data").of("apply", cause))
         .hasMessage(
-            "store /data: apply failed: No space left; free disk space, and the store recovers automatically")
+            "store /data: apply failed: No space left; free disk space or inodes, and the store recovers automatically")
         .hasCause(cause);
   }
 }

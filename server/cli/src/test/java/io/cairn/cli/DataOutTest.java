@@ -1,5 +1,8 @@
 package io.cairn.cli;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
+import java.nio.channels.Pipe;
+import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.cli.shell.DataOut;
@@ -47,11 +50,16 @@ class DataOutTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"version", "--version", "--help", "help start", "put --help", "completion"})
-  void aReaderThatIsGoneIsNoFailureToTalkAbout(String commandLine) {
+  void aReaderThatIsGoneIsNoFailureToTalkAbout(String commandLine) throws IOException {
     String[] args = commandLine.split(" ", -1);
+    Pipe pipe = Pipe.open();
+    pipe.source().close();
+    try (Pipe.SinkChannel sink = pipe.sink()) {
+      String reason = String.valueOf(catchThrowable(() -> sink.write(ByteBuffer.allocate(1))).getMessage());
 
-    assertThat(run("Broken pipe", 1, args)).isEmpty();
-    assertThat(run("Broken pipe", 1 << 20, args)).isEmpty();
+      assertThat(run(reason, 1, args)).isEmpty();
+      assertThat(run(reason, 1 << 20, args)).isEmpty();
+    }
   }
 
   @ParameterizedTest

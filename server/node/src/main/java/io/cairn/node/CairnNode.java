@@ -1,5 +1,7 @@
 package io.cairn.node;
 
+import java.util.Map;
+import io.cairn.node.admin.NodeProblems;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.admin.NodeView;
@@ -150,7 +152,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     DataDirectory opened = DataDirectory.open(config);
     directory = opened;
     parts.add(opened::close);
-    warnings = SelfTest.run(opened.path(), config.log().diskReserveBytes());
+    warnings = SelfTest.run(opened.path());
     warnings.forEach(LOG::warn);
     startMetricsServer();
     ClusterNode joined = ClusterNode.open(config, opened, failStop);
@@ -182,7 +184,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
     ChangeFeedService feed =
         new ChangeFeedService(around, opened.identity(), config, metrics, failStop);
     parts.add(Expiry.start(all, transport.lanes(), metrics)::close);
-    ClusterService service = new ClusterService(this, all, pool);
+    ClusterService service = new ClusterService(this, all);
+    parts.add(service::close);
     List<BindableService> services = services(kv, feed, service);
     localServer = new LocalServer(services, kv.localCalls(), config.limits().maxMessageBytes());
     parts.add(this::stopCalls);
@@ -433,18 +436,23 @@ public final class CairnNode implements NodeView, AutoCloseable {
     return health;
   }
 
-  @Override
+  /** The present problems, one sentence each. */
   public List<String> problems() {
+    return findProblems().all();
+  }
+
+  @Override
+  public NodeProblems findProblems() {
     List<String> problems = new ArrayList<>(deadBecause());
-    problems.addAll(warnings);
+    Shards all = shards;
+    if (all != null) {
+      problems.addAll(all.problems());
+    }
     ClusterNode opened = cluster;
     if (opened != null) {
-      problems.addAll(opened.problems());
+      problems.addAll(opened.ownProblems());
     }
-    for (Shard shard : shards()) {
-      problems.addAll(shard.problems());
-    }
-    return problems;
+    return new NodeProblems(problems, opened == null ? Map.of() : opened.unreachable(), warnings);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.node.data.DiskRoom;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.CutOffFile;
 import io.cairn.node.data.DataDirectory;
@@ -43,9 +44,11 @@ final class DiskEngines implements Engines {
   private final NodeConfig config;
   private final StoreResources storeResources;
   private final SharedJournal journal;
+  private final DiskRoom room;
 
   DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
+    room = new DiskRoom(directory.path());
     journal = openJournal(directory, config);
     storeOptions = storeOptions(config, shards());
     this.config = config;
@@ -156,6 +159,16 @@ final class DiskEngines implements Engines {
   public Placement.Disk disk() throws IOException {
     FileStore fileStore = Files.getFileStore(directory.path());
     return new Placement.Disk(fileStore.getTotalSpace(), fileStore.getUsableSpace());
+  }
+
+  @Override
+  public boolean isWantOfSpace(int shard, Throwable failed) {
+    return room.isWantOfSpace(shard, failed);
+  }
+
+  @Override
+  public boolean lacksInodes(boolean isSuspected) {
+    return room.lacksInodes(isSuspected);
   }
 
   @Override

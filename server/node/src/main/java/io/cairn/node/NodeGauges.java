@@ -33,7 +33,7 @@ final class NodeGauges {
     shards.whenHeld(
         shard -> {
           offsets(shard);
-          sizes(shard);
+          sizes(shard, shards);
           replicas(shard);
         });
   }
@@ -91,7 +91,7 @@ final class NodeGauges {
         s -> s.status().epoch());
   }
 
-  private void sizes(Shard shard) {
+  private void sizes(Shard shard, Shards shards) {
     int number = shard.number();
     metrics.shardGauge(
         number,
@@ -106,21 +106,21 @@ final class NodeGauges {
         "bytes",
         "Bytes of the store on disk",
         shard,
-        s -> s.store().statistics().diskBytes());
+        s -> s.storeStatistics().diskBytes());
     metrics.shardGauge(
         number,
         "cairn.store.memory",
         "bytes",
         "Bytes of the store's write buffers",
         shard,
-        s -> s.store().statistics().memoryBytes());
+        s -> s.storeStatistics().memoryBytes());
     metrics.shardGauge(
         number,
         "cairn.store.keys",
         "",
         "Estimated number of keys in the store",
         shard,
-        s -> s.store().estimateKeys());
+        s -> shards.estimatedKeys(number));
     metrics.shardGauge(
         number,
         "cairn.disk.stalled",

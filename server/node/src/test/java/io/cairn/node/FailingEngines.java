@@ -1,5 +1,8 @@
 package io.cairn.node;
 
+import io.cairn.replication.core.placement.Placement;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.Engines;
@@ -41,6 +44,9 @@ final class FailingEngines implements Engines {
   private volatile long wallAheadMillis;
   private volatile Runnable onDeadlines = () -> {};
   private volatile @Nullable LogSpace space;
+  private final AtomicInteger snapshotsToFail = new AtomicInteger();
+  private volatile boolean noInodes;
+  private final Set<String> estimators = ConcurrentHashMap.newKeySet();
   private final AtomicInteger openCursors = new AtomicInteger();
   private final AtomicInteger openStores = new AtomicInteger();
 
@@ -119,7 +125,39 @@ final class FailingEngines implements Engines {
 
   @Override
   public void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
+    if (snapshotsToFail.getAndDecrement() > 0) {
+      throw new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
+    }
     real.prepareSnapshot(shard, copy);
+  }
+
+  /** Makes the next split find a disk that is full for a moment, and that says so in German. */
+  void failNextSplit() {
+    snapshotsToFail.set(1);
+  }
+
+  @Override
+  public boolean isWantOfSpace(int shard, Throwable failed) {
+    return real.isWantOfSpace(shard, failed);
+  }
+
+  void plantNoInodes(boolean none) {
+    noInodes = none;
+  }
+
+  @Override
+  public boolean lacksInodes(boolean isSuspected) {
+    return noInodes;
+  }
+
+  @Override
+  public Placement.Disk disk() throws IOException {
+    return real.disk();
+  }
+
+  /** The names of the threads that have asked a store for its number of keys. */
+  Set<String> estimators() {
+    return estimators;
   }
 
   @Override
@@ -205,6 +243,9 @@ final class FailingEngines implements Engines {
               if (method.getName().equals("space") && planted != null) {
                 return planted;
               }
+              if (method.getName().equals("isShortOfSpace") && planted != null) {
+                return planted != LogSpace.AVAILABLE;
+              }
               if (port == KeyValueStore.class && method.getName().equals("close")) {
                 openStores.decrementAndGet();
               }
@@ -235,6 +276,7 @@ final class FailingEngines implements Engines {
         }
       }
       case "get", "multiGet" -> readWaits.await();
+      case "estimateKeys" -> estimators.add(Thread.currentThread().getName());
       case "deadlines" -> onDeadlines.run();
       case "checkpoint" -> {
         CountDownLatch until = nextCopyWaits.getAndSet(null);

@@ -28,6 +28,7 @@ public final class CairnCluster implements AutoCloseable {
 
   private final Path folder;
   private final List<TestNode> nodes = new ArrayList<>();
+  private final List<Map<String, String>> nodeSettings;
 
   /** For the cluster's own questions. Tests get another client, which they may close. */
   private final CairnClient client;
@@ -39,7 +40,8 @@ public final class CairnCluster implements AutoCloseable {
     folder = newFolder();
     Map<String, String> all = new HashMap<>(TestNode.SMALL);
     all.putAll(settings);
-    for (Map<String, String> own : LocalNodes.cluster("test", size, folder, all)) {
+    nodeSettings = LocalNodes.cluster("test", size, folder, all);
+    for (Map<String, String> own : nodeSettings) {
       nodes.add(new TestNode(nodes.size() + 1, own, folder));
     }
     client = CairnClient.connect(endpoints());
@@ -67,7 +69,7 @@ public final class CairnCluster implements AutoCloseable {
       } catch (RuntimeException | Error failed) {
         cluster.close();
         // Another program may have taken a port meanwhile.
-        if (attempt == START_ATTEMPTS || !String.valueOf(failed.getMessage()).contains("in use")) {
+        if (attempt == START_ATTEMPTS || !LocalNodes.hasTakenPort(cluster.nodeSettings)) {
           throw failed;
         }
       }

@@ -242,6 +242,10 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
+  boolean hasReserved(int recordBytes) {
+    return needed(recordBytes) <= filledEnd;
+  }
+
   /** Allocates disk space for the next record, unless it was filled ahead, as it usually is. */
   void reserve(int recordBytes) throws IOException {
     long needed = needed(recordBytes);

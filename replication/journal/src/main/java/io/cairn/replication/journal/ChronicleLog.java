@@ -194,11 +194,12 @@ public final class ChronicleLog implements ReplicaLog {
     if (open != null
         && open.fits(record.lengthBytes())
         && contents.segments().last().info().epoch() == record.epoch()) {
-      try {
-        open.reserve(record.lengthBytes());
-      } catch (IOException e) {
-        housekeeper.throwIfFull(e);
-        throw e;
+      if (!open.hasReserved(record.lengthBytes())) {
+        housekeeper.allocate(
+            () -> {
+              open.reserve(record.lengthBytes());
+              return open;
+            });
       }
       return open;
     }
@@ -234,13 +235,9 @@ public final class ChronicleLog implements ReplicaLog {
         new SegmentInfo(
             segments.nextNumber(), first.epoch(), endOffset(), lastCrc, random.nextLong(), null);
     reserveManifest();
-    ActiveSegment next;
-    try {
-      next = housekeeper.takeSegment(first.lengthBytes(), Segment.directory(directory, info));
-    } catch (IOException e) {
-      housekeeper.throwIfFull(e);
-      throw e;
-    }
+    Path target = Segment.directory(directory, info);
+    ActiveSegment next =
+        housekeeper.allocate(() -> housekeeper.takeSegment(first.lengthBytes(), target));
     try {
       next.activate(info.salt(), failure);
     } catch (Throwable e) {
@@ -257,9 +254,13 @@ public final class ChronicleLog implements ReplicaLog {
 
   private void reserveManifest() throws IOException {
     try {
-      ManifestFile.reserve(directory, contents.segments().manifest(), disk);
+      housekeeper.allocate(
+          () -> {
+            ManifestFile.reserve(directory, contents.segments().manifest(), disk);
+            return directory;
+          });
     } catch (IOException e) {
-      housekeeper.throwIfFull(e); // any other fault shows when the manifest is written
+      LOG.debug("a fault of the disk shows when the manifest is written: {}", e.toString());
     }
   }
 

@@ -51,6 +51,11 @@ interface Disk {
     return store::getUsableSpace;
   }
 
+  /** True if too few files can be made, whatever the free space is. */
+  default boolean lacksInodes(Path directory) {
+    return Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory);
+  }
+
   /** The free space of a file system. */
   interface FreeSpace {
     /** Bytes that this process may still write. */

@@ -190,24 +190,32 @@ final class Housekeeper implements AutoCloseable {
     return usable >= options.reserveBytes() / 4 ? LogSpace.DELETES_ONLY : LogSpace.EXHAUSTED;
   }
 
-  /**
-   * Throws if an attempt to get space has failed because the disk is full. Checks both the free
-   * space and the error's text, because neither is reliable alone: the text depends on the
-   * language, and space may have been freed since the error.
-   */
-  void throwIfFull(IOException failed) {
-    lookAtSpace();
-    if (usableBytes < LEAST_AHEAD_BYTES || saysNoSpace(failed)) {
-      throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
-    }
+  /** Work that takes disk space. After a failure it has changed nothing that the log relies on. */
+  interface Allocation<T> {
+    T run() throws IOException;
   }
 
   /**
-   * True if the error reports a full disk. That can happen with free bytes, for example when the
-   * disk is out of inodes.
+   * Does the work, and tells a full disk from a broken one by looking at it. Space may have been
+   * freed since the error, so only the second error in a row with free space is thrown as it is.
+   *
+   * @throws LogFullException if the disk is full
    */
-  private static boolean saysNoSpace(IOException failed) {
-    return failed.toString().contains("No space left on device");
+  <T> T allocate(Allocation<T> work) throws IOException {
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        return work.run();
+      } catch (IOException failed) {
+        lookAtSpace();
+        if (usableBytes < Math.max(LEAST_AHEAD_BYTES, options.reserveBytes())
+            || disk.lacksInodes(directory)) {
+          throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
+        }
+        if (!isFirst) {
+          throw failed;
+        }
+      }
+    }
   }
 
   /**
@@ -260,11 +268,10 @@ final class Housekeeper implements AutoCloseable {
       fillAhead();
       failedWithRoom = false;
     } catch (IOException e) {
-      // A full disk is temporary, and what was filled stays filled. The error's text depends on the
-      // process's language, so the free space counts too. Space may have been freed since the
-      // error, so only the second error in a row with free space fails the log.
+      // A full disk is temporary, and what was filled stays filled. Space may have been freed since
+      // the error, so only the second error in a row with free space fails the log.
       lookAtSpace();
-      boolean hasRoom = hasRoomToFill() && !saysNoSpace(e);
+      boolean hasRoom = hasRoomToFill() && !disk.lacksInodes(directory);
       if (hasRoom && failedWithRoom) {
         throw e;
       }

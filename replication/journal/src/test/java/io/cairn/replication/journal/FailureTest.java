@@ -325,8 +325,9 @@ final class FailureTest {
 
   /** A disk without free inodes still reports free bytes. */
   @Test
-  void aDiskThatSaysItHasNoSpaceIsFullWhateverItReports() {
-    disk.failBackground("No space left on device");
+  void aDiskThatTakesNoFilesIsFullWhateverItReports() {
+    disk.failBackground("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
+    disk.noInodes();
     try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
       await().until(() -> disk.backgroundFailures() > 2);
       disk.failBackground(null);

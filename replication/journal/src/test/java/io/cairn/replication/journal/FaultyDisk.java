@@ -35,6 +35,7 @@ final class FaultyDisk implements Disk {
   private volatile boolean once;
   private volatile boolean full;
   private volatile boolean noSpace;
+  private volatile boolean noInodes;
   private volatile boolean spaceUnknown;
   private volatile boolean spareFails;
   private final AtomicInteger spaceAsked = new AtomicInteger();
@@ -95,6 +96,15 @@ final class FaultyDisk implements Disk {
     }
   }
 
+  @Override
+  public boolean lacksInodes(Path directory) {
+    return noSpace || noInodes;
+  }
+
+  void noInodes() {
+    noInodes = true;
+  }
+
   int spaceAsked() {
     return spaceAsked.get();
   }
@@ -140,7 +150,7 @@ final class FaultyDisk implements Disk {
       throws IOException {
     maybeFail();
     if (noSpace && position + bytes.remaining() > channel.size()) {
-      throw new IOException("No space left on device");
+      throw new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
     }
     if (spareFails && file.endsWith(ManifestFile.TEMPORARY) && bytes.get(0) == 0) {
       throw new IOException("Input/output error");

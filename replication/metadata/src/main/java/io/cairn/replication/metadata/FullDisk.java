@@ -1,5 +1,6 @@
 package io.cairn.replication.metadata;
 
+import java.util.function.BooleanSupplier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,14 +16,14 @@ final class FullDisk {
    * @param cause null if Ratis did not report one
    * @param needed the disk counts as full with fewer free bytes than this
    */
-  static boolean stopped(@Nullable Throwable cause, Path directory, long needed) {
+  static boolean stopped(@Nullable Throwable cause, Path directory, long needed, BooleanSupplier lacksInodes) {
     for (Throwable each = cause; each != null; each = each.getCause()) {
       if (failedToForce(each)) {
         return false;
       }
     }
     try {
-      return Files.getFileStore(directory).getUsableSpace() < needed;
+      return Files.getFileStore(directory).getUsableSpace() < needed || lacksInodes.getAsBoolean();
     } catch (IOException unknown) {
       return false;
     }

@@ -49,6 +49,12 @@ final class MetadataFile {
 
   /** Replaces the file. The new one is on disk when this returns. */
   static void write(Path file, ClusterMetadata metadata) throws IOException {
+    replace(file, metadata);
+    forceName(file);
+  }
+
+  /** Replaces the file, which stays as it was if this throws. Call {@link #forceName} next. */
+  static void replace(Path file, ClusterMetadata metadata) throws IOException {
     byte[] content = MetadataCodec.encode(metadata);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + content.length);
     bytes.put(MAGIC).putInt(crc(content)).put(content).flip();
@@ -65,6 +71,9 @@ final class MetadataFile {
       channel.force(true);
     }
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  static void forceName(Path file) throws IOException {
     forceDirectory(file.resolveSibling(""));
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.replication.metadata;
 
+import java.util.function.BooleanSupplier;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -43,8 +44,15 @@ public final class RatisMetadata implements MetadataQuorum {
    * and proposals wait.
    */
   public static RatisMetadata waiting(RatisOptions options) {
+    return waiting(options, () -> false);
+  }
+
+  /**
+   * @param lacksInodes true if the disk takes no more files, which passes like a full disk
+   */
+  public static RatisMetadata waiting(RatisOptions options, BooleanSupplier lacksInodes) {
     long needed = 2L * options.storage().segmentBytes();
-    return waiting(options, cause -> FullDisk.stopped(cause, options.directory(), needed));
+    return waiting(options, cause -> FullDisk.stopped(cause, options.directory(), needed, lacksInodes));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.cairn.replication.metadata;
 
+import java.io.UncheckedIOException;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -21,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * The metadata of a node without a cluster, in a file of its own. It is ready at once and always
  * the controller. One thread applies and persists the changes in order.
  *
- * <p>A failed write is final, because the state of the disk is then unknown. Nothing more is
- * persisted until the node has restarted and read the file.
+ * <p>Each change writes a whole new file. If that fails, as on a full disk, the old file stays and
+ * only this change fails. A failed force of the directory is final, because nobody knows then which
+ * of the two files the disk has.
  */
 public final class SoleMetadata implements MetadataQuorum {
   private final int nodeId;
@@ -79,21 +81,30 @@ public final class SoleMetadata implements MetadataQuorum {
       ChangeResult outcome = announcer.current().apply(change);
       if (outcome instanceof ChangeResult.Applied applied
           && applied.metadata().version() > announcer.current().version()) {
-        MetadataFile.write(file, applied.metadata());
+        MetadataFile.replace(file, applied.metadata());
+        forceName();
         announcer.announce(applied.metadata());
       }
       result.complete(outcome);
     } catch (IOException e) {
-      failure = failure == null ? e : failure;
       PendingProposals.fail(
           result,
-          "the cluster metadata cannot be written to " + file + ": check the disk, then restart",
+          "the cluster metadata cannot be written to %s (%s): check the disk and its free space"
+              .formatted(file, e.getMessage()),
           e);
     } catch (Throwable e) {
-      // A violated invariant: the change will never be applied, and its proposer must know.
+      // A violated invariant or a failed force ends the thread. The proposer must know.
       failure = e;
       result.completeExceptionally(e);
       throw e;
+    }
+  }
+
+  private void forceName() {
+    try {
+      MetadataFile.forceName(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException("the directory of " + file + " cannot be forced: " + e, e);
     }
   }
 

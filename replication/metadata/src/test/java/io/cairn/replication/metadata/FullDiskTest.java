@@ -18,9 +18,10 @@ class FullDiskTest {
   @Test
   void isOneWithoutRoom() {
     IOException failure = new IOException("No space left on device");
-    assertThat(FullDisk.stopped(failure, directory, MORE_THAN_THERE_IS)).isTrue();
-    assertThat(FullDisk.stopped(null, directory, MORE_THAN_THERE_IS)).isTrue();
-    assertThat(FullDisk.stopped(failure, directory, 1)).isFalse();
+    assertThat(FullDisk.stopped(failure, directory, MORE_THAN_THERE_IS, () -> false)).isTrue();
+    assertThat(FullDisk.stopped(null, directory, MORE_THAN_THERE_IS, () -> false)).isTrue();
+    assertThat(FullDisk.stopped(failure, directory, 1, () -> false)).isFalse();
+    assertThat(FullDisk.stopped(failure, directory, 1, () -> true)).as("no inodes").isTrue();
   }
 
   @Test
@@ -30,7 +31,7 @@ class FullDiskTest {
             directory.resolve("file"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     closed.close();
     IOException failure = assertThrows(IOException.class, () -> closed.force(false));
-    assertThat(FullDisk.stopped(new IllegalStateException(failure), directory, MORE_THAN_THERE_IS))
+    assertThat(FullDisk.stopped(new IllegalStateException(failure), directory, MORE_THAN_THERE_IS, () -> false))
         .isFalse();
   }
 }

@@ -69,15 +69,17 @@ class SoleMetadataTest extends MetadataQuorumContract {
   }
 
   @Test
-  void aFailureOfTheDiskIsFinal() throws Exception {
+  void aFailedWriteChangesNothingAndPasses() throws Exception {
     ClusterMetadata before = applied(Changes.minInsyncReplicas(1));
     Path inTheWay = file.resolveSibling("metadata.tmp");
     Files.createDirectory(inTheWay);
     assertUnavailable();
-    Files.delete(inTheWay);
-    assertUnavailable();
     assertThat(quorum.current()).isEqualTo(before);
     assertThat(MetadataFile.read(file)).isEqualTo(before);
+
+    Files.delete(inTheWay);
+    ClusterMetadata after = applied(Changes.minInsyncReplicas(2));
+    assertThat(after).isNotEqualTo(before).isEqualTo(MetadataFile.read(file));
   }
 
   private void assertUnavailable() {

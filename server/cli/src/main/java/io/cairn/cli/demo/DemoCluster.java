@@ -73,10 +73,10 @@ public final class DemoCluster {
         }
         return;
       } catch (CliException notStarted) {
-        if (attempt == START_ATTEMPTS || !notStarted.sentence().contains("in use")) {
+        all().forEach(DemoNode::killMinusNine);
+        if (attempt == START_ATTEMPTS || isEnded() || !LocalNodes.hasTakenPort(settings.values())) {
           throw notStarted;
         }
-        all().forEach(DemoNode::killMinusNine);
       }
     }
   }

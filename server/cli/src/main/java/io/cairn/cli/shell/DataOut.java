@@ -1,6 +1,8 @@
 package io.cairn.cli.shell;
 
 import io.cairn.api.Printable;
+import java.nio.channels.Pipe;
+import java.nio.ByteBuffer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +28,18 @@ public final class DataOut extends OutputStream {
 
     /** True if the reading process has closed the pipe, which needs no error message. */
     public boolean readerIsGone() {
-      return reason().contains("Broken pipe");
+      // Java gives only the system's text for an error, in the user's language. So this provokes
+      // the error, and compares.
+      try {
+        Pipe pipe = Pipe.open();
+        pipe.source().close();
+        try (Pipe.SinkChannel sink = pipe.sink()) {
+          sink.write(ByteBuffer.allocate(1));
+        }
+        return false;
+      } catch (IOException brokenPipe) {
+        return reason().equals(brokenPipe.getMessage());
+      }
     }
   }
 

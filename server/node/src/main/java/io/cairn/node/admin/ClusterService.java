@@ -1,5 +1,10 @@
 package io.cairn.node.admin;
 
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ExecutorService;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.CairnVersion;
@@ -33,26 +38,40 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * The cluster service. Status requests run on a reader thread, because they query the file system.
+ * The cluster service. Status requests have a thread of their own: they query the file system, and
+ * must not wait behind reads of data.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+  private static final int MOST_WAITING = 1_000;
+
   private final NodeView node;
   private final Shards shards;
-  private final Executor readers;
+  private final ExecutorService statusThread;
 
-  public ClusterService(NodeView node, Shards shards, ReadPool pool) {
+  public ClusterService(NodeView node, Shards shards) {
     this.node = node;
     this.shards = shards;
-    this.readers = pool.multiReaders();
+    statusThread =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(MOST_WAITING),
+            NodeThread.factory("cairn-status", shards.failStop()));
+  }
+
+  public void close() {
+    NodeThread.end(statusThread, 1);
   }
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
     try {
-      readers.execute(() -> answer(observer));
+      statusThread.execute(() -> answer(observer));
     } catch (RejectedExecutionException full) {
       observer.onError(
-          FailureStatus.ofRead(Failure.OVERLOADED, "All reader threads are busy: try again later.")
+          FailureStatus.ofRead(Failure.OVERLOADED, "Too many status requests wait: try again later.")
               .toException());
     }
   }
@@ -67,13 +86,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private StatusResponse status() throws IOException {
+    NodeProblems problems = node.findProblems();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(header())
             .setVersion(CairnVersion.version())
             .setUptimeMillis(node.uptimeMillis())
             .setHealth(node.health())
-            .addAllProblems(node.problems())
+            .addAllProblems(problems.all())
+.putAllUnreachable(problems.unreachable())
+.addAllRisks(problems.risks())
             .setDataDirectory(node.dataDirectory().toString())
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.placementObstacles())
@@ -83,7 +105,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       cluster.members().forEach(member -> response.addConfiguredMembers(member.nodeId()));
     }
     for (Shard shard : shards.held()) {
-      response.addShards(shardStatus(shard, shards.usage()));
+      response.addShards(shardStatus(shard));
     }
     return response.build();
   }
@@ -154,9 +176,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .toList();
   }
 
-  private static ShardStatus shardStatus(Shard shard, Usage usage) {
+  private ShardStatus shardStatus(Shard shard) {
     ReplicaStatus status = shard.status();
-    StoreStatistics store = shard.store().statistics();
+    StoreStatistics store = shard.storeStatistics();
     // The offsets grow while they are read. Reading the smallest first ensures that the reported
     // offsets are still in ascending order.
     return ShardStatus.newBuilder()
@@ -171,8 +193,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .setLogEndOffset(status.logEndOffset())
         .setLogBytes(shard.log().sizeBytes())
         .setStoreBytes(store.diskBytes())
-        .setDataBytes(usage.shard(shard.number()).bytes())
-        .setEstimatedKeys(shard.store().estimateKeys())
+        .setDataBytes(shards.usage().shard(shard.number()).bytes())
+        .setEstimatedKeys(shards.estimatedKeys(shard.number()))
         .setLogSpace(shard.log().space().name())
         .setLeader(status.leader())
         .addAllInSyncReplicas(status.isr())

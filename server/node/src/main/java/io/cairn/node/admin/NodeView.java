@@ -17,8 +17,8 @@ public interface NodeView {
 
   NodeHealth health();
 
-  /** The current problems, one sentence each. */
-  List<String> problems();
+  /** Computes the problems from the present state. Does not wait for the disk. */
+  NodeProblems findProblems();
 
   long uptimeMillis();
 

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import java.util.Map;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.Advice;
@@ -262,16 +263,24 @@ public final class ClusterNode implements AutoCloseable {
 
   /** The problems of this node in its cluster, one sentence each. */
   public List<String> problems() {
+    List<String> problems = new ArrayList<>(ownProblems());
+    problems.addAll(unreachable().keySet());
+    return problems;
+  }
+
+  /** Why other nodes cannot be reached: sentences, each with the node that it is about. */
+  public Map<String, Integer> unreachable() {
+    return network == null ? Map.of() : network.unreachable();
+  }
+
+  /** Like {@link #problems}, without those of {@link #unreachable}. */
+  public List<String> ownProblems() {
     List<String> problems = new ArrayList<>();
     Membership started = membership;
     if (!isAlone() && started != null && !started.isRegistered()) {
       problems.add(
           "This node has not been taken in by its cluster: a majority of the nodes that agree on"
               + " the metadata must run, and reach it.");
-    }
-    PeerNetwork peers = network;
-    if (peers != null) {
-      problems.addAll(peers.problems());
     }
     Shards opened = shards;
     if (opened != null && !opened.unserved().isEmpty()) {
@@ -303,7 +312,7 @@ public final class ClusterNode implements AutoCloseable {
         new ArrayList<>(
             Readiness.problems(directory.process(), isFounded, quorum.current(), members, absent));
     if (!problems.isEmpty()) {
-      problems.addAll(peers.problems());
+      problems.addAll(peers.unreachable().keySet());
     }
     return problems;
   }

@@ -25,20 +25,9 @@ public final class Advice {
     return "";
   }
 
-  /** True if the disk is full. The operation may succeed later. */
-  public static boolean isWantOfSpace(Throwable failed) {
-    for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-      if (cause instanceof ReplicaLog.LogFullException
-          || String.valueOf(cause.getMessage()).contains("No space left on device")) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   /**
-   * Returns the advice for an operating system error, or null. The error is recognised by its
-   * message, which Java and RocksDB pass on.
+   * Returns the advice for an operating system error, or null. Java and RocksDB pass on only its
+   * words, which the launcher asks for in English. So nothing but this hint may depend on them.
    */
   private static @Nullable String ofSystem(Throwable cause) {
     String words = String.valueOf(cause.getMessage());

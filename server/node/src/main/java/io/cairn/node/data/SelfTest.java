@@ -1,5 +1,7 @@
 package io.cairn.node.data;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,6 +19,7 @@ import java.util.Set;
  * Tests at start what the node needs from the disk, so that problems show before data is at risk.
  */
 public final class SelfTest {
+  private static final Logger LOG = LoggerFactory.getLogger(SelfTest.class);
   private static final int PROBE_BYTES = 8192;
   private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
   private static final Set<String> NETWORK =
@@ -26,10 +29,10 @@ public final class SelfTest {
   private SelfTest() {}
 
   /**
-   * @return warnings for the user, one sentence each
+   * @return warnings about the kind of file system, which hold as long as the node runs
    * @throws NodeStartException if data would not be safe here
    */
-  public static List<String> run(Path directory, long reserveBytes) {
+  public static List<String> run(Path directory) {
     checkWriteForceRead(directory);
     List<String> warnings = new ArrayList<>();
     try {
@@ -37,17 +40,6 @@ public final class SelfTest {
       String kind = fileSystemWarning(fileStore.type());
       if (!kind.isEmpty()) {
         warnings.add("The data directory " + directory + " lies on " + kind);
-      }
-      long usable = fileStore.getUsableSpace();
-      if (usable < reserveBytes) {
-        warnings.add(
-            "Only "
-                + (usable >> 20)
-                + " MiB are free at "
-                + directory
-                + ", less than log.disk-reserve for all shards ("
-                + (reserveBytes >> 20)
-                + " MiB): puts are refused until space is freed.");
       }
     } catch (IOException failed) {
       throw new NodeStartException(
@@ -80,6 +72,7 @@ public final class SelfTest {
         channel.force(true);
       }
       boolean same = Arrays.equals(written, Files.readAllBytes(probe));
+      warnWithoutLinks(probe);
       Files.delete(probe);
       if (!same) {
         throw new NodeStartException(
@@ -94,6 +87,19 @@ public final class SelfTest {
               + "."
               + Advice.after(failed),
           failed);
+    }
+  }
+
+  private static void warnWithoutLinks(Path file) {
+    Path link = file.resolveSibling("self-test.link");
+    try {
+      Files.deleteIfExists(link);
+      Files.delete(Files.createLink(link, file));
+    } catch (IOException | UnsupportedOperationException refused) {
+      LOG.warn(
+          "No hard link can be made in the data directory ({}). So a split copies its shard, which"
+              + " takes space, and its writes wait meanwhile.",
+          refused.toString());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import java.util.TreeMap;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
@@ -220,9 +221,9 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   /** The nodes that cannot be reached, one sentence for each address. */
-  public List<String> problems() {
-    List<String> problems = new ArrayList<>();
-    links.values().forEach(link -> problems.addAll(link.problems()));
+  public Map<String, Integer> unreachable() {
+    Map<String, Integer> problems = new TreeMap<>();
+    links.forEach((nodeId, link) -> link.problems().forEach(one -> problems.put(one, nodeId)));
     return problems;
   }
 

@@ -1,5 +1,9 @@
 package io.cairn.node.process;
 
+import java.util.stream.Stream;
+import java.util.regex.Pattern;
+import java.util.Objects;
+import java.util.Collection;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
@@ -21,6 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /** The settings of nodes on this machine: free loopback ports, and data in one folder. */
 public final class LocalNodes {
   private static final String HOST = "127.0.0.1:";
+  private static final Pattern PORT = Pattern.compile("[:/]([1-5]?\\d{1,4})(?=$|[,/])");
 
   private LocalNodes() {}
 
@@ -76,15 +81,31 @@ public final class LocalNodes {
     Set<Integer> ports = new LinkedHashSet<>();
     while (ports.size() < count) {
       int port = ThreadLocalRandom.current().nextInt(16_384, 32_768);
-      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        ports.add(socket.getLocalPort());
-      } catch (BindException inUse) {
-        // tries another one
-      } catch (IOException failed) {
-        throw new UncheckedIOException(failed);
+      if (isFree(port)) {
+        ports.add(port);
       }
     }
     return List.copyOf(ports);
+  }
+
+  /** True if another program listens on a port of these stopped nodes. */
+  public static boolean hasTakenPort(Collection<Map<String, String>> nodes) {
+    return nodes.stream()
+        .flatMap(node -> Stream.of(node.get("listen"), node.get("cluster.members")))
+        .filter(Objects::nonNull)
+        .flatMap(addresses -> PORT.matcher(addresses).results())
+        .anyMatch(port -> !isFree(Integer.parseInt(port.group(1))));
+  }
+
+  private static boolean isFree(int port) {
+    try {
+      new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+      return true;
+    } catch (BindException inUse) {
+      return false;
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
   }
 
   /** Deletes a folder with all that is in it, as far as it can. Returns true if it is gone. */

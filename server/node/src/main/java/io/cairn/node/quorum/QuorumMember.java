@@ -1,5 +1,6 @@
 package io.cairn.node.quorum;
 
+import io.cairn.replication.journal.Inodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
@@ -60,7 +61,7 @@ public final class QuorumMember {
       FailStop failStop)
       throws IOException {
     NodeConfig.Cluster cluster = Objects.requireNonNull(config.cluster());
-    RatisMetadata metadata = RatisMetadata.waiting(options(config, cluster, directory));
+    RatisMetadata metadata = RatisMetadata.waiting(options(config, cluster, directory), () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
     NewestStarts starts = new NewestStarts(directory.newestStarts());
     metadata.listen(starts::onMetadata);

@@ -1,5 +1,6 @@
 package io.cairn.node.request;
 
+import io.cairn.replication.core.log.LogSpace;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -184,10 +185,11 @@ public final class Answers {
   private static FailureStatus diskFull(Shard shard) {
     String why =
         "Shard " + shard.number() + " has less than log.disk-reserve free on this node's disk";
+    boolean takesDeletes = shard.log().space() != LogSpace.EXHAUSTED;
     return shard.mayHandOver(System.nanoTime())
         ? FailureStatus.ofRead(
             Failure.NOT_SERVING, why + " and is about to be led by another node: try again soon.")
-        : FailureStatus.ofRead(Failure.DISK_FULL, why + ": free space there, or delete keys.");
+        : FailureStatus.ofRead(Failure.DISK_FULL, why + ": free space there" + (takesDeletes ? ", or delete keys." : "."));
   }
 
   /**

@@ -163,7 +163,7 @@ public final class Adopter implements Host {
       job.run();
       return true;
     } catch (IOException | RuntimeException failed) {
-      if (mayPass(failed)) {
+      if (mayPass(shard, failed)) {
         LOG.warn("Shard {} cannot be opened or deleted now: {}", shard, failed.getMessage());
       } else {
         shards.failStop().fail("Shard " + shard + " cannot be opened or deleted", failed);
@@ -172,8 +172,8 @@ public final class Adopter implements Host {
     }
   }
 
-  private static boolean mayPass(Exception failed) {
-    return Advice.isWantOfSpace(failed)
+  private boolean mayPass(int shard, Exception failed) {
+    return engines.isWantOfSpace(shard, failed)
         || failed instanceof StoreClosedException
         || (failed instanceof StoreException refused && StoreWriter.mayPass(refused));
   }

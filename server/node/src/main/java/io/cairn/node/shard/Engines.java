@@ -82,6 +82,16 @@ public interface Engines extends AutoCloseable {
     return Usage.UNKNOWN.disk();
   }
 
+  /** See {@link io.cairn.node.data.DiskRoom#isWantOfSpace}. */
+  default boolean isWantOfSpace(int shard, Throwable failed) {
+    return false;
+  }
+
+  /** See {@link io.cairn.node.data.DiskRoom#lacksInodes}. */
+  default boolean lacksInodes(boolean isSuspected) {
+    return false;
+  }
+
   KeyValueStore openStore(int shard);
 
   ReplicaLog openLog(int shard);

@@ -31,6 +31,9 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   /** After this time without a record, a log releases its reserved space. */
   private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  private static final long EARLY_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long LARGE_BYTES = 8 << 20;
+
   /**
    * The most bytes that {@link LogGroup} writes for this log at once. A larger batch is left to
    * this log's own thread, because other logs would have to wait.
@@ -240,10 +243,17 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   /**
    * True if the log has been idle long enough to release its reserved space ({@link
-   * ReplicaLog#rest}). On a nearly full disk it keeps that space, which a new leader may need.
+   * ReplicaLog#rest}). On a nearly full disk it keeps that space, which a new leader may need. But
+   * while puts are refused, a large log rests early: what it has filled ahead may be all they lack.
    */
   private boolean mayRest() {
-    return !resting && System.nanoTime() - appendedAtNanos > REST_NANOS && !log.isShortOfSpace();
+    long idleNanos = System.nanoTime() - appendedAtNanos;
+    if (resting || idleNanos < EARLY_REST_NANOS) {
+      return false;
+    }
+    return log.space() == LogSpace.DELETES_ONLY
+        ? log.sizeBytes() > LARGE_BYTES
+        : idleNanos > REST_NANOS && !log.isShortOfSpace();
   }
 
   /** True if nothing has been written for a while. Any thread. */

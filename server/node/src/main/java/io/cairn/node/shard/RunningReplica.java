@@ -249,17 +249,13 @@ final class RunningReplica {
     }
   }
 
-  /** The current problems, one sentence each. */
+  /** The current problems, one sentence each. {@link DiskWatch} has those of the disk. */
   List<String> problems() {
     int number = around.shard();
     List<String> problems = new ArrayList<>();
-    long syncing = TimeUnit.NANOSECONDS.toMillis(logThread.syncingNanos());
-    if (syncing > around.config().log().slowSyncMillis()) {
-      problems.add(
-          "The log of shard " + number + " has been waiting for its disk for " + syncing + " ms.");
-    }
     ReplicaStatus.Missing missing = replica.status().missingOrNull();
-    if (missing != null) {
+    if (missing != null
+        && replica.status().followers().stream().anyMatch(one -> one.nodeId() == missing.nodeId())) {
       problems.add(
           "Shard "
               + number
@@ -269,17 +265,6 @@ final class RunningReplica {
               + missing.endOffset()
               + ", that its leader lacks. The data directory of one of the two is an old copy: put"
               + " the newest one back.");
-    }
-    String lag = applier.problemOrNull();
-    if (lag != null) {
-      problems.add(lag);
-    }
-    switch (log.space()) {
-      case AVAILABLE -> {}
-      case DELETES_ONLY ->
-          problems.add(
-              "Shard " + number + " refuses puts: less than log.disk-reserve is free on its disk.");
-      case EXHAUSTED -> problems.add("Shard " + number + " refuses writes: its disk is full.");
     }
     return problems;
   }
@@ -293,8 +278,15 @@ final class RunningReplica {
 
   /** True if a sync of the log takes longer than {@code log.slow-sync}. */
   boolean isDiskStalled() {
-    return TimeUnit.NANOSECONDS.toMillis(logThread.syncingNanos())
-        > around.config().log().slowSyncMillis();
+    return syncingMillis() > around.config().log().slowSyncMillis();
+  }
+
+  long syncingMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(logThread.syncingNanos());
+  }
+
+  @Nullable String storeProblemOrNull() {
+    return applier.problemOrNull();
   }
 
   /**

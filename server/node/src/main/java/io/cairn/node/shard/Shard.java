@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.storage.StoreStatistics;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -370,6 +371,27 @@ public final class Shard {
   public boolean isDiskStalled() {
     RunningReplica own = running;
     return own != null && own.isDiskStalled();
+  }
+
+  /** The time that the running sync of the log has taken so far; 0 if none runs. */
+  long syncingMillis() {
+    RunningReplica own = running;
+    return own == null ? 0 : own.syncingMillis();
+  }
+
+  /** The reason why the store accepts no writes, or null. */
+  @Nullable String storeProblemOrNull() {
+    RunningReplica own = running;
+    return own == null ? null : own.storeProblemOrNull();
+  }
+
+  /** Returns zeros while the store is closed, which may happen at any time. Reads no data. */
+  public StoreStatistics storeStatistics() {
+    try {
+      return store().statistics();
+    } catch (StoreClosedException closed) {
+      return new StoreStatistics(0, 0, 0, false, 0);
+    }
   }
 
   void maybeFlush() {

@@ -44,6 +44,8 @@ public final class Shards {
   private static final long FLUSH_CHECK_MILLIS = 200;
   private static final long STOP_CHECK_MILLIS = 10;
   private static final long MEASURE_MILLIS = 1_000;
+  private static final long COUNT_MILLIS = 500;
+  private static final long INODES_MILLIS = 5_000;
   private static final int OPENERS = 8;
 
   /** The unit in which replicas measure time. */
@@ -75,6 +77,12 @@ public final class Shards {
 
   private final ThreadPoolExecutor openers;
   private final UsageMeter meter;
+  private final DiskWatch disk;
+  private final KeyCounts keyCounts = new KeyCounts();
+
+  /** Not among the tickers, because only closing a store ends its work early. */
+  private final NodeThread reclaiming;
+
   private final List<Runnable> onTick = new CopyOnWriteArrayList<>();
   private final List<Consumer<Shard>> onHeld = new CopyOnWriteArrayList<>();
 
@@ -132,6 +140,8 @@ public final class Shards {
             new ThreadPoolExecutor.DiscardPolicy());
     openers.allowCoreThreadTimeOut(true);
     meter = new UsageMeter(engines);
+    disk = new DiskWatch(open.values(), engines);
+    reclaiming = new NodeThread("cairn-reclaim", failStop);
   }
 
   /**
@@ -167,7 +177,7 @@ public final class Shards {
   private void startTickers(NodeConfig config) {
     every("cairn-flush", FLUSH_CHECK_MILLIS, this::maybeFlush);
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
-    every("cairn-watchdog", watchMillis, new DiskWatch(open.values())::check);
+    every("cairn-watchdog", watchMillis, disk::checkSyncs);
     every(
         "cairn-tick",
         TICK_MILLIS,
@@ -176,12 +186,19 @@ public final class Shards {
           onTick.forEach(Runnable::run);
         });
     every("cairn-usage", MEASURE_MILLIS, () -> meter.measure(held(), table().metadata()));
+    NodeThread upkeep = every("cairn-upkeep", COUNT_MILLIS, () -> keyCounts.update(held()));
+    upkeep.every(INODES_MILLIS, disk::checkInodes);
+    upkeep.execute(() -> keyCounts.update(held()));
+    Reclaimer reclaimer = new Reclaimer();
+    reclaiming.every(
+        MEASURE_MILLIS, () -> reclaimer.maybeReclaim(held(), usage().disk().freeBytes()));
   }
 
-  private void every(String name, long pauseMillis, Runnable task) {
+  private NodeThread every(String name, long pauseMillis, Runnable task) {
     NodeThread thread = new NodeThread(name, failStop);
     tickers.add(thread);
     thread.every(pauseMillis, task);
+    return thread;
   }
 
   /** Opens the shards in parallel, because most of the time is spent waiting for the disk. */
@@ -316,6 +333,18 @@ public final class Shards {
     return meter.usage();
   }
 
+  /** Returns the last estimate of the number of keys in a shard's store. Reads no data. */
+  public long estimatedKeys(int shard) {
+    return keyCounts.of(shard);
+  }
+
+  /** The present problems of the disk and of the shards, one sentence for each cause. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>(disk.problems());
+    held().forEach(shard -> problems.addAll(shard.problems()));
+    return problems;
+  }
+
   /** Runs the task each time that the {@link #usage} was measured, about once a second. */
   public void onMeasured(Runnable task) {
     meter.onMeasured(task);
@@ -368,7 +397,7 @@ public final class Shards {
                   + " could not write to its log and store within "
                   + START_TIMEOUT_MILLIS / 1000
                   + " s: "
-                  + String.join(" ", shard.problems()));
+                  + String.join(" ", problems()));
         }
       }
     } catch (InterruptedException interrupted) {
@@ -463,6 +492,7 @@ public final class Shards {
     awaitApplied(timeoutMillis);
     stopping = true;
     tickers.forEach(NodeThread::close);
+    reclaiming.shutdown();
     catchUp.shutdown();
     openers.shutdown();
     changing.writeLock().lock();
@@ -470,6 +500,9 @@ public final class Shards {
       open.values().forEach(Shard::stop);
       logs.close();
       open.values().forEach(Shard::close);
+      if (!failStop.hasFailed()) { // else a store may have stayed open
+        reclaiming.close();
+      }
       engines.close();
     } finally {
       changing.writeLock().unlock();

@@ -1,5 +1,6 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.node.data.DiskRoom;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.FailStop;
@@ -52,6 +53,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private static final long SILENCE_MILLIS = 60_000;
 
   private final DataDirectory directory;
+  private final DiskRoom room;
   private final IntFunction<@Nullable Channel> channels;
   private final MetadataQuorum quorum;
   private final Reopener reopener;
@@ -84,6 +86,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       Hello hello,
       long silenceMillis) {
     this.directory = directory;
+    room = new DiskRoom(directory.path());
     this.channels = channels;
     this.quorum = quorum;
     this.reopener = reopener;
@@ -142,7 +145,7 @@ public final class SnapshotFetcher implements AutoCloseable {
         reopener.reopen(shard, received);
         return;
       } catch (RuntimeException failed) {
-        if (!Advice.isWantOfSpace(failed)) {
+        if (!room.isWantOfSpace(shard, failed)) {
           throw failed;
         }
         if (!hasWarned) {

@@ -196,8 +196,7 @@ class DataDirectoryTest {
   @Test
   void selfTestLeavesNothingBehindAndKnowsFileSystems() throws IOException {
     Path directory = Files.createDirectories(temporary.resolve("probe"));
-    assertThat(SelfTest.run(directory, Long.MAX_VALUE))
-        .anySatisfy(warning -> assertThat(warning).contains("log.disk-reserve"));
+    assertThat(SelfTest.run(directory)).allMatch(warning -> warning.contains(" lies on "));
     assertThat(directory).isEmptyDirectory();
     assertThat(SelfTest.fileSystemWarning("btrfs")).contains("copies on write");
     assertThat(SelfTest.fileSystemWarning("nfs4")).contains("network");
@@ -207,7 +206,7 @@ class DataDirectoryTest {
 
   @Test
   void selfTestSaysWhatIsWrong() {
-    assertThatThrownBy(() -> SelfTest.run(temporary.resolve("absent"), 0))
+    assertThatThrownBy(() -> SelfTest.run(temporary.resolve("absent")))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("cannot be written, synced and read back")
         .hasMessageContaining("absent");

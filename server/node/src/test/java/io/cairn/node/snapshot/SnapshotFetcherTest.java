@@ -1,5 +1,6 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.replication.core.log.ReplicaLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -146,7 +147,7 @@ class SnapshotFetcherTest {
         quorum,
         (shard, received) -> {
           if (opensOnAFullDisk.getAndDecrement() > 0) {
-            throw new UncheckedIOException(new IOException("No space left on device"));
+            throw new ReplicaLog.LogFullException("planted: the disk is full", new IOException());
           }
           reopened.add(shard + " " + received);
         },

@@ -1,0 +1,43 @@
+package io.cairn.replication.journal;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Finds out whether a file system has inodes left. Java cannot ask for their number, and an error
+ * gives its cause only as text in the user's language. So this class tries to use some.
+ */
+public final class Inodes {
+  /** More than a new shard needs. An attempt that has failed may have given that many back. */
+  public static final int FOR_A_SHARD = 32;
+
+  /** The recovery of a log deletes what a crash has left under this name. */
+  private static final String PROBE = ChronicleLog.PREPARED_PREFIX + "probe";
+
+  private Inodes() {}
+
+  /**
+   * True if a directory that may be written takes fewer new entries than this. A used-up quota and
+   * a disk without a free block have the same effect. The entries are directories, because making
+   * one needs no file descriptor.
+   */
+  public static synchronized boolean areFewerThan(int count, Path directory) {
+    if (!Files.isWritable(directory)) {
+      return false;
+    }
+    int made = 0;
+    try {
+      for (; made < count; made++) {
+        Files.createDirectories(directory.resolve(PROBE + made));
+      }
+      return false;
+    } catch (IOException refused) {
+      return true;
+    } finally {
+      for (int i = 0; i < made; i++) {
+        directory.resolve(PROBE + i).toFile().delete();
+      }
+    }
+  }
+}

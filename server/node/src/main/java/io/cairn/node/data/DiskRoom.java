@@ -1,0 +1,85 @@
+package io.cairn.node.data;
+
+import com.google.common.base.Throwables;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.journal.Inodes;
+import io.cairn.storage.StoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tells a full disk, which passes, from a broken one. It looks at the disk, because the words of an
+ * error depend on the user's language. Any thread; each call may wait for the disk.
+ */
+public final class DiskRoom {
+  /** Work that has filled the disk may have deleted this much again when it failed. */
+  private static final long LEAST_BYTES = 64 << 20;
+
+  private static final long FORGIVEN_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private final Path directory;
+
+  /** When a shard last failed although the disk had room. */
+  private final Map<Integer, Long> failedAtNanos = new ConcurrentHashMap<>();
+
+  private volatile boolean lackedInodes;
+
+  public DiskRoom(Path directory) {
+    this.directory = directory;
+  }
+
+  /**
+   * True if a shard's files could not be made for want of space or inodes, so that the work may
+   * succeed later. Space may have been freed since the error, so a shard's first error counts, too.
+   */
+  public boolean isWantOfSpace(int shard, Throwable failed) {
+    List<Throwable> causes = Throwables.getCausalChain(failed);
+    boolean isCertain =
+        causes.stream()
+            .anyMatch(
+                cause ->
+                    cause instanceof ReplicaLog.LogFullException
+                        || isOfStore(cause, StoreException.Category.NO_SPACE));
+    if (!isCertain
+        && causes.stream()
+            .noneMatch(
+                cause ->
+                    cause instanceof IOException
+                        || isOfStore(cause, StoreException.Category.FAILED))) {
+      return false;
+    }
+    if (lacksBytes() || lacksInodes(true) || isCertain) {
+      return true;
+    }
+    long now = System.nanoTime();
+    Long before = failedAtNanos.put(shard, now);
+    return before == null || now - before > FORGIVEN_NANOS;
+  }
+
+  private static boolean isOfStore(Throwable cause, StoreException.Category category) {
+    return cause instanceof StoreException refused && refused.category() == category;
+  }
+
+  private boolean lacksBytes() {
+    try {
+      return Files.getFileStore(directory).getUsableSpace() < LEAST_BYTES;
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
+  /**
+   * @param isSuspected true if something has failed, so that a few inodes may be too few
+   */
+  public boolean lacksInodes(boolean isSuspected) {
+    boolean lacks =
+        Inodes.areFewerThan(isSuspected || lackedInodes ? Inodes.FOR_A_SHARD : 1, directory);
+    lackedInodes = lacks;
+    return lacks;
+  }
+}

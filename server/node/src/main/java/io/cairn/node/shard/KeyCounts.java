@@ -1,0 +1,111 @@
+package io.cairn.node.shard;
+
+import java.util.stream.Collectors;
+import java.util.HashMap;
+import java.util.Set;
+import io.cairn.storage.ScanRange;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The estimated number of keys in each store. An estimate reads data, so one thread makes them in
+ * the background, and status and metrics report the last one.
+ */
+final class KeyCounts {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyCounts.class);
+
+  /** While a shard is written, estimates take one part in this many of the thread's time. */
+  private static final int TIME_PARTS = 100;
+
+  private static final long MOST_SAVED_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** An estimate is kept until one part in this many of the store may have changed. */
+  private static final int CHANGED_PARTS = 20;
+
+  private static final int SHRUNK_PARTS = 8;
+
+  /** An estimate, and the state of the store before it was made. */
+  private record Count(
+      KeyValueStore store, long keys, long appliedOffset, long liveBytes, boolean hadDeleted, long atNanos) {}
+
+  private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> seenOffsets = new HashMap<>();
+  private long savedNanos = MOST_SAVED_NANOS;
+  private long lastNanos = System.nanoTime();
+
+  /** Returns 0 until the first estimate. Any thread. */
+  long of(int shard) {
+    Count count = counts.get(shard);
+    return count == null ? 0 : count.keys;
+  }
+
+  /** Renews the estimates that may be wrong by now, the oldest first. */
+  void update(List<Shard> held) {
+    long now = System.nanoTime();
+    savedNanos = Math.min(MOST_SAVED_NANOS, savedNanos + (now - lastNanos) / TIME_PARTS);
+    lastNanos = now;
+    Set<Integer> numbers = held.stream().map(Shard::number).collect(Collectors.toSet());
+    counts.keySet().retainAll(numbers);
+    seenOffsets.keySet().retainAll(numbers);
+    List<Shard> ordered =
+        held.stream().sorted(Comparator.comparing(shard -> madeAt(shard, now))).toList();
+    for (Shard shard : ordered) {
+      try {
+        maybeEstimate(shard.number(), shard.store());
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("Shard {}: its keys are not counted: {}", shard.number(), failed.getMessage());
+      }
+    }
+  }
+
+  private long madeAt(Shard shard, long now) {
+    Count count = counts.get(shard.number());
+    return count == null ? Long.MIN_VALUE : count.atNanos - now;
+  }
+
+  private void maybeEstimate(int shard, KeyValueStore store) {
+    Count last = counts.get(shard);
+    long applied = store.appliedOffset();
+    boolean isQuiet = Long.valueOf(applied).equals(seenOffsets.put(shard, applied));
+    if (last != null && last.store == store && !isDue(last, applied, isQuiet)) {
+      return;
+    }
+    long began = System.nanoTime();
+    long bytes = liveBytes(store);
+    boolean hasDeleted = store.deletedBytes() > 0;
+    long keys = last == null ? 0 : last.keys;
+    try {
+      keys = store.estimateKeys();
+    } finally { // a damaged store is not read again and again
+      counts.put(shard, new Count(store, keys, applied, bytes, hasDeleted, began));
+      savedNanos = Math.max(-MOST_SAVED_NANOS / 10, savedNanos - (System.nanoTime() - began));
+    }
+  }
+
+  private boolean isDue(Count last, long applied, boolean isQuiet) {
+    if (applied == last.appliedOffset && !last.hadDeleted) {
+      return false;
+    }
+    // One operation may delete any number of keys: a clear, or a split.
+    if (liveBytes(last.store) < last.liveBytes - last.liveBytes / SHRUNK_PARTS) {
+      return true;
+    }
+    boolean hasChanged =
+        applied - last.appliedOffset > last.keys / CHANGED_PARTS
+            || last.hadDeleted != (last.store.deletedBytes() > 0);
+    return hasChanged && (isQuiet || savedNanos > 0);
+  }
+
+  /** Leaves out the data in memory, which comes and goes with each flush. */
+  private static long liveBytes(KeyValueStore store) {
+    return Math.max(0, store.statistics().diskBytes() - store.deletedBytes());
+  }
+}

@@ -1,0 +1,96 @@
+package io.cairn.storage;
+
+import io.cairn.storage.StoreException.Category;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Makes a consistent copy of a store's files. It shares them by hard links where it can. Use it
+ * between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ */
+final class StoreCheckpoint {
+  private static final String CURRENT = "CURRENT";
+
+  private StoreCheckpoint() {}
+
+  static void make(RocksHandles handles, Path store, Path target)
+      throws RocksDBException, IOException {
+    try (Checkpoint checkpoint = Checkpoint.create(handles.db)) {
+      checkpoint.createCheckpoint(target.toString());
+    } catch (RocksDBException failed) {
+      // RocksDB copies by itself only between file systems, not where links are forbidden.
+      if (StoreErrors.category(failed) != Category.FAILED
+          || Files.exists(target)
+          || canLink(store.resolve(CURRENT), target)) {
+        throw failed;
+      }
+      copy(handles, store, target);
+    }
+  }
+
+  private static boolean canLink(Path existing, Path link) throws IOException {
+    try {
+      Files.createLink(link, existing);
+    } catch (IOException | UnsupportedOperationException refused) {
+      return false;
+    }
+    Files.delete(link);
+    return true;
+  }
+
+  /** The copy is a store only when it has the file CURRENT, so that comes last. */
+  static void copy(RocksHandles handles, Path store, Path target)
+      throws RocksDBException, IOException {
+    handles.db.disableFileDeletions();
+    try {
+      RocksDB.LiveFiles live = handles.db.getLiveFiles(true);
+      if (live == null) {
+        throw new IOException("its files cannot be listed");
+      }
+      long bytes = 0;
+      for (String file : live.files) {
+        bytes += Files.size(Path.of(store + file));
+      }
+      if (Files.getFileStore(store).getUsableSpace() < bytes) {
+        throw new StoreException(
+            Category.NO_SPACE,
+            "store " + store + ": without hard links its copy needs " + (bytes >> 20) + " MiB");
+      }
+      Files.createDirectory(target);
+      String manifest = "";
+      for (String file : live.files) {
+        String name = file.substring(1); // after the slash
+        if (name.startsWith("MANIFEST-")) {
+          manifest = name;
+          // The manifest grows meanwhile, and then names files that are not in the list.
+          force(Files.copy(store.resolve(name), target.resolve(name)), live.manifestFileSize);
+        } else if (!name.equals(CURRENT)) {
+          force(Files.copy(store.resolve(name), target.resolve(name)), Long.MAX_VALUE);
+        }
+      }
+      force(Files.writeString(target.resolve(CURRENT), manifest + "\n"), Long.MAX_VALUE);
+      forceDirectory(target);
+      forceDirectory(target.resolve(".."));
+    } finally {
+      handles.db.enableFileDeletions();
+    }
+  }
+
+  private static void force(Path file, long mostBytes) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.truncate(mostBytes).force(true);
+    }
+  }
+
+  private static void forceDirectory(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+}

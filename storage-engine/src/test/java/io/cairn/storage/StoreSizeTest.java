@@ -1,0 +1,146 @@
+package io.cairn.storage;
+
+import static io.cairn.storage.StoreTesting.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The number of keys and the space of a store follow its deletes. */
+class StoreSizeTest {
+  private static final int BATCH = 500;
+
+  @TempDir Path directory;
+  private final Random random = new Random(1);
+  private final StoreResources resources = StoreResources.open(StoreOptions.defaults());
+  private RocksDbStore store;
+
+  @BeforeEach
+  void open() {
+    store = RocksDbStore.open(directory.resolve("store"), StoreOptions.defaults(), resources);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+    resources.close();
+  }
+
+  /** Both stores are too large to be counted exactly. */
+  @ParameterizedTest
+  @CsvSource({"120000, 10", "600, 65536"})
+  void theEstimateFollowsEveryKindOfChange(int keys, int valueBytes) {
+    put(0, keys, valueBytes);
+    store.flush();
+    assertKeys(keys);
+
+    put(0, keys / 2, valueBytes);
+    assertKeys(keys);
+    store.flush();
+    assertKeys(keys);
+
+    deleteRange(keys / 2, keys);
+    assertKeys(keys / 2);
+    store.close();
+    open();
+    assertKeys(keys / 2);
+
+    delete(0, keys / 2, 2);
+    assertKeys(keys / 4);
+    store.flush();
+    assertKeys(keys / 4);
+    store.reclaim(Long.MAX_VALUE);
+    assertKeys(keys / 4);
+  }
+
+  private void assertKeys(long keys) {
+    assertThat(store.estimateKeys()).isCloseTo(keys, withinPercentage(20));
+  }
+
+  @Test
+  void deletedKeysGiveTheirSpaceBack() {
+    put(0, 1_000, 4_000);
+    store.flush();
+    long full = store.statistics().diskBytes();
+    assertThat(store.deletedBytes()).isZero();
+
+    deleteRange(0, 500);
+    put(7, 8, 4_000);
+    assertThat(store.deletedBytes()).isCloseTo(full / 2, withinPercentage(20));
+    store.reclaim(1 << 20);
+    assertThat(store.statistics().diskBytes()).isCloseTo(full / 2, withinPercentage(20));
+
+    delete(500, 1_000, 2);
+    store.close();
+    open();
+    assertThat(store.deletedBytes()).isCloseTo(full / 4, withinPercentage(20));
+    store.reclaim(1 << 20);
+    assertThat(store.statistics().diskBytes()).isCloseTo(full / 4, withinPercentage(20));
+    assertThat(store.deletedBytes()).isZero();
+    assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(251);
+    assertThat(store.get(key(7))).isNotNull();
+  }
+
+  @Test
+  void withoutHardLinksACheckpointIsACopy() throws Exception {
+    put(0, 10, 100);
+    store.flush();
+    put(10, 20, 100);
+    long applied = store.appliedOffset();
+
+    store.copyTo(directory.resolve("copy"));
+    put(20, 30, 100);
+
+    try (KeyValueStore copy =
+        RocksDbStore.open(directory.resolve("copy"), StoreOptions.defaults(), resources)) {
+      assertThat(copy.appliedOffset()).isEqualTo(applied);
+      assertThat(StoreTesting.scan(copy, ScanRange.all().withKeysOnly())).hasSize(20);
+    }
+  }
+
+  private static byte[] key(int number) {
+    return bytes("key/" + (1_000_000 + number));
+  }
+
+  private void put(int from, int to, int valueBytes) {
+    byte[] value = new byte[valueBytes];
+    for (int first = from; first < to; first += BATCH) {
+      int start = first;
+      apply(
+          batch -> {
+            for (int i = start; i < Math.min(to, start + BATCH); i++) {
+              random.nextBytes(value);
+              StoreTesting.put(batch, key(i), value, i + 1);
+            }
+          });
+    }
+  }
+
+  private void delete(int from, int to, int step) {
+    apply(
+        batch -> {
+          for (int i = from; i < to; i += step) {
+            StoreTesting.delete(batch, key(i));
+          }
+        });
+  }
+
+  private void deleteRange(int from, int to) {
+    apply(batch -> StoreTesting.deleteRange(batch, key(from), key(to)));
+  }
+
+  private void apply(Consumer<StoreBatch> fill) {
+    try (StoreBatch batch = store.newBatch()) {
+      fill.accept(batch);
+      store.apply(batch, store.appliedOffset() + 1);
+    }
+  }
+}
