@@ -1,5 +1,6 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
@@ -22,9 +23,6 @@ final class ClusterBalanceCommand extends ClusterChangeCommand {
   protected int run(CairnClient client) throws InterruptedException {
     DescribeResponse now = client.describe();
     List<LeaderBalance.Move> moves = LeaderBalance.moves(now);
-    if (moves.isEmpty()) {
-      return nothingToDo("The leaders are spread evenly already.");
-    }
     for (LeaderBalance.Move move : moves) {
       now =
           change(
@@ -37,6 +35,13 @@ final class ClusterBalanceCommand extends ClusterChangeCommand {
                           .setTo(move.to())
                           .addShards(move.shard())));
     }
-    return ExitCode.OK;
+    List<Integer> behind = LeaderBalance.tooFarBehind(now);
+    if (!behind.isEmpty()) {
+      throw CliException.failed(
+          "The leaders are not spread evenly, because these nodes are not in sync: "
+              + ClusterView.list(behind)
+              + ". Try again when they are.");
+    }
+    return moves.isEmpty() ? nothingToDo("The leaders are spread evenly already.") : ExitCode.OK;
   }
 }

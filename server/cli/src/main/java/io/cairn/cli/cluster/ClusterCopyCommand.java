@@ -1,5 +1,6 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.v1.AddReplicas;
@@ -32,6 +33,9 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
   final int copy(CairnClient client, int nodeId, int replacing) throws InterruptedException {
     DescribeResponse before = client.describe();
     known(before, nodeId);
+    if (replacing != 0 && !before.getForgottenNodesList().contains(replacing)) {
+      known(before, replacing);
+    }
     List<Integer> toBegin =
         shards
             .of(before)
@@ -56,6 +60,7 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
     List<Integer> copying = new ArrayList<>(Copying.shards(begun, nodeId));
     toBegin.stream().filter(shard -> !copying.contains(shard)).forEach(copying::add);
     if (copying.isEmpty()) {
+      refuseShared(before, nodeId, replacing);
       return nothingToDo(
           replacing == 0
               ? "Node " + nodeId + " already holds the shards."
@@ -63,9 +68,27 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
     }
     if (noWait) {
       shell().out().println("The copying continues; `cairn cluster status` shows its progress.");
+      refuseShared(before, nodeId, replacing);
       return ExitCode.OK;
     }
     tellAndReturn(begun, new Copying(shell(), nodeId, this::connectOnce).await(client, copying));
+    refuseShared(before, nodeId, replacing);
     return ExitCode.OK;
+  }
+
+  /** Fails if the old node keeps shards, because the new one has a replica of them already. */
+  private void refuseShared(DescribeResponse cluster, int nodeId, int replacing) {
+    List<Integer> shared =
+        shards
+            .of(cluster)
+            .filter(shard -> shard.getReplicasList().containsAll(List.of(nodeId, replacing)))
+            .filter(shard -> shard.getRemoving() != replacing)
+            .map(ShardDescription::getShard)
+            .toList();
+    if (!shared.isEmpty()) {
+      throw CliException.failed(
+          "%s: node %s is a replica already, so it cannot replace node %s. See `cairn cluster drain`."
+              .formatted(ClusterView.shards(shared), nodeId, replacing));
+    }
   }
 }

@@ -55,6 +55,9 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
       return ExitCode.OK;
     }
     while (!held(now).isEmpty()) {
+      if (!isLeaving(now)) {
+        throw CliException.failed("Node " + nodeId + " keeps its shards: the drain was cancelled.");
+      }
       now = tellAndReturn(now, awaitNews(client, now));
     }
     shell().out().println("Node " + nodeId + " holds no shard.");

@@ -6,142 +6,142 @@ import io.cairn.v1.NodeHealth;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.StatusResponse;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The problems of a cluster, one sentence each. They are derived only from what the nodes report.
- * If there are none, all nodes serve, every shard has a leader, and all replicas are in sync.
+ * Finds the problems of a cluster in what its nodes report now. If there are none, all nodes serve,
+ * every shard has a leader, and all replicas are in sync.
+ *
+ * <p>Nodes are looked at first. A later finding that a troubled node explains becomes an effect of
+ * that node's problem.
  */
 final class ClusterProblems {
 
+  /** A problem that may get more effects. */
+  private static final class Cause {
+    final List<String> sentences = new ArrayList<>();
+    final Set<Integer> shards = new TreeSet<>();
+  }
+
+  /**
+   * Something that is wrong with any number of shards.
+   *
+   * @param suspect the node that may explain it; 0 for none
+   */
+  private record Finding(int suspect, String text) {}
+
   private final ClusterView view;
   private final DescribeResponse agreed;
-  private final List<String> problems = new ArrayList<>();
+  private final List<Cause> causes = new ArrayList<>();
+  private final Map<Integer, Cause> ofNode = new HashMap<>();
+  private final Set<Integer> unserved = new TreeSet<>();
+  private final Set<Integer> unwritable = new TreeSet<>();
 
   private ClusterProblems(ClusterView view) {
     this.view = view;
     agreed = view.agreed();
   }
 
-  static List<String> of(ClusterView view) {
-    ClusterProblems found = new ClusterProblems(view);
-    found.lookAtAll();
-    // The nodes' own problems come last, because they often follow from the cluster's.
-    view.statuses()
-        .forEach(
-            (nodeId, status) ->
-                status
-                    .getProblemsList()
-                    .forEach(problem -> found.problems.add("Node " + nodeId + ": " + problem)));
-    return found.problems;
+  static Diagnosis of(ClusterView view) {
+    return new ClusterProblems(view).find(nodeId -> "Node " + nodeId + ": ");
   }
 
   /** Returns the problems that a single node knows of: its own first, then its cluster's. */
-  static List<String> of(DescribeResponse agreed, StatusResponse status) {
+  static Diagnosis of(DescribeResponse agreed, StatusResponse status) {
     int nodeId = Integer.parseInt(agreed.getHeader().getNodeId());
-    ClusterProblems found =
-        new ClusterProblems(new ClusterView(agreed, Map.of(nodeId, status), Map.of()));
-    found.problems.addAll(status.getProblemsList());
-    found.lookAtAll();
-    return found.problems;
+    return new ClusterProblems(new ClusterView(agreed, Map.of(nodeId, status), Map.of()))
+        .find(unused -> "");
   }
 
   /**
-   * Returns what an operator should correct, but not urgently.
-   *
-   * <p>An outdated cluster.members is advice and not a problem. It is corrected by restarting the
-   * nodes one after the other, and an operator must be able to wait for "no problems" between two
-   * restarts.
+   * @param prefix names the node that has reported a sentence
    */
-  static List<String> advice(ClusterView view) {
-    Set<Integer> members = Set.copyOf(view.agreed().getMetadataMembersList());
-    List<String> advice = new ArrayList<>();
-    view.statuses()
-        .forEach(
-            (nodeId, status) -> {
-              List<Integer> configured = status.getConfiguredMembersList();
-              if (!configured.isEmpty()
-                  && !members.isEmpty()
-                  && !members.equals(Set.copyOf(configured))) {
-                advice.add(
-                    String.format(
-                        Locale.ROOT,
-                        "Node %d is configured with the cluster.members %s, but nodes %s agree on the metadata. Correct its file, and restart it when convenient.",
-                        nodeId,
-                        ClusterView.list(configured),
-                        ClusterView.list(view.agreed().getMetadataMembersList())));
-              }
-            });
-    if (ClusterUpgradeCommand.isUnderWay(view.agreed())) {
-      advice.add(ClusterUpgradeCommand.state(view.agreed()));
-    }
-    view.statuses().values().stream()
-        .map(StatusResponse::getPlacementObstaclesList)
-        .forEach(advice::addAll);
-    for (ShardDescription shard : view.agreed().getShardsList()) {
-      if (shard.getAdding() != 0) {
-        advice.add(
-            String.format(
-                Locale.ROOT,
-                "Shard %d: node %d copies it%s.",
-                shard.getShard(),
-                shard.getAdding(),
-                shard.getRemoving() == 0 ? "" : ", to replace node " + shard.getRemoving()));
-      }
-      if (shard.hasMergingInto()) {
-        advice.add(
-            String.format(
-                Locale.ROOT,
-                "Shard %d is small and not used, so it is being merged into shard %d.",
-                shard.getShard(),
-                shard.getMergingInto()));
-      }
-      if (!shard.getSplitAt().isEmpty()) {
-        advice.add(
-            String.format(
-                Locale.ROOT,
-                "Shard %d will be divided at %s when it has no write under way. To take that back: cairn cluster split --cancel",
-                shard.getShard(),
-                ClusterView.text(shard.getSplitAt())));
-      }
-    }
-    return advice;
-  }
-
-  private void lookAtAll() {
+  private Diagnosis find(Function<Integer, String> prefix) {
+    Map<Integer, StatusResponse> statuses = new TreeMap<>(view.statuses());
+    statuses.forEach((nodeId, status) -> lookAtOwn(nodeId, status, prefix.apply(nodeId)));
     agreed.getNodesList().forEach(this::look);
     lookAtMembers();
-    if (agreed.getShardsCount() == 0) {
-      problems.add("There are no shards yet. They are created when all cluster.members run.");
+    statuses.forEach((nodeId, status) -> lookAtLinks(nodeId, status, prefix.apply(nodeId)));
+    lookAtController();
+    lookAtShards();
+    statuses.forEach(
+        (nodeId, status) ->
+            status.getRisksList().forEach(risk -> report(0, prefix.apply(nodeId) + risk)));
+    List<Diagnosis.Problem> problems =
+        causes.stream()
+            .map(
+                cause ->
+                    new Diagnosis.Problem(
+                        cause.sentences.get(0),
+                        cause.sentences.subList(1, cause.sentences.size()),
+                        cause.shards))
+            .toList();
+    return new Diagnosis(problems, unserved, unwritable, ClusterAdvice.of(view));
+  }
+
+  /** Adds the sentence to the problem of the suspect, if it has one. Else it is a new problem. */
+  private Cause report(int suspect, String sentence) {
+    Cause cause = ofNode.get(suspect);
+    if (cause == null) {
+      cause = new Cause();
+      causes.add(cause);
+      if (suspect != 0) {
+        ofNode.put(suspect, cause);
+      }
     }
-    agreed.getShardsList().forEach(this::look);
+    cause.sentences.add(sentence);
+    return cause;
+  }
+
+  /** Returns the node that explains most: one that is gone, else a troubled one, else 0. */
+  private int suspect(List<Integer> nodeIds) {
+    return nodeIds.stream()
+        .filter(ofNode::containsKey)
+        .sorted().min(Comparator.comparing(view.statuses()::containsKey))
+        .orElse(0);
+  }
+
+  private void lookAtOwn(int nodeId, StatusResponse status, String prefix) {
+    for (String problem : status.getProblemsList()) {
+      if (!status.containsUnreachable(problem) && !status.getRisksList().contains(problem)) {
+        ofNode.putIfAbsent(nodeId, report(0, prefix + problem));
+      }
+    }
   }
 
   private void look(NodeDescription node) {
-    StatusResponse status = view.statuses().get(node.getNodeId());
-    String silence = view.silent().get(node.getNodeId());
-    String name = "Node " + node.getNodeId();
-    if (!node.getAlive()) {
-      problems.add(name + " is not alive.");
-    } else if (silence != null) {
-      problems.add(name + " is alive but does not answer: " + silence);
-    }
+    int nodeId = node.getNodeId();
+    StatusResponse status = view.statuses().get(nodeId);
+    String silence = view.silent().get(nodeId);
+    String name = "Node " + nodeId;
     if (status == null) {
+      if (!node.getAlive()) {
+        report(nodeId, name + " is not alive.");
+      } else if (silence != null) {
+        report(nodeId, name + " does not answer: " + silence);
+      }
       return;
     }
     if (status.getHealth() != NodeHealth.NODE_HEALTH_SERVING) {
-      problems.add(name + " is " + word(status.getHealth()) + ".");
+      report(nodeId, name + " is " + ClusterView.word(status.getHealth()) + ".");
     }
-    long held =
-        agreed.getShardsList().stream()
-            .filter(shard -> shard.getReplicasList().contains(node.getNodeId()))
-            .count();
+    if (!node.getAlive()) {
+      report(nodeId, name + " runs, but its cluster does not count it as alive.");
+    }
+    long held = view.held(nodeId);
     if (status.getShardsCount() < held) {
-      problems.add(
+      report(
+          nodeId,
           String.format(
               Locale.ROOT,
               "%s serves only %d of its %d shards. It is opening the others, or its log says why not.",
@@ -154,11 +154,6 @@ final class ClusterProblems {
   /** Checks the members of the metadata quorum. */
   private void lookAtMembers() {
     List<Integer> members = agreed.getMetadataMembersList();
-    if (agreed.getController() == 0) {
-      problems.add(
-          "There is no controller, so nobody replaces a leader that fails. A majority of the nodes %s must run and reach each other."
-              .formatted(ClusterView.list(members)));
-    }
     Set<Integer> known = new TreeSet<>(agreed.getForgottenNodesList());
     agreed.getNodesList().forEach(node -> known.add(node.getNodeId()));
     Set<Integer> configured = new TreeSet<>();
@@ -169,7 +164,8 @@ final class ClusterProblems {
     }
     for (int nodeId : configured) {
       if (!known.contains(nodeId)) {
-        problems.add(
+        report(
+            nodeId,
             String.format(
                 Locale.ROOT,
                 "Node %d is one of cluster.members, but has never joined. Start it; if it runs, its log says why it cannot join.",
@@ -177,7 +173,9 @@ final class ClusterProblems {
       }
     }
     if (!members.isEmpty() && members.size() < most) {
-      problems.add(
+      configured.removeAll(members);
+      report(
+          configured.stream().findFirst().orElse(0),
           String.format(
               Locale.ROOT,
               "Only nodes %s agree on the metadata, but cluster.members names %d. Start the missing node, or name another one in its place.",
@@ -186,60 +184,133 @@ final class ClusterProblems {
     }
   }
 
-  private void look(ShardDescription shard) {
-    String name = "Shard " + shard.getShard();
-    List<Integer> inSync = shard.getInSyncReplicasList();
-    if (shard.getLeader() == 0) {
-      problems.add(
-          name
-              + " has no leader. Its in-sync replicas ("
-              + ClusterView.list(inSync)
-              + ") do not run: start one of them. Only if none comes back, see"
-              + " `cairn cluster force-leader --help`.");
-    } else if (view.isOpening(shard)) {
-      problems.add(name + ": node " + shard.getLeader() + " leads it, but does not serve it yet.");
+  /** It is no news that a node which is gone cannot be reached. */
+  private void lookAtLinks(int nodeId, StatusResponse status, String prefix) {
+    new TreeMap<>(status.getUnreachableMap())
+        .forEach(
+            (sentence, other) -> {
+              if (!ofNode.containsKey(other)) {
+                boolean isCutOff = ofNode.containsKey(nodeId) && view.statuses().containsKey(other);
+                report(isCutOff ? nodeId : other, prefix + sentence);
+              } else if (view.statuses().containsKey(other)) {
+                report(other, prefix + sentence);
+              }
+            });
+  }
+
+  private void lookAtController() {
+    List<Integer> members = agreed.getMetadataMembersList();
+    if (agreed.getController() == 0) {
+      report(
+          suspect(members),
+          "There is no controller, so nobody replaces a leader that fails. A majority of the nodes %s must run and reach each other."
+              .formatted(ClusterView.list(members)));
     }
-    shard.getReplicasList().stream()
-        .filter(replica -> !inSync.contains(replica))
-        .forEach(replica -> problems.add(name + ": " + notInSync(shard.getShard(), replica)));
-    if (view.replacementWaits(shard)) {
-      problems.add(
-          String.format(
-              Locale.ROOT,
-              "%s: node %d replaces node %d as soon as %d replicas are in sync (now %d).",
-              name,
-              shard.getAdding(),
-              shard.getRemoving(),
-              shard.getNeededInSync(),
-              inSync.size()));
-    }
-    if (inSync.size() < shard.getNeededInSync()) {
-      problems.add(
-          String.format(
-              Locale.ROOT,
-              "%s refuses STRONG writes: it needs %d in-sync replicas, and has %d.",
-              name,
-              shard.getNeededInSync(),
-              inSync.size()));
+    if (agreed.getShardsCount() == 0) {
+      report(
+          suspect(members), "There are no shards yet. They are created when all cluster.members run.");
     }
   }
 
-  private String notInSync(int shard, int replica) {
+  private void lookAtShards() {
+    Map<Integer, List<Integer>> behind = new TreeMap<>();
+    for (ShardDescription shard : agreed.getShardsList()) {
+      for (int replica : shard.getReplicasList()) {
+        if (shard.getLeader() != 0 && !shard.getInSyncReplicasList().contains(replica)) {
+          behind.computeIfAbsent(replica, unused -> new ArrayList<>()).add(shard.getShard());
+        }
+      }
+    }
+    behind.forEach(
+        (nodeId, shards) -> report(new Finding(nodeId, notInSync(nodeId, shards)), shards));
+
+    Map<Finding, List<Integer>> findings = new LinkedHashMap<>();
+    for (ShardDescription shard : agreed.getShardsList()) {
+      for (Finding finding : look(shard)) {
+        findings.computeIfAbsent(finding, unused -> new ArrayList<>()).add(shard.getShard());
+      }
+    }
+    findings.forEach(this::report);
+  }
+
+  private void report(Finding finding, List<Integer> shards) {
+    report(finding.suspect, ClusterView.shards(shards) + ": " + finding.text).shards.addAll(shards);
+  }
+
+  private List<Finding> look(ShardDescription shard) {
+    Finding outage = outageOrNull(shard);
+    if (outage != null) {
+      unserved.add(shard.getShard());
+      return List.of(outage);
+    }
+    List<Finding> findings = new ArrayList<>();
+    List<Integer> inSync = shard.getInSyncReplicasList();
+    List<Integer> silent = inSync.stream().filter(view.silent()::containsKey).toList();
+    int suspect = suspect(shard.getReplicasList().stream().filter(n -> !inSync.contains(n)).toList());
+    if (inSync.size() < shard.getNeededInSync()) {
+      findings.add(
+          new Finding(
+              suspect,
+              String.format(
+                  Locale.ROOT,
+                  "STRONG writes are refused. They need %d in-sync replicas, not %d.",
+                  shard.getNeededInSync(),
+                  inSync.size())));
+    } else if (agreed.getController() == 0 && !silent.isEmpty()) {
+      findings.add(new Finding(suspect(silent), "STRONG writes wait for a replica that is gone."));
+    }
+    StatusResponse leader = view.statuses().get(shard.getLeader());
+    if (!findings.isEmpty()
+        || (leader != null && leader.getHealth() == NodeHealth.NODE_HEALTH_READ_ONLY)) {
+      unwritable.add(shard.getShard());
+    }
+    if (view.replacementWaits(shard)) {
+      findings.add(
+          new Finding(
+              suspect,
+              String.format(
+                  Locale.ROOT,
+                  "node %d replaces node %d as soon as %d replicas are in sync (now %d).",
+                  shard.getAdding(),
+                  shard.getRemoving(),
+                  shard.getNeededInSync(),
+                  inSync.size())));
+    }
+    return findings;
+  }
+
+  /** Returns why nobody serves the shard, or null. */
+  private @Nullable Finding outageOrNull(ShardDescription shard) {
+    int leader = shard.getLeader();
+    List<Integer> inSync = shard.getInSyncReplicasList();
+    if (leader == 0) {
+      return new Finding(
+          suspect(inSync.isEmpty() ? shard.getReplicasList() : inSync),
+          "no leader, because no in-sync replica runs"
+              + (inSync.isEmpty() ? "" : " (" + ClusterView.list(inSync) + ")")
+              + ": start one. Only if none comes back, see `cairn cluster force-leader --help`.");
+    }
+    if (view.silent().containsKey(leader)) {
+      return new Finding(leader, "the leader is node " + leader + ", and no other has taken over.");
+    }
+    return view.isOpening(shard)
+        ? new Finding(leader, "node " + leader + " leads, but does not serve yet.")
+        : null;
+  }
+
+  private String notInSync(int nodeId, List<Integer> shards) {
+    long copied = shards.stream().filter(shard -> view.isRebuilding(shard, nodeId)).count();
+    String copies = shards.size() == 1 ? "the whole shard" : copied + " of them whole";
     return "node "
-        + replica
+        + nodeId
         + " is not in sync"
-        + (view.isRebuilding(shard, replica) ? " and is copying the whole shard" : "")
+        + (copied == 0 ? "" : " and is copying " + copies)
         + view.followers().stream()
-            .filter(one -> one.shard() == shard && one.status().getNodeId() == replica)
-            .filter(one -> one.behindOperations() > 0)
-            .map(one -> ": " + one.lag() + " behind")
-            .findFirst()
+            .filter(one -> one.status().getNodeId() == nodeId && shards.contains(one.shard()))
+            .filter(one -> one.behindOperations() > 0 && !view.silent().containsKey(nodeId))
+            .max(Comparator.comparing(ClusterView.Follower::behindOperations))
+            .map(one -> (shards.size() == 1 ? ": " : ": up to ") + one.lag() + " behind")
             .orElse("")
         + ".";
-  }
-
-  /** Returns the health in words, for example "read only". */
-  static String word(NodeHealth health) {
-    return health.name().replace("NODE_HEALTH_", "").replace('_', ' ').toLowerCase(Locale.ROOT);
   }
 }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
     },
     footer = {
       "  cairn cluster split user/m          the shard that has user/m is divided there",
-      "  cairn cluster status                the first key of each shard",
+      "  cairn cluster status --all          the first key of each shard",
       "  cairn cluster balance               spread the leaders over the nodes"
     })
 final class ClusterSplitCommand extends ClusterChangeCommand {
@@ -64,15 +64,23 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
     if (done) {
       return nothingToDo(cancel ? "No division is pending." : "A shard begins with this key.");
     }
-    client.change(
+    long version = client.change(
         ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(key)).build());
     if (!cancel) {
-      tellAndReturn(before, await(client, now -> hasShardFrom(now, key)));
+      DescribeResponse after =
+          await(client, now -> hasShardFrom(now, key) || (now.getVersion() >= version && !plans(now, key)));
+      if (!hasShardFrom(tellAndReturn(before, after), key)) {
+        throw CliException.failed("The shard was not split: the split was cancelled or replaced.");
+      }
     }
     return ExitCode.OK;
   }
 
   private static boolean hasShardFrom(DescribeResponse cluster, ByteString key) {
     return cluster.getShardsList().stream().anyMatch(shard -> shard.getStart().equals(key));
+  }
+
+  private static boolean plans(DescribeResponse cluster, ByteString key) {
+    return cluster.getShardsList().stream().anyMatch(shard -> shard.getSplitAt().equals(key));
   }
 }

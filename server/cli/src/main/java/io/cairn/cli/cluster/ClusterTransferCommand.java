@@ -1,5 +1,9 @@
 package io.cairn.cli.cluster;
 
+import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.ArrayList;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
@@ -18,7 +22,7 @@ import picocli.CommandLine.Option;
     description =
         "Let another in-sync replica lead shards. Clients follow by themselves, and repeat interrupted requests.",
     footer = {
-      "  cairn cluster transfer --to 2                   node 2 leads all shards for which it is in sync",
+      "  cairn cluster transfer --to 2                   node 2 leads all shards that it holds",
       "  cairn cluster transfer --from 1                 other in-sync replicas lead the shards of node 1",
       "  cairn cluster transfer --to 2 --shards 0,3"
     })
@@ -45,6 +49,9 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
     if (from == 0 && to == 0 && shards.isEmpty()) {
       throw CliException.usage("Name what to transfer with --from, --to or --shards.");
     }
+    if (from != 0 && from == to) {
+      throw CliException.usage("--from and --to name the same node.");
+    }
   }
 
   @Override
@@ -55,26 +62,68 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
         known(before, node);
       }
     }
-    List<Integer> led =
-        shards
-            .of(before)
-            .filter(shard -> shard.getLeader() != to)
-            .filter(shard -> from == 0 || shard.getLeader() == from)
-            // Keeps shards named by --shards even if the target is out of sync, so that the
-            // cluster's refusal explains the problem.
-            .filter(
-                shard -> !shards.isEmpty() || to == 0 || shard.getInSyncReplicasList().contains(to))
-            .map(ShardDescription::getShard)
-            .toList();
-    if (led.isEmpty()) {
-      return nothingToDo("There is no shard that could be transferred like this.");
+    Plan plan = plan(before, shards.of(before).toList(), from, to, !shards.isEmpty());
+    if (!plan.possible.isEmpty()) {
+      change(
+          client,
+          before,
+          ChangeRequest.newBuilder()
+              .setTransfer(
+                  TransferLeadership.newBuilder().setFrom(from).setTo(to).addAllShards(plan.possible)));
     }
-    change(
-        client,
-        before,
-        ChangeRequest.newBuilder()
-            .setTransfer(
-                TransferLeadership.newBuilder().setFrom(from).setTo(to).addAllShards(led)));
-    return ExitCode.OK;
+    if (!plan.obstacles.isEmpty()) {
+      throw CliException.failed(String.join(" ", plan.obstacles));
+    }
+    return plan.possible.isEmpty()
+        ? nothingToDo(
+            from == 0
+                ? "Node " + to + " leads these shards already."
+                : "Node " + from + " leads none of these shards.")
+        : ExitCode.OK;
+  }
+
+  /**
+   * @param possible the shards that can be transferred now
+   * @param obstacles why the others cannot, one sentence for each reason
+   */
+  record Plan(List<Integer> possible, List<String> obstacles) {}
+
+  /**
+   * @param areNamed false if no shard was named. Then {@code to} alone means those that it holds.
+   */
+  static Plan plan(
+      DescribeResponse cluster, List<ShardDescription> shards, int from, int to, boolean areNamed) {
+    boolean meansOwn =
+        !areNamed && from == 0 && shards.stream().anyMatch(one -> one.getReplicasList().contains(to));
+    List<Integer> possible = new ArrayList<>();
+    Map<String, List<Integer>> refused = new LinkedHashMap<>();
+    for (ShardDescription shard : shards) {
+      boolean isDone = (to != 0 && shard.getLeader() == to) || (from != 0 && shard.getLeader() != from);
+      if (isDone || (meansOwn && !shard.getReplicasList().contains(to))) {
+        continue;
+      }
+      String obstacle = obstacleOrNull(cluster, shard, to);
+      (obstacle == null ? possible : refused.computeIfAbsent(obstacle, unused -> new ArrayList<>()))
+          .add(shard.getShard());
+    }
+    List<String> obstacles = new ArrayList<>();
+    refused.forEach((why, which) -> obstacles.add(ClusterView.shards(which) + ": " + why));
+    return new Plan(possible, obstacles);
+  }
+
+  private static @Nullable String obstacleOrNull(
+      DescribeResponse cluster, ShardDescription shard, int to) {
+    List<Integer> inSync = shard.getInSyncReplicasList();
+    if (to == 0) {
+      boolean hasOther =
+          cluster.getNodesList().stream()
+              .filter(node -> node.getAlive() && node.getNodeId() != shard.getLeader())
+              .anyMatch(node -> inSync.contains(node.getNodeId()));
+      return hasOther ? null : "no other replica runs and is in sync, so none can lead.";
+    }
+    if (!shard.getReplicasList().contains(to)) {
+      return "node " + to + " is no replica, so it cannot lead.";
+    }
+    return inSync.contains(to) ? null : "node " + to + " is not in sync, so it cannot lead.";
   }
 }

@@ -66,10 +66,11 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
 
   private void print(DescribeResponse cluster) {
     Table table = new Table("node", "state", "version", "knows levels");
+    ClusterView view = ClusterView.ask(cluster, this::connectOnce);
     for (NodeDescription node : cluster.getNodesList()) {
       table.row(
           node.getNodeId(),
-          node.getAlive() ? "alive" : "not alive",
+          view.state(node),
           node.getVersion().isEmpty() ? "-" : node.getVersion(),
           node.getOldestLevel() + " to " + node.getNewestLevel());
     }

@@ -1,5 +1,7 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.v1.NodeHealth;
+import java.util.Locale;
 import com.google.protobuf.ByteString;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.CliException;
@@ -32,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterView(
     DescribeResponse agreed, Map<Integer, StatusResponse> statuses, Map<Integer, String> silent) {
+
+  private static final int NAMED_SHARDS = 5;
 
   /** A follower, and the status of the shard on its leader. */
   record Follower(ShardStatus leader, FollowerStatus status) {
@@ -135,6 +139,44 @@ public record ClusterView(
   String size(ShardDescription shard) {
     ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
     return leader == null ? "-" : Units.bytes(leader.getDataBytes());
+  }
+
+  /** Returns about how much data a shard has; 0 if its leader does not answer. */
+  long bytes(ShardDescription shard) {
+    ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
+    return leader == null ? 0 : leader.getDataBytes();
+  }
+
+  /** Returns of how many shards a node is a replica. */
+  long held(int nodeId) {
+    return agreed.getShardsList().stream()
+        .filter(shard -> shard.getReplicasList().contains(nodeId))
+        .count();
+  }
+
+  /**
+   * Returns a node's state in words. The metadata alone does not show it: without a majority it
+   * cannot change, and calls dead nodes alive.
+   */
+  String state(NodeDescription node) {
+    StatusResponse status = statuses.get(node.getNodeId());
+    if (status == null) {
+      return node.getAlive() ? "no answer" : "down";
+    }
+    return (node.getAlive() ? "alive, " : "not joined, ") + word(status.getHealth());
+  }
+
+  /** Returns the health in words, for example "read only". */
+  static String word(NodeHealth health) {
+    return health.name().replace("NODE_HEALTH_", "").replace('_', ' ').toLowerCase(Locale.ROOT);
+  }
+
+  /** Names shards at the start of a sentence: "Shard 3", "Shards 3, 4", "50 shards (3, 4, ...)". */
+  static String shards(List<Integer> numbers) {
+    if (numbers.size() <= NAMED_SHARDS) {
+      return (numbers.size() == 1 ? "Shard " : "Shards ") + list(numbers);
+    }
+    return numbers.size() + " shards (" + list(numbers.subList(0, NAMED_SHARDS)) + ", ...)";
   }
 
   /** True if a shard's leader reports that it does not serve the shard yet. */

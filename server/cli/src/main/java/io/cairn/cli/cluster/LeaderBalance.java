@@ -63,6 +63,21 @@ final class LeaderBalance {
         .toList();
   }
 
+  /** Returns the running nodes that would get shards to lead if they were in sync. */
+  static List<Integer> tooFarBehind(DescribeResponse cluster) {
+    LeaderBalance balance = new LeaderBalance(cluster);
+    return cluster.getShardsList().stream()
+        .flatMap(
+            shard ->
+                shard.getReplicasList().stream()
+                    .filter(to -> !shard.getInSyncReplicasList().contains(to))
+                    .filter(balance.led::containsKey)
+                    .filter(to -> balance.difference(new Move(shard.getShard(), shard.getLeader(), to)) >= 2))
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
   private int leader(ShardDescription shard) {
     return leaders.getOrDefault(shard.getShard(), 0);
   }

@@ -1,5 +1,6 @@
 package io.cairn.cli.cluster;
 
+import java.util.List;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import io.cairn.cli.shell.ClientCommand;
@@ -46,6 +47,9 @@ public final class StatusCommand extends ClientCommand {
       description = "table (default), or json: the Status message of cairn.v1, one for each node.")
   Form form;
 
+  @Option(names = "--all", order = 1, description = "List every shard, also if there are many.")
+  boolean all;
+
   /**
    * Asks each endpoint with its own client, because the given client uses only the first that
    * answers. The given client has already checked that all endpoints are well-formed.
@@ -56,12 +60,13 @@ public final class StatusCommand extends ClientCommand {
     for (String endpoint : endpoints().split(",", -1)) {
       try (CairnClient one = connect(endpoint.trim())) {
         StatusResponse own = one.status();
+        Diagnosis diagnosis = ClusterProblems.of(one.describe(), own);
         StatusResponse status =
             own.toBuilder()
                 .clearProblems()
-                .addAllProblems(ClusterProblems.of(one.describe(), own))
+                .addAllProblems(diagnosis.sentences())
                 .build();
-        show(endpoint.trim(), status);
+        show(endpoint.trim(), status, diagnosis);
         if (status.getHealth() != NodeHealth.NODE_HEALTH_SERVING || status.getProblemsCount() > 0) {
           exitCode = ExitCode.UNHEALTHY;
         }
@@ -73,7 +78,7 @@ public final class StatusCommand extends ClientCommand {
     return exitCode;
   }
 
-  private void show(String endpoint, StatusResponse status) throws InvalidProtocolBufferException {
+  private void show(String endpoint, StatusResponse status, Diagnosis diagnosis) throws InvalidProtocolBufferException {
     DataOut out = shell().out();
     if (form == Form.JSON) {
       out.println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
@@ -83,10 +88,10 @@ public final class StatusCommand extends ClientCommand {
         "%s  %s, cairn %s, up %s"
             .formatted(
                 endpoint,
-                ClusterProblems.word(status.getHealth()),
+                ClusterView.word(status.getHealth()),
                 status.getVersion(),
                 Units.millis(status.getUptimeMillis())));
-    status.getProblemsList().forEach(problem -> out.println("  problem: " + problem));
+    new StatusScreen(out, all).printProblems("  ", diagnosis);
     out.println("  data     " + status.getDataDirectory());
     out.println(
         "  disk     %s free of %s, %s; writes stop below %s"
@@ -103,7 +108,22 @@ public final class StatusCommand extends ClientCommand {
                 Units.bytes(limits.getMaxValueBytes()),
                 Units.bytes(limits.getMaxMessageBytes()),
                 Units.bytes(limits.getMaxInFlightBytes())));
-    showShards(out, status);
+    if (all || status.getShardsCount() <= StatusScreen.FEW_SHARDS) {
+      showShards(out, status);
+    } else {
+      sumShards(out, status.getShardsList());
+    }
+  }
+
+  private static void sumShards(DataOut out, List<ShardStatus> shards) {
+    out.println(
+        "  shards   %s, leads %s; about %s keys, logs %s, stores %s; --all lists them"
+            .formatted(
+                Units.count(shards.size()),
+                Units.count(shards.stream().filter(one -> one.getRole().equals("LEADER")).count()),
+                Units.count(shards.stream().mapToLong(ShardStatus::getEstimatedKeys).sum()),
+                Units.bytes(shards.stream().mapToLong(ShardStatus::getLogBytes).sum()),
+                Units.bytes(shards.stream().mapToLong(ShardStatus::getStoreBytes).sum())));
   }
 
   private static void showShards(DataOut out, StatusResponse status) {

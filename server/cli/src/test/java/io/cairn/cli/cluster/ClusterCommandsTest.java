@@ -82,7 +82,8 @@ class ClusterCommandsTest {
     assertThat(status.lines().filter(line -> line.contains(", controller"))).hasSize(1);
     assertThat(status).containsPattern("0 +the first +\\d").containsPattern("1 +m +\\d");
     assertThat(status).containsPattern("follower +of shard +in sync +connected +behind its leader");
-    assertThat(ok("describe")).startsWith("Cluster ");
+    assertThat(ok("describe")).startsWith("All is well.\n");
+    assertThat(ok("status", "-o", "json")).contains("\"verdict\":\"WELL\"", "\"problems\":[]");
 
     String one = members.shell().run("status").out();
     assertThat(one).containsPattern("shard +role +leader +in sync +epoch");
@@ -230,6 +231,9 @@ class ClusterCommandsTest {
   void whatCannotBeIsASentence() {
     assertThat(run("add", "9").err()).contains("has no node 9, only 1, 2, 3, 4");
     assertThat(run("add", "4", "--shards", "7").err()).contains("no shard 7, only 0, 1");
+    assertThat(run("replace", "9", "4").err()).contains("has no node 9");
+    assertThat(run("replace", "1", "2").err()).contains("node 2 is a replica already");
+    assertThat(run("transfer", "--to", "4").err()).contains("node 4 is no replica");
     assertThat(ok("cancel-add")).contains("nothing to do");
     assertThat(run("force-leader", "--shard", "0", "3").exitCode()).isEqualTo(ExitCode.USAGE);
     Result needless = run("force-leader", "--shard", "0", "--accept-data-loss", "3");

@@ -52,7 +52,7 @@ class ClusterProblemsTest {
       DescribeResponse.Builder agreed, Map<Integer, StatusResponse> statuses) {
     Map<Integer, String> silent =
         statuses.containsKey(3) ? Map.of() : Map.of(3, "Cannot reach c:7400.");
-    return ClusterProblems.of(new ClusterView(agreed.build(), statuses, silent));
+    return ClusterProblems.of(new ClusterView(agreed.build(), statuses, silent)).sentences();
   }
 
   @Test
@@ -66,14 +66,14 @@ class ClusterProblemsTest {
     assertThat(problems(nodes(false).addShards(shard()), Map.of(1, WELL, 2, WELL)))
         .containsExactly("Node 3 is not alive.");
     assertThat(problems(nodes(true).addShards(shard()), Map.of(1, WELL, 2, WELL)))
-        .containsExactly("Node 3 is alive but does not answer: Cannot reach c:7400.");
+        .containsExactly("Node 3 does not answer: Cannot reach c:7400.");
     StatusResponse full =
         WELL.toBuilder()
             .setHealth(NodeHealth.NODE_HEALTH_READ_ONLY)
             .addProblems("The disk is full.")
             .build();
     assertThat(problems(nodes(true).addShards(shard()), Map.of(1, WELL, 2, WELL, 3, full)))
-        .containsExactly("Node 3 is read only.", "Node 3: The disk is full.");
+        .containsExactly("Node 3: The disk is full. Node 3 is read only.");
   }
 
   @Test
@@ -85,11 +85,14 @@ class ClusterProblemsTest {
                     .addShards(shard().setLeader(0).clearInSyncReplicas().addInSyncReplicas(1)),
                 well))
         .containsExactly(
-            "Shard 0 has no leader. Its in-sync replicas (1) do not run: start one of them. Only if"
-                + " none comes back, see `cairn cluster force-leader --help`.",
-            "Shard 0: node 2 is not in sync.",
-            "Shard 0: node 3 is not in sync.",
-            "Shard 0 refuses STRONG writes: it needs 2 in-sync replicas, and has 1.");
+            "Shard 0: no leader, because no in-sync replica runs (1): start one. Only if none comes"
+                + " back, see `cairn cluster force-leader --help`.");
+    assertThat(
+            problems(nodes(true).addShards(shard().clearInSyncReplicas().addInSyncReplicas(1)), well))
+        .containsExactly(
+            "Shard 0: node 2 is not in sync. Shard 0: STRONG writes are refused. They need 2 in-sync"
+                + " replicas, not 1.",
+            "Shard 0: node 3 is not in sync.");
     assertThat(problems(nodes(true).addShards(shard().setNeededInSync(3)), well)).isEmpty();
     assertThat(problems(nodes(true), well)).hasSize(1);
   }
@@ -100,10 +103,10 @@ class ClusterProblemsTest {
     ShardDescription.Builder replacing =
         shard().clearInSyncReplicas().addInSyncReplicas(1).setAdding(4).setRemoving(1);
     String waits = "Shard 0: node 4 replaces node 1 as soon as 2 replicas are in sync (now 1).";
-    assertThat(problems(nodes(true).addShards(replacing), well)).contains(waits);
-    assertThat(problems(nodes(true).addShards(replacing.addInSyncReplicas(2)), well))
+    assertThat(problems(nodes(true).addShards(replacing), well).toString()).contains(waits);
+    assertThat(problems(nodes(true).addShards(replacing.addInSyncReplicas(2)), well).toString())
         .doesNotContain(waits);
-    assertThat(problems(nodes(true).addShards(replacing.setRemoving(3)), well))
+    assertThat(problems(nodes(true).addShards(replacing.setRemoving(3)), well).toString())
         .doesNotContain(waits);
   }
 
@@ -162,7 +165,7 @@ class ClusterProblemsTest {
             "a leader does not serve",
             nodes(true).addShards(shard()),
             Map.of(1, with("OPENING_EPOCH"), 2, WELL, 3, WELL),
-            "Shard 0: node 1 leads it, but does not serve it yet."),
+            "Shard 0: node 1 leads, but does not serve yet."),
         arguments(
             "a replica is copied",
             nodes(true)
@@ -206,8 +209,8 @@ class ClusterProblemsTest {
   @Test
   void aSingleNodeTellsOfItselfFirstAndDoesNotMissWhoWasNotAsked() {
     StatusResponse troubled = WELL.toBuilder().addProblems("The disk is slow.").build();
-    assertThat(ClusterProblems.of(nodes(true).addShards(shard()).build(), WELL)).isEmpty();
-    assertThat(ClusterProblems.of(nodes(false).addShards(shard()).build(), troubled))
+    assertThat(ClusterProblems.of(nodes(true).addShards(shard()).build(), WELL).sentences()).isEmpty();
+    assertThat(ClusterProblems.of(nodes(false).addShards(shard()).build(), troubled).sentences())
         .containsExactly("The disk is slow.", "Node 3 is not alive.");
   }
 
@@ -225,7 +228,7 @@ class ClusterProblemsTest {
             .addForgottenNodes(4);
     Map<Integer, StatusResponse> statuses = Map.of(1, with(1, 2, 4), 2, WELL, 3, WELL);
     assertThat(problems(agreed, statuses)).isEmpty();
-    assertThat(ClusterProblems.advice(new ClusterView(agreed.build(), statuses, Map.of())))
+    assertThat(ClusterAdvice.of(new ClusterView(agreed.build(), statuses, Map.of())))
         .containsExactly(
             "Node 1 is configured with the cluster.members 1, 2, 4, but nodes 1, 2, 3 agree on the"
                 + " metadata. Correct its file, and restart it when convenient.");

@@ -1,0 +1,78 @@
+package io.cairn.cli.cluster;
+
+import io.cairn.v1.ShardDescription;
+import io.cairn.v1.StatusResponse;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The things that an operator should know or correct, but not urgently.
+ *
+ * <p>An outdated cluster.members is advice and not a problem. It is corrected by restarting the
+ * nodes one after the other, and an operator must be able to wait for "no problems" between two
+ * restarts.
+ */
+final class ClusterAdvice {
+
+  private ClusterAdvice() {}
+
+  static List<String> of(ClusterView view) {
+    List<Integer> members = view.agreed().getMetadataMembersList();
+    List<String> advice = new ArrayList<>();
+    view.statuses()
+        .forEach(
+            (nodeId, status) -> {
+              List<Integer> configured = status.getConfiguredMembersList();
+              if (!configured.isEmpty()
+                  && !members.isEmpty()
+                  && !Set.copyOf(members).equals(Set.copyOf(configured))) {
+                advice.add(
+                    String.format(
+                        Locale.ROOT,
+                        "Node %d is configured with the cluster.members %s, but nodes %s agree on the metadata. Correct its file, and restart it when convenient.",
+                        nodeId,
+                        ClusterView.list(configured),
+                        ClusterView.list(members)));
+              }
+            });
+    if (ClusterUpgradeCommand.isUnderWay(view.agreed())) {
+      advice.add(ClusterUpgradeCommand.state(view.agreed()));
+    }
+    Map<String, List<Integer>> changes = new LinkedHashMap<>();
+    for (ShardDescription shard : view.agreed().getShardsList()) {
+      for (String change : changes(shard)) {
+        changes.computeIfAbsent(change, unused -> new ArrayList<>()).add(shard.getShard());
+      }
+    }
+    changes.forEach((change, shards) -> advice.add(ClusterView.shards(shards) + ": " + change));
+    view.statuses().values().stream()
+        .map(StatusResponse::getPlacementObstaclesList)
+        .forEach(advice::addAll);
+    return advice;
+  }
+
+  private static List<String> changes(ShardDescription shard) {
+    List<String> changes = new ArrayList<>();
+    if (shard.getAdding() != 0) {
+      changes.add(
+          "node "
+              + shard.getAdding()
+              + " is making a copy"
+              + (shard.getRemoving() == 0 ? "." : ", to replace node " + shard.getRemoving() + "."));
+    }
+    if (shard.hasMergingInto()) {
+      changes.add("small and not used, so being merged into shard " + shard.getMergingInto() + ".");
+    }
+    if (!shard.getSplitAt().isEmpty()) {
+      changes.add(
+          "to be split at "
+              + ClusterView.text(shard.getSplitAt())
+              + " when no write is under way. To take that back: cairn cluster split --cancel");
+    }
+    return changes;
+  }
+}

@@ -1,0 +1,233 @@
+package io.cairn.cli.cluster;
+
+import io.cairn.cli.shell.DataOut;
+import io.cairn.cli.shell.Table;
+import io.cairn.cli.shell.Units;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.NodeDescription;
+import io.cairn.v1.Setting;
+import io.cairn.v1.ShardDescription;
+import io.cairn.v1.StatusResponse;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Shows a cluster and its {@link Diagnosis} as text, the verdict first. Unless all is asked for,
+ * the length does not depend on the number of shards.
+ */
+final class StatusScreen {
+  /** A list of up to this many shards is shown whole. */
+  static final int FEW_SHARDS = 8;
+
+  private static final int SHARDS_WITH_FOLLOWERS = 3;
+  private static final int MOST_PROBLEMS = 5;
+  private static final int MOST_EFFECTS = 4;
+  private static final int MOST_ADVICE = 3;
+  private static final int MOST_NODES = 12;
+  private static final int MOST_TROUBLED_SHARDS = 3;
+  private static final String ALWAYS_SHOWN = "min-insync-replicas";
+
+  private final DataOut out;
+  private final boolean all;
+
+  StatusScreen(DataOut out, boolean all) {
+    this.out = out;
+    this.all = all;
+  }
+
+  /**
+   * @param named the shards to list; if it is empty, the screen chooses
+   */
+  void print(ClusterView view, Diagnosis diagnosis, List<Integer> named) {
+    DescribeResponse agreed = view.agreed();
+    out.println(verdict(diagnosis, agreed.getShardsCount()));
+    printProblems("", diagnosis);
+    printSome("advice: ", diagnosis.advice(), MOST_ADVICE);
+    out.println("");
+    out.println(
+        String.format(
+            Locale.ROOT,
+            "Cluster %s: %s with %s, metadata version %d, feature level %d.",
+            agreed.getHeader().getClusterId(),
+            count(agreed.getShardsCount(), "shard"),
+            Units.bytes(agreed.getShardsList().stream().mapToLong(view::bytes).sum()),
+            agreed.getVersion(),
+            agreed.getLevel()));
+    agreed.getSettingsList().stream()
+        .filter(setting -> setting.getName().equals(ALWAYS_SHOWN) || !isDefault(setting))
+        .forEach(setting -> out.println(setting.getMeaning()));
+    out.println("");
+    printNodes(view);
+    List<ShardDescription> shards = chosen(agreed, diagnosis, named);
+    printShards(view, shards);
+    if (all || !named.isEmpty() || agreed.getShardsCount() <= SHARDS_WITH_FOLLOWERS) {
+      printFollowers(view, shards);
+    }
+    if (named.isEmpty() && shards.size() < agreed.getShardsCount()) {
+      out.println("");
+      out.println("--all lists every shard and its followers, --shards 0,3 only these.");
+    }
+  }
+
+  private static String verdict(Diagnosis diagnosis, int shards) {
+    String problems = count(diagnosis.problems().size(), "problem") + ".";
+    return switch (diagnosis.verdict()) {
+      case WELL -> "All is well.";
+      case DEGRADED ->
+          "Degraded: " + problems + (shards == 0 ? "" : " Every shard can be read and written.");
+      case UNAVAILABLE ->
+          "Unavailable: "
+              + problems
+              + share("Not served", diagnosis.unserved(), shards)
+              + share("Not writable", diagnosis.unwritable(), shards);
+    };
+  }
+
+  private static String share(String label, Set<Integer> some, int shards) {
+    return some.isEmpty()
+        ? ""
+        : " " + label + ": " + Units.count(some.size()) + " of " + count(shards, "shard") + ".";
+  }
+
+  private static String count(int number, String thing) {
+    return Units.count(number) + " " + thing + (number == 1 ? "" : "s");
+  }
+
+  void printProblems(String indent, Diagnosis diagnosis) {
+    List<Diagnosis.Problem> problems = diagnosis.problems();
+    for (Diagnosis.Problem problem : some(problems, MOST_PROBLEMS)) {
+      out.println(indent + "problem: " + problem.cause());
+      printSome(indent + "         ", problem.effects(), MOST_EFFECTS);
+    }
+    printRest(indent + "problem: ", problems, MOST_PROBLEMS);
+  }
+
+  private void printSome(String label, List<String> lines, int most) {
+    some(lines, most).forEach(line -> out.println(label + line));
+    printRest(label, lines, most);
+  }
+
+  private <T> List<T> some(List<T> items, int most) {
+    return all || items.size() <= most ? items : items.subList(0, most - 1);
+  }
+
+  private void printRest(String label, List<?> items, int most) {
+    int rest = items.size() - some(items, most).size();
+    if (rest > 0) {
+      out.println(label + "and " + Units.count(rest) + " more; --all lists them.");
+    }
+  }
+
+  private static boolean isDefault(Setting setting) {
+    return setting.getValue().equals("0") || setting.getValue().equals("off");
+  }
+
+  private void printNodes(ClusterView view) {
+    Table table =
+        new Table(
+            "node",
+            "state",
+            "zone",
+            "leads",
+            "holds",
+            "disk free",
+            "clients",
+            "other nodes",
+            "start",
+            "version",
+            "up");
+    List<NodeDescription> nodes = new ArrayList<>(view.agreed().getNodesList());
+    if (some(nodes, MOST_NODES).size() < nodes.size()) {
+      nodes.sort(Comparator.comparing(node -> view.statuses().containsKey(node.getNodeId())));
+    }
+    for (NodeDescription node : some(nodes, MOST_NODES)) {
+      StatusResponse status = view.statuses().get(node.getNodeId());
+      table.row(
+          node.getNodeId(),
+          view.state(node)
+              + (view.agreed().getController() == node.getNodeId() ? ", controller" : "")
+              + (node.getLeaving() ? ", draining" : ""),
+          node.getZone().isEmpty() ? "-" : node.getZone(),
+          view.agreed().getShardsList().stream()
+              .filter(shard -> shard.getLeader() == node.getNodeId())
+              .count(),
+          view.held(node.getNodeId()),
+          status == null ? "-" : Units.bytes(status.getDisk().getUsableBytes()),
+          node.getClientAddress().isEmpty() ? "-" : node.getClientAddress(),
+          node.getPeerAddress().isEmpty() ? "-" : node.getPeerAddress(),
+          node.getIncarnation(),
+          status == null ? "-" : status.getVersion(),
+          status == null ? "-" : Units.millis(status.getUptimeMillis()));
+    }
+    table.print(out);
+    printRest("  ", nodes, MOST_NODES);
+  }
+
+  /** Of many shards, returns a few that are not served. The problems sum up the others. */
+  private List<ShardDescription> chosen(
+      DescribeResponse agreed, Diagnosis diagnosis, List<Integer> named) {
+    if (!named.isEmpty()) {
+      return agreed.getShardsList().stream().filter(one -> named.contains(one.getShard())).toList();
+    }
+    if (all || agreed.getShardsCount() <= FEW_SHARDS) {
+      return agreed.getShardsList();
+    }
+    return agreed.getShardsList().stream()
+        .filter(shard -> diagnosis.unserved().contains(shard.getShard()))
+        .limit(MOST_TROUBLED_SHARDS)
+        .toList();
+  }
+
+  private void printShards(ClusterView view, List<ShardDescription> shards) {
+    Table table =
+        new Table(
+            "shard",
+            "from key",
+            "leader",
+            "epoch",
+            "replicas",
+            "in sync",
+            "adding",
+            "removing",
+            "size");
+    for (ShardDescription shard : shards) {
+      table.row(
+          shard.getShard(),
+          shard.getStart().isEmpty() ? "the first" : ClusterView.text(shard.getStart()),
+          ClusterView.nodeOrDash(shard.getLeader()),
+          shard.getEpoch(),
+          ClusterView.list(shard.getReplicasList()),
+          ClusterView.list(shard.getInSyncReplicasList()),
+          ClusterView.nodeOrDash(shard.getAdding()),
+          ClusterView.nodeOrDash(shard.getRemoving()),
+          view.size(shard));
+    }
+    if (!shards.isEmpty()) {
+      out.println("");
+    }
+    table.print(out);
+  }
+
+  private void printFollowers(ClusterView view, List<ShardDescription> shards) {
+    Set<Integer> shown = shards.stream().map(ShardDescription::getShard).collect(Collectors.toSet());
+    List<ClusterView.Follower> followers =
+        view.followers().stream().filter(one -> shown.contains(one.shard())).toList();
+    Table table = new Table("follower", "of shard", "in sync", "connected", "behind its leader");
+    for (ClusterView.Follower follower : followers) {
+      table.row(
+          follower.status().getNodeId(),
+          follower.shard(),
+          follower.status().getInSync() ? "yes" : "no",
+          follower.status().getConnected() ? "yes" : "no",
+          follower.lag());
+    }
+    if (!followers.isEmpty()) {
+      out.println("");
+    }
+    table.print(out);
+  }
+}
