@@ -46,7 +46,9 @@ final class DeletedData implements AutoCloseable {
 
   void onDeleted(ScanRange range) {
     long bytes = new RangeSize(handles, range).bytes();
-    add(new Span(StoreFormat.lowerBound(range.start()), StoreFormat.upperBound(range.end()), bytes));
+    add(
+        new Span(
+            StoreFormat.lowerBound(range.start()), StoreFormat.upperBound(range.end()), bytes));
   }
 
   private synchronized void add(Span deleted) {
@@ -64,7 +66,10 @@ final class DeletedData implements AutoCloseable {
     List<LiveFileMetaData> files = handles.dataFiles();
     long deletions =
         inMemory("deletes")
-            + files.stream().filter(DeletedData::mayHideData).mapToLong(f -> f.numDeletions()).sum();
+            + files.stream()
+                .filter(DeletedData::mayHideData)
+                .mapToLong(f -> f.numDeletions())
+                .sum();
     long bytes = property("cur-size-all-mem-tables");
     long entries = inMemory("entries");
     for (LiveFileMetaData file : files) {

@@ -72,7 +72,9 @@ final class KeyEstimate {
         .forEach((path, table) -> tables.put(name(path), table));
     long entries = tables.values().stream().mapToLong(TableProperties::getNumEntries).sum();
     long bytes =
-        tables.values().stream().mapToLong(one -> one.getRawKeySize() + one.getRawValueSize()).sum();
+        tables.values().stream()
+            .mapToLong(one -> one.getRawKeySize() + one.getRawValueSize())
+            .sum();
     if (entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
       return walk(ReadTier.READ_ALL_TIER, FIRST, END).keys;
     }
@@ -109,7 +111,8 @@ final class KeyEstimate {
       iterator.seek(place);
       // RocksDB jumps over a deleted range without counting its entries.
       if (!iterator.isValid()
-          || inFiles.bytes(place, iterator.key()) > GAP_BLOCKS * Math.max(BLOCK_BYTES, entryBytes)) {
+          || inFiles.bytes(place, iterator.key())
+              > GAP_BLOCKS * Math.max(BLOCK_BYTES, entryBytes)) {
         return 0;
       }
       place = iterator.key();

@@ -108,7 +108,10 @@ final class RangeSize {
     return iterator.key();
   }
 
-  /** Returns the smallest stored key, existing or not, with this share of the data between two keys before it. */
+  /**
+   * Returns the smallest stored key, existing or not, with this share of the data between two keys
+   * before it.
+   */
   byte[] place(byte[] first, byte[] last, double share) {
     return place(first, first, last, share * bytes(first, Arrays.copyOf(last, last.length + 1)));
   }

@@ -1,8 +1,8 @@
 package io.cairn.storage;
 
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * A batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and

@@ -1,9 +1,7 @@
 package io.cairn.cli;
 
-import static org.assertj.core.api.Assertions.catchThrowable;
-import java.nio.channels.Pipe;
-import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
@@ -14,6 +12,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,7 +55,8 @@ class DataOutTest {
     Pipe pipe = Pipe.open();
     pipe.source().close();
     try (Pipe.SinkChannel sink = pipe.sink()) {
-      String reason = String.valueOf(catchThrowable(() -> sink.write(ByteBuffer.allocate(1))).getMessage());
+      String reason =
+          String.valueOf(catchThrowable(() -> sink.write(ByteBuffer.allocate(1))).getMessage());
 
       assertThat(run(reason, 1, args)).isEmpty();
       assertThat(run(reason, 1 << 20, args)).isEmpty();

@@ -1,9 +1,8 @@
 package io.cairn.node;
 
-import java.util.Map;
-import io.cairn.node.admin.NodeProblems;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.admin.ClusterService;
+import io.cairn.node.admin.NodeProblems;
 import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.config.Address;
@@ -40,6 +39,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;

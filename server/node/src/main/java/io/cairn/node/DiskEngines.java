@@ -1,9 +1,9 @@
 package io.cairn.node;
 
-import io.cairn.node.data.DiskRoom;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.CutOffFile;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.DiskRoom;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;

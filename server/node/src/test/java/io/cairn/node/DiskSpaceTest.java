@@ -42,16 +42,16 @@ class DiskSpaceTest {
         DistributedKVStore.over(client).put("key/" + i, Integer.toString(i).repeat(10_000));
       }
     }
-    try (CairnNode node = FailingEngines.start(directory, Map.of(), engines, disk -> disk.plantSpace(LogSpace.DELETES_ONLY));
+    try (CairnNode node =
+            FailingEngines.start(
+                directory, Map.of(), engines, disk -> disk.plantSpace(LogSpace.DELETES_ONLY));
         CairnClient client = connect(node)) {
       long full = client.status().getShards(0).getStoreBytes();
       for (int i = 1; i < 20; i++) {
         DistributedKVStore.over(client).delete("key/" + i);
       }
 
-      await()
-          .atMost(PATIENCE)
-          .until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
+      await().atMost(PATIENCE).until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
       assertThat(DistributedKVStore.over(client).keys()).containsExactly("key/0");
     }
   }

@@ -1,14 +1,12 @@
 package io.cairn.node;
 
-import io.cairn.replication.core.placement.Placement;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.storage.ClockMark;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreCursor;
@@ -20,6 +18,8 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,9 +1,9 @@
 package io.cairn.replication.metadata;
 
-import java.util.function.BooleanSupplier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Distinguishes a full disk, which is temporary, from a failed one, which is not. */
@@ -16,7 +16,8 @@ final class FullDisk {
    * @param cause null if Ratis did not report one
    * @param needed the disk counts as full with fewer free bytes than this
    */
-  static boolean stopped(@Nullable Throwable cause, Path directory, long needed, BooleanSupplier lacksInodes) {
+  static boolean stopped(
+      @Nullable Throwable cause, Path directory, long needed, BooleanSupplier lacksInodes) {
     for (Throwable each = cause; each != null; each = each.getCause()) {
       if (failedToForce(each)) {
         return false;

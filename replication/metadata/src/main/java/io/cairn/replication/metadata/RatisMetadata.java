@@ -1,6 +1,5 @@
 package io.cairn.replication.metadata;
 
-import java.util.function.BooleanSupplier;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -11,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.Message;
@@ -52,7 +52,8 @@ public final class RatisMetadata implements MetadataQuorum {
    */
   public static RatisMetadata waiting(RatisOptions options, BooleanSupplier lacksInodes) {
     long needed = 2L * options.storage().segmentBytes();
-    return waiting(options, cause -> FullDisk.stopped(cause, options.directory(), needed, lacksInodes));
+    return waiting(
+        options, cause -> FullDisk.stopped(cause, options.directory(), needed, lacksInodes));
   }
 
   /**

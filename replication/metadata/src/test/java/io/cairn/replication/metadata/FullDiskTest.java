@@ -31,7 +31,9 @@ class FullDiskTest {
             directory.resolve("file"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     closed.close();
     IOException failure = assertThrows(IOException.class, () -> closed.force(false));
-    assertThat(FullDisk.stopped(new IllegalStateException(failure), directory, MORE_THAN_THERE_IS, () -> false))
+    assertThat(
+            FullDisk.stopped(
+                new IllegalStateException(failure), directory, MORE_THAN_THERE_IS, () -> false))
         .isFalse();
   }
 }

@@ -62,7 +62,9 @@ final class ClusterAdvice {
           "node "
               + shard.getAdding()
               + " is making a copy"
-              + (shard.getRemoving() == 0 ? "." : ", to replace node " + shard.getRemoving() + "."));
+              + (shard.getRemoving() == 0
+                  ? "."
+                  : ", to replace node " + shard.getRemoving() + "."));
     }
     if (shard.hasMergingInto()) {
       changes.add("small and not used, so being merged into shard " + shard.getMergingInto() + ".");

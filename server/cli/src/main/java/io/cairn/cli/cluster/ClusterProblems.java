@@ -107,7 +107,8 @@ final class ClusterProblems {
   private int suspect(List<Integer> nodeIds) {
     return nodeIds.stream()
         .filter(ofNode::containsKey)
-        .sorted().min(Comparator.comparing(view.statuses()::containsKey))
+        .sorted()
+        .min(Comparator.comparing(view.statuses()::containsKey))
         .orElse(0);
   }
 
@@ -208,7 +209,8 @@ final class ClusterProblems {
     }
     if (agreed.getShardsCount() == 0) {
       report(
-          suspect(members), "There are no shards yet. They are created when all cluster.members run.");
+          suspect(members),
+          "There are no shards yet. They are created when all cluster.members run.");
     }
   }
 
@@ -246,7 +248,8 @@ final class ClusterProblems {
     List<Finding> findings = new ArrayList<>();
     List<Integer> inSync = shard.getInSyncReplicasList();
     List<Integer> silent = inSync.stream().filter(view.silent()::containsKey).toList();
-    int suspect = suspect(shard.getReplicasList().stream().filter(n -> !inSync.contains(n)).toList());
+    int suspect =
+        suspect(shard.getReplicasList().stream().filter(n -> !inSync.contains(n)).toList());
     if (inSync.size() < shard.getNeededInSync()) {
       findings.add(
           new Finding(

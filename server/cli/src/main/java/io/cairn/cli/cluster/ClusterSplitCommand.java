@@ -64,11 +64,14 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
     if (done) {
       return nothingToDo(cancel ? "No division is pending." : "A shard begins with this key.");
     }
-    long version = client.change(
-        ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(key)).build());
+    long version =
+        client.change(
+            ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(key)).build());
     if (!cancel) {
       DescribeResponse after =
-          await(client, now -> hasShardFrom(now, key) || (now.getVersion() >= version && !plans(now, key)));
+          await(
+              client,
+              now -> hasShardFrom(now, key) || (now.getVersion() >= version && !plans(now, key)));
       if (!hasShardFrom(tellAndReturn(before, after), key)) {
         throw CliException.failed("The shard was not split: the split was cancelled or replaced.");
       }

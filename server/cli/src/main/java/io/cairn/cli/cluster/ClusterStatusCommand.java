@@ -1,23 +1,15 @@
 package io.cairn.cli.cluster;
 
-import java.util.ArrayList;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
 import io.cairn.cli.shell.ClientCommand;
-import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
-import io.cairn.cli.shell.Table;
-import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.v1.DescribeResponse;
-import io.cairn.v1.NodeDescription;
-import io.cairn.v1.Setting;
-import io.cairn.v1.ShardDescription;
-import io.cairn.v1.StatusResponse;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -43,7 +35,8 @@ final class ClusterStatusCommand extends ClientCommand {
   @Option(
       names = "--all",
       order = 1,
-      description = "List every problem, who leads each shard, and how far each follower is behind.")
+      description =
+          "List every problem, who leads each shard, and how far each follower is behind.")
   boolean all;
 
   @Option(
@@ -91,7 +84,7 @@ final class ClusterStatusCommand extends ClientCommand {
             Json.object(
                 fields -> {
                   fields.name("verdict").value(diagnosis.verdict().name());
-fields.name("agreed").jsonValue(agreed);
+                  fields.name("agreed").jsonValue(agreed);
                   fields.name("nodes").beginArray();
                   for (String node : nodes) {
                     fields.jsonValue(node);

@@ -1,9 +1,5 @@
 package io.cairn.cli.cluster;
 
-import org.jspecify.annotations.Nullable;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.ArrayList;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
@@ -11,7 +7,11 @@ import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.TransferLeadership;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -69,7 +69,10 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
           before,
           ChangeRequest.newBuilder()
               .setTransfer(
-                  TransferLeadership.newBuilder().setFrom(from).setTo(to).addAllShards(plan.possible)));
+                  TransferLeadership.newBuilder()
+                      .setFrom(from)
+                      .setTo(to)
+                      .addAllShards(plan.possible)));
     }
     if (!plan.obstacles.isEmpty()) {
       throw CliException.failed(String.join(" ", plan.obstacles));
@@ -94,11 +97,14 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
   static Plan plan(
       DescribeResponse cluster, List<ShardDescription> shards, int from, int to, boolean areNamed) {
     boolean meansOwn =
-        !areNamed && from == 0 && shards.stream().anyMatch(one -> one.getReplicasList().contains(to));
+        !areNamed
+            && from == 0
+            && shards.stream().anyMatch(one -> one.getReplicasList().contains(to));
     List<Integer> possible = new ArrayList<>();
     Map<String, List<Integer>> refused = new LinkedHashMap<>();
     for (ShardDescription shard : shards) {
-      boolean isDone = (to != 0 && shard.getLeader() == to) || (from != 0 && shard.getLeader() != from);
+      boolean isDone =
+          (to != 0 && shard.getLeader() == to) || (from != 0 && shard.getLeader() != from);
       if (isDone || (meansOwn && !shard.getReplicasList().contains(to))) {
         continue;
       }

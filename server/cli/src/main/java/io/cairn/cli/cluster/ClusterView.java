@@ -1,7 +1,5 @@
 package io.cairn.cli.cluster;
 
-import io.cairn.v1.NodeHealth;
-import java.util.Locale;
 import com.google.protobuf.ByteString;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.CliException;
@@ -11,12 +9,14 @@ import io.cairn.client.CairnException;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.NodeDescription;
+import io.cairn.v1.NodeHealth;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;

@@ -72,7 +72,10 @@ final class LeaderBalance {
                 shard.getReplicasList().stream()
                     .filter(to -> !shard.getInSyncReplicasList().contains(to))
                     .filter(balance.led::containsKey)
-                    .filter(to -> balance.difference(new Move(shard.getShard(), shard.getLeader(), to)) >= 2))
+                    .filter(
+                        to ->
+                            balance.difference(new Move(shard.getShard(), shard.getLeader(), to))
+                                >= 2))
         .distinct()
         .sorted()
         .toList();

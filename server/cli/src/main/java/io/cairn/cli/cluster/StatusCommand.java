@@ -1,6 +1,5 @@
 package io.cairn.cli.cluster;
 
-import java.util.List;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import io.cairn.cli.shell.ClientCommand;
@@ -15,6 +14,7 @@ import io.cairn.v1.Limits;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -62,10 +62,7 @@ public final class StatusCommand extends ClientCommand {
         StatusResponse own = one.status();
         Diagnosis diagnosis = ClusterProblems.of(one.describe(), own);
         StatusResponse status =
-            own.toBuilder()
-                .clearProblems()
-                .addAllProblems(diagnosis.sentences())
-                .build();
+            own.toBuilder().clearProblems().addAllProblems(diagnosis.sentences()).build();
         show(endpoint.trim(), status, diagnosis);
         if (status.getHealth() != NodeHealth.NODE_HEALTH_SERVING || status.getProblemsCount() > 0) {
           exitCode = ExitCode.UNHEALTHY;
@@ -78,7 +75,8 @@ public final class StatusCommand extends ClientCommand {
     return exitCode;
   }
 
-  private void show(String endpoint, StatusResponse status, Diagnosis diagnosis) throws InvalidProtocolBufferException {
+  private void show(String endpoint, StatusResponse status, Diagnosis diagnosis)
+      throws InvalidProtocolBufferException {
     DataOut out = shell().out();
     if (form == Form.JSON) {
       out.println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));

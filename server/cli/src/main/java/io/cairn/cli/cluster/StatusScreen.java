@@ -213,7 +213,8 @@ final class StatusScreen {
   }
 
   private void printFollowers(ClusterView view, List<ShardDescription> shards) {
-    Set<Integer> shown = shards.stream().map(ShardDescription::getShard).collect(Collectors.toSet());
+    Set<Integer> shown =
+        shards.stream().map(ShardDescription::getShard).collect(Collectors.toSet());
     List<ClusterView.Follower> followers =
         view.followers().stream().filter(one -> shown.contains(one.shard())).toList();
     Table table = new Table("follower", "of shard", "in sync", "connected", "behind its leader");

@@ -1,10 +1,10 @@
 package io.cairn.cli.shell;
 
 import io.cairn.api.Printable;
-import java.nio.channels.Pipe;
-import java.nio.ByteBuffer;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
 
 /**

@@ -88,7 +88,8 @@ class ClusterProblemsTest {
             "Shard 0: no leader, because no in-sync replica runs (1): start one. Only if none comes"
                 + " back, see `cairn cluster force-leader --help`.");
     assertThat(
-            problems(nodes(true).addShards(shard().clearInSyncReplicas().addInSyncReplicas(1)), well))
+            problems(
+                nodes(true).addShards(shard().clearInSyncReplicas().addInSyncReplicas(1)), well))
         .containsExactly(
             "Shard 0: node 2 is not in sync. Shard 0: STRONG writes are refused. They need 2 in-sync"
                 + " replicas, not 1.",
@@ -209,7 +210,8 @@ class ClusterProblemsTest {
   @Test
   void aSingleNodeTellsOfItselfFirstAndDoesNotMissWhoWasNotAsked() {
     StatusResponse troubled = WELL.toBuilder().addProblems("The disk is slow.").build();
-    assertThat(ClusterProblems.of(nodes(true).addShards(shard()).build(), WELL).sentences()).isEmpty();
+    assertThat(ClusterProblems.of(nodes(true).addShards(shard()).build(), WELL).sentences())
+        .isEmpty();
     assertThat(ClusterProblems.of(nodes(false).addShards(shard()).build(), troubled).sentences())
         .containsExactly("The disk is slow.", "Node 3 is not alive.");
   }

@@ -129,10 +129,12 @@ class LargeClusterTest {
     agreed.getShardsBuilder(7).addInSyncReplicas(3);
     List<ShardDescription> all = agreed.getShardsList();
 
-    ClusterTransferCommand.Plan toThird = ClusterTransferCommand.plan(agreed.build(), all, 0, 3, false);
+    ClusterTransferCommand.Plan toThird =
+        ClusterTransferCommand.plan(agreed.build(), all, 0, 3, false);
     assertThat(toThird.possible()).containsExactly(7);
     assertThat(toThird.obstacles())
-        .containsExactly("499 shards (0, 1, 2, 3, 4, ...): node 3 is not in sync, so it cannot lead.");
+        .containsExactly(
+            "499 shards (0, 1, 2, 3, 4, ...): node 3 is not in sync, so it cannot lead.");
     assertThat(ClusterTransferCommand.plan(agreed.build(), all, 0, 4, false).obstacles())
         .singleElement()
         .asString()

@@ -1,20 +1,14 @@
 package io.cairn.node.admin;
 
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.ExecutorService;
-import io.cairn.node.shard.NodeThread;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
+import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.shard.Usage;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
 import io.cairn.v1.ChangeRequest;
@@ -34,8 +28,11 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The cluster service. Status requests have a thread of their own: they query the file system, and
@@ -71,7 +68,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       statusThread.execute(() -> answer(observer));
     } catch (RejectedExecutionException full) {
       observer.onError(
-          FailureStatus.ofRead(Failure.OVERLOADED, "Too many status requests wait: try again later.")
+          FailureStatus.ofRead(
+                  Failure.OVERLOADED, "Too many status requests wait: try again later.")
               .toException());
     }
   }
@@ -94,8 +92,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setUptimeMillis(node.uptimeMillis())
             .setHealth(node.health())
             .addAllProblems(problems.all())
-.putAllUnreachable(problems.unreachable())
-.addAllRisks(problems.risks())
+            .putAllUnreachable(problems.unreachable())
+            .addAllRisks(problems.risks())
             .setDataDirectory(node.dataDirectory().toString())
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.placementObstacles())

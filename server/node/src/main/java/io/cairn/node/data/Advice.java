@@ -1,6 +1,5 @@
 package io.cairn.node.data;
 
-import io.cairn.replication.core.log.ReplicaLog;
 import java.nio.file.AccessDeniedException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,5 @@
 package io.cairn.node.process;
 
-import java.util.stream.Stream;
-import java.util.regex.Pattern;
-import java.util.Objects;
-import java.util.Collection;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
@@ -14,13 +10,17 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The settings of nodes on this machine: free loopback ports, and data in one folder. */
 public final class LocalNodes {

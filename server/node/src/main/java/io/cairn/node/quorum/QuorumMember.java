@@ -1,6 +1,5 @@
 package io.cairn.node.quorum;
 
-import io.cairn.replication.journal.Inodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
@@ -8,6 +7,7 @@ import io.cairn.node.shard.FailStop;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.journal.Inodes;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions;
 import io.grpc.ManagedChannel;
@@ -61,7 +61,10 @@ public final class QuorumMember {
       FailStop failStop)
       throws IOException {
     NodeConfig.Cluster cluster = Objects.requireNonNull(config.cluster());
-    RatisMetadata metadata = RatisMetadata.waiting(options(config, cluster, directory), () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
+    RatisMetadata metadata =
+        RatisMetadata.waiting(
+            options(config, cluster, directory),
+            () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
     NewestStarts starts = new NewestStarts(directory.newestStarts());
     metadata.listen(starts::onMetadata);

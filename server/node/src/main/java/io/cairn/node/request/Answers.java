@@ -1,6 +1,5 @@
 package io.cairn.node.request;
 
-import io.cairn.replication.core.log.LogSpace;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -8,6 +7,7 @@ import io.cairn.api.Positions;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier.Span;
@@ -189,7 +189,9 @@ public final class Answers {
     return shard.mayHandOver(System.nanoTime())
         ? FailureStatus.ofRead(
             Failure.NOT_SERVING, why + " and is about to be led by another node: try again soon.")
-        : FailureStatus.ofRead(Failure.DISK_FULL, why + ": free space there" + (takesDeletes ? ", or delete keys." : "."));
+        : FailureStatus.ofRead(
+            Failure.DISK_FULL,
+            why + ": free space there" + (takesDeletes ? ", or delete keys." : "."));
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.data.Advice;
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.metadata.ClusterMetadata;

@@ -1,17 +1,16 @@
 package io.cairn.node.shard;
 
-import java.util.stream.Collectors;
-import java.util.HashMap;
-import java.util.Set;
-import io.cairn.storage.ScanRange;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +33,12 @@ final class KeyCounts {
 
   /** An estimate, and the state of the store before it was made. */
   private record Count(
-      KeyValueStore store, long keys, long appliedOffset, long liveBytes, boolean hadDeleted, long atNanos) {}
+      KeyValueStore store,
+      long keys,
+      long appliedOffset,
+      long liveBytes,
+      boolean hadDeleted,
+      long atNanos) {}
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
   private final Map<Integer, Long> seenOffsets = new HashMap<>();

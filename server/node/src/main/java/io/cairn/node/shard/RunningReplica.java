@@ -255,7 +255,8 @@ final class RunningReplica {
     List<String> problems = new ArrayList<>();
     ReplicaStatus.Missing missing = replica.status().missingOrNull();
     if (missing != null
-        && replica.status().followers().stream().anyMatch(one -> one.nodeId() == missing.nodeId())) {
+        && replica.status().followers().stream()
+            .anyMatch(one -> one.nodeId() == missing.nodeId())) {
       problems.add(
           "Shard "
               + number

@@ -1,6 +1,5 @@
 package io.cairn.node.shard;
 
-import io.cairn.storage.StoreStatistics;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -21,6 +20,7 @@ import io.cairn.replication.core.replica.Start;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreStatistics;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

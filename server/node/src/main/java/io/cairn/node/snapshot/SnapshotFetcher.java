@@ -1,8 +1,7 @@
 package io.cairn.node.snapshot;
 
-import io.cairn.node.data.DiskRoom;
-import io.cairn.node.data.Advice;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.DiskRoom;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
 import io.cairn.peer.v1.FetchSnapshotRequest;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.node.data.Advice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.snapshot.ReceivedSnapshot.Position;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -36,7 +35,7 @@ class ReceivedSnapshotTest {
       assertThatThrownBy(
               () -> ReceivedSnapshot.install(directory, 0, ReceivedSnapshotTest::fullLog))
           .isInstanceOf(IOException.class)
-          .matches(Advice::isWantOfSpace);
+          .hasCauseInstanceOf(ReplicaLog.LogFullException.class);
       assertThat(old).doesNotExist();
 
       install(directory);
