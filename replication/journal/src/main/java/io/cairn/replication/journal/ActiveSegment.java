@@ -58,6 +58,12 @@ final class ActiveSegment implements AutoCloseable {
   private ChronicleSetup.@Nullable Failable owner;
   private boolean closed;
 
+  /** Held by the log thread while it forces. Other threads hold this object's lock for that. */
+  private final Object forcing = new Object();
+
+  /** The error of a force, by any thread. Final, because Linux reports it to one caller only. */
+  private volatile @Nullable IOException forceFailure;
+
   /** The end of the pages that {@link #refresh} has written, or that hold records. */
   private long freshEnd;
 
@@ -257,7 +263,7 @@ final class ActiveSegment implements AutoCloseable {
   /** Forces the zeros that were filled ahead to disk, so that the log thread need not do it. */
   synchronized void forceFilled() throws IOException {
     if (!closed) {
-      disk.force(channel, file, false);
+      forceFile();
     }
   }
 
@@ -342,13 +348,31 @@ final class ActiveSegment implements AutoCloseable {
   /** Forces all records to disk. {@link #activate} has already made the segment's name durable. */
   void force() throws IOException {
     long end = position;
-    disk.force(channel, file, false);
+    synchronized (forcing) {
+      forceFile();
+    }
+    synchronized (this) { // waits for another thread's force, which may have got the error
+      checkNoForceFailed();
+      forcedEnd = Math.max(forcedEnd, end);
+    }
     durableEnd = end;
-    forcedTo(end);
   }
 
-  private synchronized void forcedTo(long end) {
-    forcedEnd = Math.max(forcedEnd, end);
+  private void forceFile() throws IOException {
+    checkNoForceFailed();
+    try {
+      disk.force(channel, file, false);
+    } catch (IOException e) {
+      forceFailure = e;
+      throw e;
+    }
+  }
+
+  private void checkNoForceFailed() throws IOException {
+    IOException failed = forceFailure;
+    if (failed != null) {
+      throw new IOException("a force of " + file + " has failed: " + failed.getMessage(), failed);
+    }
   }
 
   /**
@@ -402,7 +426,10 @@ final class ActiveSegment implements AutoCloseable {
     long end = position;
     if (forcedEnd < end) {
       try {
-        disk.force(channel, file, false);
+        forceFile();
+        synchronized (forcing) { // waits for the log thread's force, which may have got the error
+          checkNoForceFailed();
+        }
       } catch (IOException e) {
         Invariant.checkPresent(owner, "a log writes this segment")
             .fail("forcing the records that are in the shared journal failed: " + e, e);

@@ -1,0 +1,63 @@
+package io.cairn.replication.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.cairn.replication.core.log.ReplicaLog;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Linux reports a failed write to one force only. The next force succeeds, and proves nothing. */
+@Timeout(60)
+class FailedForceTest {
+  @TempDir Path root;
+
+  private final AtomicBoolean failsOnce = new AtomicBoolean();
+
+  private final Disk disk =
+      new Disk() {
+        @Override
+        public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
+          boolean isSegment = file.endsWith(Segment.CYCLE_FILE);
+          boolean isAhead = Thread.currentThread().getName().startsWith(Housekeeper.THREAD_PREFIX);
+          if (isSegment && !isAhead && failsOnce.getAndSet(false)) {
+            throw new IOException("planted");
+          }
+        }
+      };
+
+  @ParameterizedTest
+  @ValueSource(strings = {"log", "journal", "filling"})
+  void theJournalKeepsItsRecordsWhoeverMetTheError(String who) throws IOException {
+    List<Path> folders = List.of(root.resolve("a"), root.resolve("b"));
+    SharedJournal journal = SharedJournal.open(root.resolve("journal"), folders, 64 << 10, disk);
+    List<ChronicleLog> logs =
+        folders.stream().map(log -> ChronicleLog.open(log, TestLogs.SMALL, journal, disk)).toList();
+    logs.forEach(log -> log.append(TestLogs.next(log, 1, 100)));
+    journal.write(logs);
+    logs.forEach(ChronicleLog::force);
+    ActiveSegment segment = Objects.requireNonNull(logs.get(0).activeOrNull());
+
+    failsOnce.set(true);
+    switch (who) {
+      case "log" -> assertThatThrownBy(segment::force).hasMessage("planted");
+      case "filling" -> assertThatThrownBy(segment::forceFilled).hasMessage("planted");
+      default -> assertThat(segment.settle()).isFalse();
+    }
+
+    assertThat(segment.settle()).isFalse();
+    assertThatThrownBy(segment::force).hasMessageContaining("planted");
+    assertThatThrownBy(logs.get(0)::checkUsable).isInstanceOf(ReplicaLog.LogFailedException.class);
+    logs.forEach(ChronicleLog::close);
+    journal.close();
+    assertThat(root.resolve("journal")).isNotEmptyDirectory();
+  }
+}
