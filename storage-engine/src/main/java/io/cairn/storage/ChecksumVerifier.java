@@ -1,11 +1,8 @@
 package io.cairn.storage;
 
-import io.cairn.storage.StoreException.Category;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
@@ -17,43 +14,60 @@ import org.rocksdb.SstFileReader;
  */
 final class ChecksumVerifier {
   private final RocksHandles handles;
+  private final Path directory;
 
-  ChecksumVerifier(RocksHandles handles) {
+  ChecksumVerifier(RocksHandles handles, Path directory) {
     this.handles = handles;
+    this.directory = directory;
   }
 
-  void verify() {
-    for (String file : liveFiles()) {
-      verify(file);
-    }
-  }
-
-  private void verify(String file) {
+  /** Returns the size of the file, or 0 if a compaction has replaced it. */
+  long verify(String name) {
+    Path file = directory.resolve(name);
     handles.enter();
-    try (Options options = new Options();
-        SstFileReader reader = new SstFileReader(options)) {
-      reader.open(file);
-      reader.verifyChecksum();
+    try {
+      read(file);
+      return file.toFile().length();
     } catch (RocksDBException e) {
-      // A compaction may have replaced the file meanwhile.
-      if (liveFiles().contains(file)) {
-        throw Files.notExists(Path.of(file))
-            ? new StoreException(Category.CORRUPTION, "file " + file + " is missing", e)
-            : new StoreErrors("file " + file).of("verify", e);
+      if (!liveFiles().contains(name)) {
+        return 0;
       }
+      throw Files.notExists(file)
+          ? missing(file)
+          : handles.errors.noted(new StoreErrors("file " + file).of("verify", e));
     } finally {
       handles.exit();
     }
   }
 
-  private List<String> liveFiles() {
+  static void read(Path table) throws RocksDBException {
+    try (Options options = new Options();
+        SstFileReader reader = new SstFileReader(options)) {
+      reader.open(table.toString());
+      reader.verifyChecksum();
+    }
+  }
+
+  /** Throws if a file is gone. RocksDB reports that like any other error of the system. */
+  void checkPresent() {
+    for (String name : liveFiles()) {
+      if (Files.notExists(directory.resolve(name)) && liveFiles().contains(name)) {
+        throw missing(directory.resolve(name));
+      }
+    }
+  }
+
+  private StoreException missing(Path file) {
+    return handles.errors.corruption("file " + file + " is missing");
+  }
+
+  List<String> liveFiles() {
     handles.enter();
     try {
-      List<String> files = new ArrayList<>();
-      for (LiveFileMetaData file : handles.db.getLiveFilesMetaData()) {
-        files.add(Path.of(file.path(), file.fileName()).toString());
-      }
-      return files;
+      return handles.db.getLiveFilesMetaData().stream()
+          .map(file -> String.valueOf(Path.of(file.fileName()).getFileName()))
+          .sorted()
+          .toList();
     } finally {
       handles.exit();
     }

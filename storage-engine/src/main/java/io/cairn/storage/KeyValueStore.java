@@ -49,6 +49,11 @@ public interface KeyValueStore extends AutoCloseable {
   /** Opens a cursor on a snapshot of the store. Close it: an open cursor keeps old data on disk. */
   StoreCursor scan(ScanRange range);
 
+  /** Like {@link #scan}, but leaves the cache to the data that is in use. */
+  default StoreCursor scanUncached(ScanRange range) {
+    return scan(range);
+  }
+
   /**
    * Returns the next {@link Deadline}s (key expiries) up to and including {@code untilMillis},
    * earliest first.
@@ -109,6 +114,28 @@ public interface KeyValueStore extends AutoCloseable {
    * @throws StoreException naming the damaged file
    */
   void verifyChecksums();
+
+  /** Returns the names of the files that hold the data now, sorted. Such files never change. */
+  default List<String> tableFiles() {
+    return List.of();
+  }
+
+  /**
+   * Like {@link #verifyChecksums}, for one of the {@link #tableFiles}.
+   *
+   * @return the bytes that were read; 0 if the store no longer has the file
+   */
+  default long verifyFile(String name) {
+    return 0;
+  }
+
+  /**
+   * Returns the first damage that a call or a compaction has met since the store was opened, or
+   * null. Reads no data.
+   */
+  default @Nullable StoreException damageOrNull() {
+    return null;
+  }
 
   StoreStatistics statistics();
 

@@ -36,7 +36,7 @@ final class RocksDbCursor implements StoreCursor {
   private @Nullable StoredRecord current;
 
   /** Call it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
-  RocksDbCursor(RocksHandles handles, ScanRange range) throws RocksDBException {
+  RocksDbCursor(RocksHandles handles, ScanRange range, boolean fillsCache) throws RocksDBException {
     this.handles = handles;
     reverse = range.reverse();
     keysOnly = range.keysOnly();
@@ -47,6 +47,7 @@ final class RocksDbCursor implements StoreCursor {
     options =
         new ReadOptions()
             .setSnapshot(snapshot)
+            .setFillCache(fillsCache)
             .setIterateLowerBound(lowerBound)
             .setIterateUpperBound(upperBound);
     try {

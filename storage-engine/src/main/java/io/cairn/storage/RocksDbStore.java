@@ -203,9 +203,18 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public StoreCursor scan(ScanRange range) {
+    return scan(range, true);
+  }
+
+  @Override
+  public StoreCursor scanUncached(ScanRange range) {
+    return scan(range, false);
+  }
+
+  private StoreCursor scan(ScanRange range, boolean fillsCache) {
     handles.enter();
     try {
-      return new RocksDbCursor(handles, range);
+      return new RocksDbCursor(handles, range, fillsCache);
     } catch (RocksDBException e) {
       throw handles.errors.of("scan", e);
     } finally {
@@ -375,8 +384,13 @@ public final class RocksDbStore implements KeyValueStore {
   public long checkpoint(Path directory) {
     handles.enter();
     try {
+      long least = appliedOffset;
       StoreCheckpoint.make(handles, path, directory.toAbsolutePath());
-      return CheckpointReader.appliedOffset(directory.toAbsolutePath());
+      long copied = CheckpointReader.appliedOffset(directory.toAbsolutePath());
+      if (copied < least) { // RocksDB takes a damaged end of its manifest for a torn one
+        throw handles.errors.corruption("its manifest ends at offset " + copied + ", not " + least);
+      }
+      return copied;
     } catch (RocksDBException e) {
       throw handles.errors.of("checkpoint into " + directory, e);
     } catch (IOException e) {
@@ -389,7 +403,33 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public void verifyChecksums() {
-    new ChecksumVerifier(handles).verify();
+    tableFiles().forEach(this::verifyFile);
+  }
+
+  @Override
+  public List<String> tableFiles() {
+    return new ChecksumVerifier(handles, path).liveFiles();
+  }
+
+  @Override
+  public long verifyFile(String name) {
+    return new ChecksumVerifier(handles, path).verify(name);
+  }
+
+  @Override
+  public @Nullable StoreException damageOrNull() {
+    handles.enter();
+    try {
+      if (handles.errors.takeUnexplained()) {
+        new ChecksumVerifier(handles, path).checkPresent();
+      }
+      handles.noteBackgroundDamage();
+    } catch (StoreException missing) {
+      return missing;
+    } finally {
+      handles.exit();
+    }
+    return handles.errors.damageOrNull();
   }
 
   @Override

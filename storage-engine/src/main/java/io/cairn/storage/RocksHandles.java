@@ -139,7 +139,10 @@ final class RocksHandles {
       return new StoreException(
           Category.FAILED, "store " + path + ": it is open already, here or in another process", e);
     }
-    return errors.of("open", e);
+    StoreException failed = errors.of("open", e);
+    return failed.category() == Category.CORRUPTION && !StoreCopies.confirmsDamage(path)
+        ? new StoreException(Category.FAILED, String.valueOf(failed.getMessage()), e)
+        : failed;
   }
 
   void enter() {
@@ -172,6 +175,17 @@ final class RocksHandles {
       if (StoreErrors.category(e) != Category.BUSY) {
         throw e;
       }
+    }
+  }
+
+  /** Notes in {@link #errors} if a compaction has met damage. Call it after {@link #enter}. */
+  void noteBackgroundDamage() {
+    try {
+      if (db.getLongProperty(data, "rocksdb.background-errors") > 0) {
+        refuseAfterBackgroundError();
+      }
+    } catch (RocksDBException e) {
+      errors.of("compaction", e);
     }
   }
 

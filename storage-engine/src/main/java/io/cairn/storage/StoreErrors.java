@@ -1,12 +1,17 @@
 package io.cairn.storage;
 
 import io.cairn.storage.StoreException.Category;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Converts RocksDB's errors to {@link StoreException}. */
+/** Converts RocksDB's errors to {@link StoreException}, and remembers damage. Any thread. */
 final class StoreErrors {
   private final String place;
+  private final AtomicReference<@Nullable StoreException> damage = new AtomicReference<>();
+  private final AtomicBoolean unexplained = new AtomicBoolean();
 
   /**
    * @param place the beginning of every message
@@ -16,12 +21,31 @@ final class StoreErrors {
   }
 
   StoreException of(String action, RocksDBException e) {
-    return new StoreException(
-        category(e), place + ": " + action + " failed: " + e.getMessage() + advice(e), e);
+    return noted(
+        new StoreException(
+            category(e), place + ": " + action + " failed: " + e.getMessage() + advice(e), e));
   }
 
   StoreException corruption(String what) {
-    return new StoreException(Category.CORRUPTION, place + ": " + what);
+    return noted(new StoreException(Category.CORRUPTION, place + ": " + what));
+  }
+
+  StoreException noted(StoreException failure) {
+    if (failure.category() == Category.CORRUPTION) {
+      damage.compareAndSet(null, failure);
+    } else if (failure.category() == Category.FAILED) {
+      unexplained.set(true);
+    }
+    return failure;
+  }
+
+  @Nullable StoreException damageOrNull() {
+    return damage.get();
+  }
+
+  /** True if an error without a known cause has occurred since the last call. */
+  boolean takeUnexplained() {
+    return unexplained.getAndSet(false);
   }
 
   static Category category(RocksDBException e) {

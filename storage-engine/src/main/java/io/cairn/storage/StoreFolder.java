@@ -26,8 +26,19 @@ final class StoreFolder {
       checkHasNoTables(path);
       return;
     }
+    checkCurrent(path);
     checkWriter(path);
     checkFamilies(path);
+  }
+
+  /** Refuses a file CURRENT that names no manifest. RocksDB does not report that as damage. */
+  static void checkCurrent(Path path) throws IOException {
+    String named = Files.readString(path.resolve("CURRENT"), StandardCharsets.ISO_8859_1).trim();
+    if (!named.matches("MANIFEST-[0-9]+") || Files.notExists(path.resolve(named))) {
+      throw new StoreException(
+          Category.CORRUPTION,
+          "store " + path + ": the file CURRENT is damaged, or its manifest is missing");
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,10 +15,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Damaged files cause a clear error, never a wrong value, an absent key or an early end. */
@@ -210,6 +213,71 @@ class StoreCorruptionTest {
           .extracting(e -> ((StoreException) e).category())
           .isEqualTo(Category.FAILED);
       Files.delete(file);
+    }
+  }
+
+  @Test
+  void aStoreRemembersTheDamageThatAReadHasMet() throws IOException {
+    flipBit(dataFile(), 100);
+    try (KeyValueStore store = open()) {
+      assertThat(store.damageOrNull()).isNull();
+      assertThatThrownBy(() -> scan(store, false)).isSameAs(store.damageOrNull());
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void damageThatOnlyACompactionMeetsIsFound() throws IOException {
+    flipBit(dataFile(), 100);
+    try (KeyValueStore store = open()) {
+      for (int files = 1; files < 4; files++) { // the fourth file starts a compaction
+        fill(store);
+        reported(store::flush); // the compaction may fail before the last one returns
+      }
+      while (store.statistics().backgroundErrors() == 0) {
+        LockSupport.parkNanos(1_000_000);
+      }
+      assertThat(store.damageOrNull()).hasMessageContaining("checksum mismatch");
+    }
+  }
+
+  @Test
+  void aTableThatVanishesIsDamage() throws IOException {
+    try (KeyValueStore store = open()) {
+      Files.delete(dataFile());
+      assertThatThrownBy(() -> store.checkpoint(directory.resolve("copy")))
+          .isInstanceOf(StoreException.class);
+      assertThat(store.damageOrNull()).hasMessageContaining("is missing");
+    }
+  }
+
+  @Test
+  void aCopyIsRefusedIfAnyFileIsDamagedOrAbsent() throws IOException {
+    Path copy = directory.resolve("copy");
+    try (KeyValueStore store = open()) {
+      store.checkpoint(copy);
+    }
+    assertThat(StoreCopies.verify(copy)).isEqualTo(KEYS);
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> found = Files.newDirectoryStream(copy, "{*.sst,MANIFEST*,CUR*}")) {
+      found.forEach(files::add);
+    }
+    for (Path file : files) {
+      for (long position : new long[] {10, Files.size(file) / 2, Files.size(file) - 3}) {
+        flipBit(file, position);
+        assertThat(reported(() -> verifyCopy(copy))).as("%s at %d", file, position).isTrue();
+        flipBit(file, position);
+      }
+    }
+    Files.delete(copy.resolve(dataFile().getFileName()));
+    assertThat(reported(() -> verifyCopy(copy))).isTrue();
+  }
+
+  private static void verifyCopy(Path copy) {
+    try {
+      StoreCopies.verify(copy);
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
   }
 

@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.SegmentInfo.Seal;
@@ -393,7 +394,9 @@ public final class ChronicleLog implements ReplicaLog {
     unlessFull(
         () -> {
           SegmentList before = contents.segments();
-          long retention = housekeeper.isShortOfSpace() ? 0 : options.retentionBytes();
+          // Once damaged records are gone, a follower that needs them gets the store instead.
+          boolean keepsLeast = housekeeper.isShortOfSpace() || damageOrNull() != null;
+          long retention = keepsLeast ? 0 : options.retentionBytes();
           SegmentList kept = before.trim(beforeOffset, retention);
           if (kept.segments().size() < before.segments().size()) {
             reserveManifest();
@@ -439,13 +442,27 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public Reader read(long fromOffset) {
+    return read(fromOffset, recent);
+  }
+
+  @Override
+  public Reader readFiles(long fromOffset) {
+    return read(fromOffset, null);
+  }
+
+  @Override
+  public @Nullable LogCorruptedException damageOrNull() {
+    return failure.damageOrNull();
+  }
+
+  private Reader read(long fromOffset, @Nullable RecentRecords inMemory) {
     checkUsable();
     LogContents now = contents;
     if (fromOffset < now.startOffset() || fromOffset > now.endOffset()) {
       throw new OffsetOutOfRangeException(
           "offset " + fromOffset + " is not in the log, which holds " + range());
     }
-    return new LogReader(this, recent, now, fromOffset);
+    return new LogReader(this, failure, inMemory, now, fromOffset);
   }
 
   private String range() {

@@ -1,6 +1,7 @@
 package io.cairn.replication.journal;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import java.io.IOException;
@@ -15,6 +16,7 @@ final class LogFailure implements ChronicleSetup.Failable {
 
   private final Path directory;
   private volatile @Nullable LogFailedException first;
+  private volatile @Nullable LogCorruptedException damage;
 
   LogFailure(Path directory) {
     this.directory = directory;
@@ -51,10 +53,22 @@ final class LogFailure implements ChronicleSetup.Failable {
           cause instanceof LogFailedException thrown
               ? thrown
               : new LogFailedException(where, cause == null ? new IOException(message) : cause);
+      noteIfDamage(known);
       first = known;
       LOG.error(where, cause);
     }
     return known;
+  }
+
+  /** Remembers damage. That alone is no failure: the log can still append, and read elsewhere. */
+  void noteIfDamage(LogFailedException met) {
+    if (damage == null && met instanceof LogCorruptedException found) {
+      damage = found;
+    }
+  }
+
+  @Nullable LogCorruptedException damageOrNull() {
+    return damage;
   }
 
   /** Work that can fail. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads recent records from memory and older ones from the segments' files. */
 final class LogReader implements ReplicaLog.Reader {
   private final ChronicleLog log;
-  private final RecentRecords recent;
+  private final LogFailure failure;
+  private final @Nullable RecentRecords recent;
 
   /** The contents being read. Replaced when this reader notices that the log was cut. */
   private LogContents contents;
@@ -25,7 +26,13 @@ final class LogReader implements ReplicaLog.Reader {
   private @Nullable SegmentCursor cursor;
   private @Nullable Segment segment;
 
-  LogReader(ChronicleLog log, RecentRecords recent, LogContents contents, long fromOffset) {
+  LogReader(
+      ChronicleLog log,
+      LogFailure failure,
+      @Nullable RecentRecords recent,
+      LogContents contents,
+      long fromOffset) {
+    this.failure = failure;
     this.log = log;
     this.recent = recent;
     this.contents = contents;
@@ -40,7 +47,7 @@ final class LogReader implements ReplicaLog.Reader {
       if (nextOffset == contents.endOffset()) {
         return null;
       }
-      LogRecord record = recent.findOrNull(nextOffset);
+      LogRecord record = recent == null ? null : recent.findOrNull(nextOffset);
       try {
         record = record == null ? readFile() : record;
         checkContinues(record);
@@ -48,6 +55,7 @@ final class LogReader implements ReplicaLog.Reader {
         if (isOvertaken()) {
           continue; // The record was cut or trimmed, and its file deleted.
         }
+        failure.noteIfDamage(e);
         throw e;
       }
       if (!isOvertaken()) {

@@ -123,7 +123,12 @@ public final class SharedJournal implements AutoCloseable {
   }
 
   private static @Nullable SegmentInfo openSegmentOrNull(Path log) throws IOException {
-    Manifest manifest = ManifestFile.readOrNull(log);
+    Manifest manifest;
+    try {
+      manifest = ManifestFile.readOrNull(log);
+    } catch (ReplicaLog.LogCorruptedException damaged) {
+      return null; // opening that log reports it, and the other logs are not affected
+    }
     SegmentInfo last = manifest == null ? null : manifest.lastOrNull();
     Seal seal = last == null ? null : last.sealOrNull();
     return seal == null ? last : null;

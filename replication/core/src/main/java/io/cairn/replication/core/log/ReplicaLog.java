@@ -132,6 +132,16 @@ public interface ReplicaLog extends AutoCloseable {
    */
   Reader read(long fromOffset);
 
+  /** Like {@link #read}, but reads the files even where the records are still in memory. */
+  default Reader readFiles(long fromOffset) {
+    return read(fromOffset);
+  }
+
+  /** Returns the first damage that a reader or a cut has met since the log was opened, or null. */
+  default @Nullable LogCorruptedException damageOrNull() {
+    return null;
+  }
+
   /**
    * Closes the log as if the process had been killed: nothing more is written or forced. The next
    * start finds out what is on disk. Call it after a failure, when the log in memory may not match

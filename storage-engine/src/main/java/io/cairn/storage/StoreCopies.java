@@ -1,0 +1,68 @@
+package io.cairn.storage;
+
+import io.cairn.storage.StoreException.Category;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rocksdb.RocksDBException;
+
+/** Verifies a copy of a store ({@link KeyValueStore#checkpoint}) that is not open. */
+public final class StoreCopies {
+  private StoreCopies() {}
+
+  /**
+   * Verifies every block of every file, and that no file is missing.
+   *
+   * @return the applied offset of the copy
+   * @throws StoreException with {@link Category#CORRUPTION} if the copy is damaged
+   */
+  public static long verify(Path directory) throws IOException {
+    StoreFolder.checkCurrent(directory);
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      files.forEach(StoreCopies::verifyFile);
+    }
+    try {
+      return CheckpointReader.appliedOffset(directory.toAbsolutePath());
+    } catch (RocksDBException e) {
+      throw new StoreErrors("copy " + directory).of("open", e);
+    }
+  }
+
+  /**
+   * Gives a second opinion on a store that RocksDB has refused as damaged. It says the same if it
+   * may not read a file, or has run out of descriptors.
+   */
+  static boolean confirmsDamage(Path directory) {
+    try {
+      try (DirectoryStream<Path> files =
+          Files.newDirectoryStream(directory, "{*.sst,MANIFEST-*}")) {
+        for (Path file : files) {
+          Files.newInputStream(file).close();
+        }
+      }
+      verify(directory);
+      return false;
+    } catch (IOException unreadable) {
+      return false;
+    } catch (StoreException failed) {
+      return failed.category() == Category.CORRUPTION;
+    }
+  }
+
+  /**
+   * Verifies every block of a table file. Does nothing for other files: opening the copy checks
+   * them.
+   *
+   * @throws StoreException with {@link Category#CORRUPTION} if the file is damaged
+   */
+  public static void verifyFile(Path file) {
+    if (file.toString().endsWith(".sst")) {
+      try {
+        ChecksumVerifier.read(file);
+      } catch (RocksDBException e) {
+        throw new StoreErrors("file " + file.getFileName()).of("verify", e);
+      }
+    }
+  }
+}
