@@ -175,6 +175,14 @@
 # 1MiB to 1024GiB
 #storage.flush-after: 128MiB
 
+# Read all files of each shard this often, to find damage. 0s: never.
+# 0ms to 8784h
+#storage.scrub-every: 168h
+
+# Bytes a second that the scrub reads.
+# 1KiB to 1024GiB
+#storage.scrub-rate: 16MiB
+
 # Threads for reads that must go to the disk.
 # 1 to 256
 #storage.read-threads: 4

@@ -24,6 +24,7 @@ import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
+import io.cairn.node.shard.Scrub;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.log.LogSpace;
@@ -177,7 +178,12 @@ public final class CairnNode implements NodeView, AutoCloseable {
             all,
             transport.lanes(),
             admission,
-            new Answers(opened.identity(), metrics, admission, joined::clientAddressOrNull));
+            new Answers(
+                opened.identity(),
+                metrics,
+                admission,
+                joined::clientAddressOrNull,
+                all.damage()::othersServe));
     Commits commits = Commits.start(around, pool, config, joined.commitLinks());
     parts.add(commits::close);
     KvService kv = new KvService(around, pool, metrics, config, commits);
@@ -186,6 +192,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     parts.add(Expiry.start(all, transport.lanes(), metrics)::close);
     ClusterService service = new ClusterService(this, all);
     parts.add(service::close);
+    parts.add(new Scrub(all, opened.shards(), config.storage())::close);
     List<BindableService> services = services(kv, feed, service);
     localServer = new LocalServer(services, kv.localCalls(), config.limits().maxMessageBytes());
     parts.add(this::stopCalls);
@@ -446,6 +453,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     List<String> problems = new ArrayList<>(deadBecause());
     Shards all = shards;
     if (all != null) {
+      problems.addAll(all.damage().problems());
       problems.addAll(all.problems());
     }
     ClusterNode opened = cluster;

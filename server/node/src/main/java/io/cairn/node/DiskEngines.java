@@ -25,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -115,6 +116,16 @@ final class DiskEngines implements Engines {
   @Override
   public void delete(int shard) throws IOException {
     directory.shards().delete(shard);
+  }
+
+  @Override
+  public @Nullable String damageOrNull(int shard) throws IOException {
+    return directory.shards().damageOrNull(shard);
+  }
+
+  @Override
+  public void noteDamage(int shard, @Nullable String damage) throws IOException {
+    directory.shards().noteDamage(shard, damage);
   }
 
   @Override

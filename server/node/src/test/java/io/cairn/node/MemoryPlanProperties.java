@@ -58,6 +58,6 @@ class MemoryPlanProperties {
   }
 
   private static NodeConfig.Storage storage(long blockCacheBytes) {
-    return new NodeConfig.Storage(blockCacheBytes, 32 * MIB, 256 * MIB, 128 * MIB, 4);
+    return new NodeConfig.Storage(blockCacheBytes, 32 * MIB, 256 * MIB, 128 * MIB, 0, MIB, 4);
   }
 }

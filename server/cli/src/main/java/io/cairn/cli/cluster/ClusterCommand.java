@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
     },
     subcommands = {
       ClusterStatusCommand.class,
+      ClusterVerifyCommand.class,
       ClusterAddCommand.class,
       ClusterRemoveCommand.class,
       ClusterReplaceCommand.class,

@@ -1,8 +1,11 @@
 package io.cairn.cli.shell;
 
+import com.google.common.net.HostAndPort;
 import io.cairn.api.Failure;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -109,6 +112,18 @@ public abstract class ClientCommand extends BaseCommand {
    */
   protected final CairnClient connectOnce(String address) {
     return build(address.isEmpty() ? endpoints() : address, 1);
+  }
+
+  /**
+   * Returns a channel to one node, for a call that the client does not offer; see {@link
+   * #connectOnce}.
+   */
+  protected final ManagedChannel channelTo(String address) {
+    HostAndPort node =
+        HostAndPort.fromString(address.isEmpty() ? endpoints().split(",", 2)[0].trim() : address);
+    return Grpc.newChannelBuilderForAddress(
+            node.getHost(), node.getPortOrDefault(7400), tls.credentials(shell().environment()))
+        .build();
   }
 
   /** Returns the message for a failed request. */

@@ -8,10 +8,15 @@ import com.google.gson.JsonParser;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +93,49 @@ class ClusterCommandsTest {
     String one = members.shell().run("status").out();
     assertThat(one).containsPattern("shard +role +leader +in sync +epoch");
     assertThat(one).containsAnyOf("LEADER", "FOLLOWER");
+  }
+
+  @Test
+  void verifyComparesTheReplicasOfABusyShardAndNamesTheOddOne() {
+    awaitHealthy();
+    AtomicBoolean isBusy = new AtomicBoolean(true);
+    CompletableFuture<Void> load =
+        CompletableFuture.runAsync(
+            () -> {
+              try (CairnClient client =
+                  CairnClient.builder()
+                      .endpoints("127.0.0.1:" + members.node(1).ports().client())
+                      .deadline(Duration.ofSeconds(60))
+                      .build()) {
+                for (int i = 0; isBusy.get(); i++) {
+                  client.put(new byte[] {'b', (byte) i}, new byte[] {1});
+                }
+              }
+            });
+    try {
+      assertThat(ok("verify"))
+          .contains("Shard 0: ", "Shard 1: ", "All replicas are sound and equal.");
+    } finally {
+      isBusy.set(false);
+      load.join();
+    }
+
+    int odd = shard(1).getAsJsonArray("replicas").get(0).getAsInt();
+    KeyValueStore store =
+        members.node(odd).shards().stream()
+            .filter(one -> one.number() == 1)
+            .findAny()
+            .orElseThrow()
+            .store();
+    byte[] key = {'z', 'z'};
+    try (StoreBatch batch = store.newBatch()) {
+      batch.put(key, 0, key.length, 0, key.length, 1, 1, 0);
+      store.apply(batch, store.appliedOffset());
+    }
+    Result differing = run("verify", "--shards", "1");
+    assertThat(differing.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
+    assertThat(differing.out()).contains("DIFFER", "`cairn cluster remove " + odd + " --shards 1`");
+    assertThat(members.shell().run("delete", "zz").exitCode()).isZero();
   }
 
   @Test

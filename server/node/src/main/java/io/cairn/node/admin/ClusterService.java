@@ -16,6 +16,8 @@ import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.DigestRequest;
+import io.cairn.v1.DigestResponse;
 import io.cairn.v1.DiskStatus;
 import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.Limits;
@@ -23,6 +25,7 @@ import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -44,10 +47,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final NodeView node;
   private final Shards shards;
   private final ExecutorService statusThread;
+  private final Digests digests;
 
   public ClusterService(NodeView node, Shards shards) {
     this.node = node;
     this.shards = shards;
+    digests = new Digests(shards, node.config().replication().snapshotBytesPerSecond());
     statusThread =
         new ThreadPoolExecutor(
             1,
@@ -60,6 +65,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   public void close() {
     NodeThread.end(statusThread, 1);
+    digests.close();
   }
 
   @Override
@@ -94,6 +100,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .addAllProblems(problems.all())
             .putAllUnreachable(problems.unreachable())
             .addAllRisks(problems.risks())
+            .addAllRepairs(shards.damage().repairs())
             .setDataDirectory(node.dataDirectory().toString())
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.placementObstacles())
@@ -126,6 +133,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     } else {
       observer.onError(problem.withWriteOutcome(problem.failure().writeOutcome()).toException());
     }
+  }
+
+  @Override
+  public void digest(DigestRequest request, StreamObserver<DigestResponse> observer) {
+    digests.begin(request, (ServerCallStreamObserver<DigestResponse>) observer);
   }
 
   private ResponseHeader header() {

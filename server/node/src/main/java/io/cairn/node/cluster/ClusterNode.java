@@ -199,7 +199,7 @@ public final class ClusterNode implements AutoCloseable {
             directory,
             List.of(peerAddress, clientAddress),
             firstStarts(),
-            new Membership.Surroundings(quorum, peers, opened, failStop, timer));
+            new Membership.Surroundings(quorum, peers, opened, failStop, timer, router));
     membership = started;
     router.attach(started);
     opened.onMeasured(new SizeWatch(opened, started::propose)::check);

@@ -10,6 +10,7 @@ import io.cairn.node.quorum.LevelCheck;
 import io.cairn.node.shard.Adopter;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
+import io.cairn.node.shard.Repairer;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -68,7 +69,8 @@ final class Membership {
       @Nullable PeerNetwork network,
       Shards shards,
       FailStop failStop,
-      NodeThread timer) {}
+      NodeThread timer,
+      Repairer.Links repairs) {}
 
   private final DataDirectory directory;
   private final ProcessId self;
@@ -131,7 +133,7 @@ final class Membership {
     shards = around.shards();
     failStop = around.failStop();
     thread = around.timer();
-    adopter = new Adopter(shards, self, thread);
+    adopter = new Adopter(shards, self, thread, around.repairs());
     NodeConfig.Cluster cluster = config.cluster();
     zone = cluster == null ? "" : cluster.zone();
     List<Integer> members =

@@ -4,15 +4,19 @@ import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.QuorumMember;
+import io.cairn.node.shard.Repairer;
 import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.peer.v1.Hello;
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.replica.PeerMessage;
 import java.util.Map;
@@ -31,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * <p>Replicas exist before the node joins its cluster. So each destination is attached when it is
  * ready. Until then, messages and events for it are dropped.
  */
-final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerService.Inbox {
+final class PeerRouter
+    implements ReplicaLinks, Repairer.Links, PeerNetwork.Listener, PeerService.Inbox {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRouter.class);
 
   private volatile @Nullable PeerNetwork network;
@@ -163,6 +168,18 @@ final class PeerRouter implements ReplicaLinks, PeerNetwork.Listener, PeerServic
     if (started != null) {
       started.fetch(shard);
     }
+  }
+
+  // Requests of the repairs
+
+  @Override
+  public void copy(ShardMetadata shard, Consumer<RepairHost.Outcome> then) {
+    Invariant.checkPresent(fetcher, "another node leads").fetchForRepair(shard, then);
+  }
+
+  @Override
+  public void proposeForRepair(IsrChange change) {
+    proposeToQuorum(change.shard(), change);
   }
 
   // Events of the other nodes

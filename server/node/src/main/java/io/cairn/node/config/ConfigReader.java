@@ -62,6 +62,8 @@ final class ConfigReader {
             number(Settings.WRITE_BUFFER),
             number(Settings.WRITE_MEMORY),
             number(Settings.FLUSH_AFTER),
+            number(Settings.SCRUB_EVERY),
+            number(Settings.SCRUB_RATE),
             integer(Settings.READ_THREADS));
     NodeConfig.Replication replication = replication();
     NodeConfig.Feed feed =

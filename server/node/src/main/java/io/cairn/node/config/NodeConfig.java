@@ -121,6 +121,8 @@ public record NodeConfig(
       long writeBufferBytes,
       long writeMemoryBytes,
       long flushAfterBytes,
+      long scrubEveryMillis,
+      long scrubBytesPerSecond,
       int readThreads) {}
 
   /** Returns the most bytes that a transaction may write. A change feed sends it in one message. */

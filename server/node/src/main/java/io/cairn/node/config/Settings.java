@@ -326,6 +326,15 @@ public final class Settings {
           MIB,
           TIB,
           "Flush the store after this much log. A restart after a crash replays about as much.");
+  public static final Setting SCRUB_EVERY =
+      duration(
+          "storage.scrub-every",
+          7 * 86_400_000L,
+          0,
+          366 * 86_400_000L,
+          "Read all files of each shard this often, to find damage. 0s: never.");
+  public static final Setting SCRUB_RATE =
+      size("storage.scrub-rate", 16 * MIB, 1 << 10, TIB, "Bytes a second that the scrub reads.");
   public static final Setting READ_THREADS =
       number("storage.read-threads", 4, 1, 256, "Threads for reads that must go to the disk.");
 

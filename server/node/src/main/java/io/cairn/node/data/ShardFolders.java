@@ -4,6 +4,7 @@ import io.cairn.replication.core.replica.FolderCheck;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +29,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   shards.properties     for each shard, the end offset of the committed operations
  *   shards/N/owner        the store id of the data directory to which the folder belongs
+ *   shards/N/damaged      the damage that was found, until a copy replaces log and store
+ *   shards/N/scrub        how far the files were checked, and when
  *   shards/N.T.deleted    a folder that is being deleted, because other nodes hold the shard
  * </pre>
  *
@@ -37,6 +41,7 @@ public final class ShardFolders {
   private static final String FILE = "shards.properties";
   private static final String DELETED = ".deleted";
   private static final String OWNER = "owner";
+  private static final String DAMAGED = "damaged";
   private static final long DELETED_AT_ONCE = 64 << 20;
 
   private final Path directory;
@@ -162,6 +167,34 @@ public final class ShardFolders {
               + committedEnd
               + ". Put the newest one back. Nothing was changed.");
     }
+  }
+
+  /** Returns the damage that was noted for a shard, or null. */
+  public @Nullable String damageOrNull(int shard) throws IOException {
+    Path file = folder(shard).resolve(DAMAGED);
+    return Files.exists(file)
+        ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8).trim()
+        : null;
+  }
+
+  /** Notes a shard's damage for later processes, or with null that it has none. */
+  public void noteDamage(int shard, @Nullable String damage) throws IOException {
+    Path file = folder(shard).resolve(DAMAGED);
+    if (damage != null) {
+      DurableFiles.write(file, damage + "\n");
+    } else if (Files.deleteIfExists(file)) {
+      DurableFiles.forceDirectory(folder(shard));
+    }
+  }
+
+  /** Returns the file for the progress of a shard's scrub, which need not exist. */
+  public Path scrub(int shard) {
+    return folder(shard).resolve("scrub");
+  }
+
+  /** Returns when a shard's folder was made, in milliseconds since 1970. */
+  public long createdMillis(int shard) throws IOException {
+    return Files.getLastModifiedTime(folder(shard).resolve(OWNER)).toMillis();
   }
 
   /** Notes that everything below the offset is committed and in the folder. */

@@ -179,7 +179,7 @@ final class Subscription {
     } catch (ReplicaLog.LogClosedException closed) {
       endWith(FailureStatus.ofRead(Failure.NOT_SERVING, "A replica is closing: ask another node."));
     } catch (RuntimeException failed) {
-      endWith(Answers.of(failed));
+      endWith(answers.ofUnread(failed));
     }
     if (ended) {
       return; // the count stays above 0, so no turn follows

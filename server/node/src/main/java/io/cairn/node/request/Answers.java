@@ -6,8 +6,10 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier.Span;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,16 +48,20 @@ public final class Answers {
 
   private final NodeMetrics metrics;
   private final Admission admission;
+  private final BooleanSupplier othersServe;
   private final IntFunction<@Nullable String> clientAddresses;
 
   /**
    * @param clientAddresses returns the address at which clients call a node, or null
+   * @param othersServe see {@link Damage#othersServe}
    */
   public Answers(
       NodeIdentity identity,
       NodeMetrics metrics,
       Admission admission,
-      IntFunction<@Nullable String> clientAddresses) {
+      IntFunction<@Nullable String> clientAddresses,
+      BooleanSupplier othersServe) {
+    this.othersServe = othersServe;
     this.metrics = metrics;
     this.clientAddresses = clientAddresses;
     this.admission = admission;
@@ -247,24 +254,28 @@ public final class Answers {
     };
   }
 
+  /** Like {@link #of(Throwable)}, for a read of a log or a store that other nodes may have too. */
+  public FailureStatus ofUnread(Throwable failed) {
+    return Damage.isCauseOf(failed) && othersServe.getAsBoolean()
+        ? FailureStatus.ofRead(
+            Failure.NOT_SERVING,
+            "This node's replica is damaged, and another takes over: try again.")
+        : of(failed);
+  }
+
   public static FailureStatus of(Throwable failed) {
-    if (failed instanceof StoreClosedException) {
+    if (failed instanceof StoreClosedException || failed instanceof ReplicaLog.LogClosedException) {
       return FailureStatus.ofRead(
           Failure.NOT_SERVING, "The shard is being closed or replaced on this node: try again.");
     }
-    if (failed instanceof StoreException store) {
-      switch (store.category()) {
-        case CORRUPTION -> {
-          LOG.error("The store cannot be read", store);
-          return FailureStatus.ofRead(
-              Failure.DATA_CORRUPT, "This node cannot read its data: " + store.getMessage());
-        }
-        case BUSY, NO_SPACE -> {
-          return FailureStatus.ofRead(
-              Failure.STORE_BUSY, "The store cannot answer now: " + store.getMessage());
-        }
-        case FAILED -> {}
-      }
+    if (Damage.isCauseOf(failed)) {
+      return FailureStatus.ofRead(
+          Failure.DATA_CORRUPT, "This node cannot read its data: " + failed.getMessage());
+    }
+    if (failed instanceof StoreException store
+        && store.category() != StoreException.Category.FAILED) {
+      return FailureStatus.ofRead(
+          Failure.STORE_BUSY, "The store cannot answer now: " + store.getMessage());
     }
     LOG.error("A request failed unexpectedly", failed);
     return FailureStatus.ofRead(

@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.Host;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys.Origin;
@@ -38,14 +39,17 @@ public final class Adopter implements Host {
   private final Engines engines;
   private final NodeThread thread;
   private final Adoption adoption;
+  private final Repairer repairer;
   private @Nullable Future<?> nextStep;
   private boolean isDone = true;
 
-  public Adopter(Shards shards, ProcessId self, NodeThread thread) {
+  public Adopter(Shards shards, ProcessId self, NodeThread thread, Repairer.Links links) {
     this.shards = shards;
     this.thread = thread;
     engines = shards.engines();
     adoption = new Adoption(self, this);
+    repairer = new Repairer(shards, self, adoption, thread, links, this::advance);
+    thread.every(MAX_PAUSE_MILLIS, repairer::advance);
   }
 
   public void onMetadata(ClusterMetadata metadata) {
@@ -68,6 +72,7 @@ public final class Adopter implements Host {
     if (nextStep != null) {
       nextStep.cancel(false);
     }
+    repairer.advance();
     isDone = shards.failStop().hasFailed() || adoption.advance(System.nanoTime());
     long next = Math.min(MAX_PAUSE_MILLIS, pauseMillis + pauseMillis / 4 + 1);
     nextStep =
@@ -125,6 +130,10 @@ public final class Adopter implements Host {
           }
           engines.prepareSnapshot(shard, directory -> checked(parent.copyStore(directory), origin));
           shards.add(shard, first);
+          String inherited = shards.damage().ofOrNull(origin.shard());
+          if (inherited != null) {
+            shards.damage().add(shard, inherited);
+          }
           LOG.info(
               "Shard {} was split from shard {} at offset {}",
               shard,
@@ -162,7 +171,7 @@ public final class Adopter implements Host {
       job.run();
       return true;
     } catch (IOException | RuntimeException failed) {
-      if (mayPass(shard, failed)) {
+      if (mayPass(shard, failed) || shards.damage().isReparable(failed)) {
         LOG.warn("Shard {} cannot be opened or deleted now: {}", shard, failed.getMessage());
       } else {
         shards.failStop().fail("Shard " + shard + " cannot be opened or deleted", failed);
@@ -174,6 +183,7 @@ public final class Adopter implements Host {
   private boolean mayPass(int shard, Exception failed) {
     return engines.isWantOfSpace(shard, failed)
         || failed instanceof StoreClosedException
+        || failed instanceof ReplicaLog.LogClosedException
         || (failed instanceof StoreException refused && StoreWriter.mayPass(refused));
   }
 }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Opens the log and the store of each shard. Tests replace them by failing ones. */
 public interface Engines extends AutoCloseable {
@@ -57,6 +58,14 @@ public interface Engines extends AutoCloseable {
    * may go later, with {@link #deleteMore}.
    */
   default void delete(int shard) throws IOException {}
+
+  /** Returns the last {@link #noteDamage}, also of an earlier process. A snapshot clears it. */
+  default @Nullable String damageOrNull(int shard) throws IOException {
+    return null;
+  }
+
+  /** Notes the damage of a shard in its folder, or with null that it has none. */
+  default void noteDamage(int shard, @Nullable String damage) throws IOException {}
 
   /** Deletes a few files of deleted shards, if there are any. Called regularly. */
   default void deleteMore() {}

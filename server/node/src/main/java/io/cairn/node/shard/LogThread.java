@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,10 +66,12 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   private boolean isRetry;
 
   /**
-   * True if pending log operations were dropped because the shard closed while the disk was full.
-   * No later ones may be carried out.
+   * True if pending log operations were dropped, because a cut met damage, or the shard closed
+   * while the disk was full. No later ones may be carried out.
    */
-  private boolean hasGivenUp;
+  private volatile boolean hasGivenUp;
+
+  private Predicate<RuntimeException> outlives = failed -> false;
 
   // The group that is being appended
   private int groupRecords;
@@ -106,6 +109,11 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     this.reports = reports;
   }
 
+  /** Names the failures that end only this log, because its replica is replaced. Call it first. */
+  void outlive(Predicate<RuntimeException> failures) {
+    outlives = failures;
+  }
+
   /** Schedules the writing of the queued records. */
   void begin() {
     if (hasWork()) {
@@ -128,6 +136,11 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
               awaitSpace(effects);
             }
           });
+    } catch (ReplicaLog.LogFailedException failed) {
+      if (!outlives.test(failed)) {
+        throw failed;
+      }
+      hasGivenUp = true;
     } finally {
       others.onDone();
     }
@@ -175,7 +188,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
       return false;
     }
     List<Effect.ForLog> effects = take();
-    if (isRetry || !isQuick(effects)) {
+    if (isRetry || hasGivenUp || !isQuick(effects)) {
       handBack();
       return false;
     }
@@ -272,6 +285,9 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
 
   @Override
   void idle() {
+    if (hasGivenUp) {
+      return;
+    }
     orAbandon(
         () -> {
           checkLog();

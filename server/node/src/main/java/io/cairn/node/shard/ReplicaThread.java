@@ -340,6 +340,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
         }
       }
       case REBUILDING -> LOG.info("Shard {} is being copied from another node", shard);
+      case DAMAGED -> LOG.info("Shard {} stops here, because it is damaged", shard);
       case WITHDRAWN -> LOG.info("Shard {} is held by other nodes, and is deleted here", shard);
       case RECOVERING, OPENING_EPOCH, HALTED -> LOG.debug("Shard {} is {}", shard, lastRole);
     }

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -76,6 +77,7 @@ final class RunningReplica {
   private final Applier applier;
   private final HandOver handOver = new HandOver();
   private volatile boolean started;
+  private volatile @Nullable RuntimeException damage;
   private boolean closed; // guarded by this, so that no flush meets a closed store
   private long reportedFlushedOffset;
   private long appendedBytesAtFlush;
@@ -96,7 +98,8 @@ final class RunningReplica {
     logThread =
         new LogThread(
             shard, log, around.logs(), around.engines(), failStop, metrics, this::reportNow);
-    applier = new Applier(shard, store, failStop, metrics, this::reportNow);
+    logThread.outlive(this::outlives);
+    applier = new Applier(shard, store, failStop, metrics, this::reportNow, this::outlives);
     replicaThread =
         new ReplicaThread(
             around,
@@ -209,12 +212,45 @@ final class RunningReplica {
     } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
       LOG.debug("Shard {}: {}", around.shard(), trimmed.getMessage());
     } catch (ReplicaLog.LogFailedException failed) {
-      around.failStop().fail("Reading the log of shard " + around.shard() + " failed", failed);
-      return;
+      if (!outlives(failed)) {
+        around.failStop().fail("Reading the log of shard " + around.shard() + " failed", failed);
+        return;
+      }
     } catch (ReplicaLog.LogClosedException closed) {
       return; // the shard is being closed, and nobody waits for the records
     }
     report(new Input.LogRead(read.to(), read.fromOffset(), records));
+  }
+
+  /** Notes the failure if it is damage. Returns true if the node goes on despite it. */
+  private boolean outlives(RuntimeException failed) {
+    boolean isReparable = around.config().cluster() != null && Damage.isCauseOf(failed);
+    if (isReparable) {
+      onDamage(failed);
+    }
+    return isReparable;
+  }
+
+  void onDamage(RuntimeException met) {
+    if (damage == null) {
+      damage = met;
+    }
+  }
+
+  /** Returns the first damage that anybody has met in the log or the store, or null. */
+  @Nullable String damageOrNull() {
+    try {
+      RuntimeException met = store.damageOrNull();
+      met = met == null ? log.damageOrNull() : met;
+      met = met == null ? damage : met;
+      return met == null ? null : met.getMessage();
+    } catch (StoreClosedException replaced) {
+      return null;
+    }
+  }
+
+  CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
+    return applier.cursorAt(offset);
   }
 
   Shard.LogPin pinLog() {

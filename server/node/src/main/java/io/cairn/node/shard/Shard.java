@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -20,6 +21,7 @@ import io.cairn.replication.core.replica.Start;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreStatistics;
 import java.nio.file.Path;
 import java.util.List;
@@ -154,6 +156,12 @@ public final class Shard {
   boolean isEmpty() {
     RunningReplica own = running;
     return own != null && own.isEmpty();
+  }
+
+  /** Returns null if this node does not hold the shard. */
+  public @Nullable KeyValueStore storeOrNull() {
+    RunningReplica own = running;
+    return own == null ? null : own.store;
   }
 
   public KeyValueStore store() {
@@ -427,14 +435,65 @@ public final class Shard {
 
   /** Closes log and store of a replica that has {@linkplain Input.Withdraw withdrawn}. */
   void leave() {
-    RunningReplica old = held();
-    Replica next = withoutLog();
-    next.step(
-        new Input.MetadataChanged(metadata, System.currentTimeMillis(), System.nanoTime()),
-        effect -> {});
-    replica = next;
-    running = null;
-    old.stop();
-    old.close();
+    leaveFor(withoutLog());
+  }
+
+  private void leaveFor(Replica placeholder) {
+    RunningReplica old;
+    synchronized (this) {
+      old = running;
+      placeholder.step(
+          new Input.MetadataChanged(metadata, System.currentTimeMillis(), System.nanoTime()),
+          effect -> {});
+      replica = placeholder;
+      running = null;
+    }
+    if (old != null) {
+      old.stop();
+      old.close();
+    }
+  }
+
+  // Damage
+
+  /** Returns the damage that the running replica has met, or null. */
+  @Nullable String damageOrNull() {
+    RunningReplica own = running;
+    return own == null ? null : own.damageOrNull();
+  }
+
+  /** Reports damage that the log and the store cannot know of, such as in a copy of their files. */
+  public void onDamage(KeyValueStore of, RuntimeException damage) {
+    RunningReplica own = running;
+    if (own != null && own.store == of) {
+      own.onDamage(damage);
+    }
+  }
+
+  /** See {@link Applier#cursorAt}. */
+  public CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
+    return held().cursorAt(offset);
+  }
+
+  boolean hasNeverRun() {
+    return log == null;
+  }
+
+  /** Stops the replica. Returns false if it had already stopped for another reason. */
+  boolean stopDamaged(FailStop failStop) {
+    RunningReplica own = held();
+    CountDownLatch taken = new CountDownLatch(1);
+    own.report(new Input.Damaged());
+    own.whenTaken(taken::countDown);
+    while (!Uninterruptibles.awaitUninterruptibly(taken, 100, TimeUnit.MILLISECONDS)
+        && !failStop.hasFailed()) {}
+    return own.replica.status().role() == ReplicaStatus.Role.DAMAGED;
+  }
+
+  /** Closes log and store if they are open. Until they are opened again, clients go elsewhere. */
+  void closeDamaged() {
+    Replica placeholder = withoutLog();
+    placeholder.step(new Input.Damaged(), effect -> {});
+    leaveFor(placeholder);
   }
 }

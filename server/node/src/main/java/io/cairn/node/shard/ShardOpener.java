@@ -87,17 +87,16 @@ final class ShardOpener {
               + " cannot be opened: "
               + failed.getMessage()
               + "."
-              + (advice.isEmpty() && isDamage(failed) ? " " + Advice.KEEP : advice),
+              + (advice.isEmpty() && Damage.isCauseOf(failed) ? " " + Advice.KEEP : advice),
           failed);
     }
     return failed;
   }
 
-  private static boolean isDamage(RuntimeException failed) {
-    return failed instanceof StoreException refused
-        ? refused.category() == StoreException.Category.CORRUPTION
-        : failed instanceof ReplicaLog.LogCorruptedException
-            || failed instanceof CorruptRecordException;
+  /** Refuses a log and a store of which one has lost data. */
+  private static NodeStartException mismatch(String sentence) {
+    return new NodeStartException(
+        sentence + ". " + Advice.KEEP, new ReplicaLog.LogCorruptedException(sentence));
   }
 
   private static Replica recover(
@@ -105,26 +104,24 @@ final class ShardOpener {
     int number = around.shard();
     long applied = store.appliedOffset();
     if (log.endOffset() < applied) {
-      throw new NodeStartException(
+      throw mismatch(
           "The log of shard "
               + number
               + " ends at offset "
               + log.endOffset()
               + ", before offset "
               + applied
-              + " that its store holds: the log lost data or was replaced. "
-              + Advice.KEEP);
+              + " that its store holds: the log lost data or was replaced");
     }
     if (log.startOffset() > applied) {
-      throw new NodeStartException(
+      throw mismatch(
           "The log of shard "
               + number
               + " begins at offset "
               + log.startOffset()
               + ", after offset "
               + applied
-              + " where its store ends: what lies between is missing. "
-              + Advice.KEEP);
+              + " where its store ends: what lies between is missing");
     }
     // Everything in the log is committed if no other node can ever have led the shard.
     boolean isAlone = around.config().cluster() == null;

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -42,6 +43,7 @@ public final class Shards {
   private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
   private static final long START_TIMEOUT_MILLIS = 60_000;
   private static final long FLUSH_CHECK_MILLIS = 200;
+  private static final long DAMAGE_CHECK_MILLIS = 200;
   private static final long STOP_CHECK_MILLIS = 10;
   private static final long MEASURE_MILLIS = 1_000;
   private static final long COUNT_MILLIS = 500;
@@ -83,6 +85,7 @@ public final class Shards {
   /** Not among the tickers, because only closing a store ends its work early. */
   private final NodeThread reclaiming;
 
+  private final Damage damage;
   private final List<Runnable> onTick = new CopyOnWriteArrayList<>();
   private final List<Consumer<Shard>> onHeld = new CopyOnWriteArrayList<>();
 
@@ -142,6 +145,7 @@ public final class Shards {
     meter = new UsageMeter(engines);
     disk = new DiskWatch(open.values(), engines);
     reclaiming = new NodeThread("cairn-reclaim", failStop);
+    damage = new Damage(this, config.cluster() == null);
   }
 
   /**
@@ -176,6 +180,7 @@ public final class Shards {
 
   private void startTickers(NodeConfig config) {
     every("cairn-flush", FLUSH_CHECK_MILLIS, this::maybeFlush);
+    every("cairn-damage", DAMAGE_CHECK_MILLIS, damage::collect);
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     every("cairn-watchdog", watchMillis, disk::checkSyncs);
     every(
@@ -249,9 +254,36 @@ public final class Shards {
                 commits.computeIfAbsent(number, alsoUnused -> new CommitSignal())));
   }
 
-  /** Opens log and store of a shard. */
+  /** Opens log and store of a shard. Returns null if they are too damaged for that. */
+  private @Nullable RunningReplica openOrNoteDamage(int number) {
+    try {
+      RunningReplica replica = reopen.apply(number);
+      damage.recall(number);
+      return replica;
+    } catch (NodeStartException refused) {
+      if (!damage.explains(number, refused)) {
+        throw refused;
+      }
+      damage.add(
+          number,
+          String.valueOf(Objects.requireNonNullElse(refused.getCause(), refused).getMessage()));
+      closeDamaged(number);
+      return null;
+    }
+  }
+
+  /** Closes a damaged shard if it is open. Its files stay. */
+  void closeDamaged(int number) {
+    metrics.forget(number);
+    shard(number).closeDamaged();
+  }
+
+  /** Opens a shard. Afterwards it is held, unless it is damaged. */
   private Shard hold(int number) {
-    RunningReplica replica = reopen.apply(number);
+    RunningReplica replica = openOrNoteDamage(number);
+    if (replica == null) {
+      return shard(number);
+    }
     synchronized (open) { // else a shard that is merged meanwhile may be forgotten while it runs
       Shard shard = shard(number);
       shard.hold(replica);
@@ -266,6 +298,9 @@ public final class Shards {
    */
   void add(int number, @Nullable Input first) {
     Shard shard = hold(number);
+    if (!shard.isHeld()) {
+      return;
+    }
     if (first != null) {
       shard.report(first);
     }
@@ -275,10 +310,11 @@ public final class Shards {
     }
   }
 
-  /** Closes and deletes a shard whose replica has withdrawn. */
+  /** Closes and deletes a shard whose replica has withdrawn, or was stopped as damaged. */
   void delete(int number) throws IOException {
     shard(number).leave();
     engines.delete(number);
+    damage.onDeleted(number);
     metrics.forget(number);
     forgetMerged(table().metadata());
   }
@@ -314,7 +350,7 @@ public final class Shards {
     }
   }
 
-  private boolean isHeld(int number) {
+  boolean isHeld(int number) {
     Shard shard = open.get(number);
     return shard != null && shard.isHeld();
   }
@@ -359,6 +395,10 @@ public final class Shards {
   /** Runs the task with each tick, every 50 ms. The task must not block. */
   public void onTick(Runnable task) {
     onTick.add(task);
+  }
+
+  public Damage damage() {
+    return damage;
   }
 
   public FailStop failStop() {
@@ -417,11 +457,25 @@ public final class Shards {
         () -> {
           shard.stop();
           shard.close();
-          shard.replace(reopen.apply(number));
+          if (received) {
+            damage.onReplaced(number);
+          }
+          RunningReplica next = openOrNoteDamage(number);
+          if (next != null) {
+            shard.replace(next);
+          }
           if (received) {
             metrics.shard(number).snapshotReceived();
           }
         });
+  }
+
+  /**
+   * Called when a stopped shard has a complete copy, which replaces its files when it is opened.
+   */
+  void onCopied(int number) {
+    damage.onReplaced(number);
+    metrics.shard(number).snapshotReceived();
   }
 
   private void maybeFlush() {

@@ -5,6 +5,8 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.storage.StoreCopies;
+import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
@@ -41,17 +43,27 @@ public final class ReceivedSnapshot implements AutoCloseable {
    */
   public record Position(long appliedOffset, int previousCrc, long previousEpoch) {}
 
+  /**
+   * Verifies the files of a copy, and returns its applied offset; see {@link StoreCopies#verify}.
+   */
+  public interface Check {
+    long verify(Path store) throws IOException;
+  }
+
   private static final String COMPLETE = "complete";
 
   private final Path directory;
+  private final Check check;
   private final Set<String> files = new HashSet<>();
   private @Nullable String id;
   private @Nullable Position position;
   private @Nullable String openName;
   private @Nullable FileChannel open;
+  private long receivedBytes;
 
   /** Deletes what an earlier copy left in the directory. Needs no free space. */
-  public ReceivedSnapshot(Path directory) throws IOException {
+  public ReceivedSnapshot(Path directory, Check check) throws IOException {
+    this.check = check;
     this.directory = directory;
     delete(directory);
   }
@@ -59,6 +71,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   private void startOver() throws IOException {
     close();
     files.clear();
+    receivedBytes = 0;
     openName = null;
     delete(directory);
     Files.createDirectories(directory.resolve("store"));
@@ -74,6 +87,11 @@ public final class ReceivedSnapshot implements AutoCloseable {
       id = snapshotId;
     }
     position = known;
+  }
+
+  /** The size of all that has arrived of the current copy. */
+  long receivedBytes() {
+    return receivedBytes;
   }
 
   /** The id of the copy that has begun, or null. */
@@ -109,7 +127,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
       throw new IOException("a part of " + file + " is missing");
     }
     while (data.hasRemaining()) {
-      channel.write(data);
+      receivedBytes += channel.write(data);
     }
   }
 
@@ -137,12 +155,22 @@ public final class ReceivedSnapshot implements AutoCloseable {
     }
   }
 
-  /** Completes the copy. All of it is on disk when this returns. */
+  /**
+   * Verifies and completes the copy. All of it is on disk when this returns.
+   *
+   * @throws StoreException if it is damaged
+   */
   public void complete(int fileCount) throws IOException {
     closeFile();
     Position known = position;
     if (known == null || fileCount != files.size()) {
       throw new IOException(files.size() + " files came instead of " + fileCount);
+    }
+    long applied = check.verify(directory.resolve("store"));
+    if (applied != known.appliedOffset()) {
+      throw new StoreException(
+          StoreException.Category.CORRUPTION,
+          "the copy ends at offset " + applied + ", not " + known.appliedOffset());
     }
     DurableFiles.forceDirectory(directory.resolve("store"));
     complete(directory, known);
@@ -190,16 +218,26 @@ public final class ReceivedSnapshot implements AutoCloseable {
       Files.move(received, store);
       DurableFiles.forceDirectory(store.resolveSibling(""));
     }
-    try (ReplicaLog log = openLog.get()) {
+    try (ReplicaLog log = openOrRenew(directory.shards().log(shard), openLog)) {
       // The saved committed offset may decrease here, if an operator has forced another leader.
       directory.shards().note(shard, position.appliedOffset());
       log.reset(position.appliedOffset(), position.previousCrc(), position.previousEpoch());
     } catch (ReplicaLog.LogFullException full) {
       throw new IOException(full.getMessage(), full);
     }
+    directory.shards().noteDamage(shard, null);
     Files.delete(snapshot.resolve(COMPLETE));
     DurableFiles.forceDirectory(snapshot); // else a later start would reset the log again
     delete(snapshot);
+  }
+
+  private static ReplicaLog openOrRenew(Path log, Supplier<ReplicaLog> openLog) throws IOException {
+    try {
+      return openLog.get();
+    } catch (ReplicaLog.LogCorruptedException damaged) {
+      delete(log);
+      return openLog.get();
+    }
   }
 
   /** The position of the complete copy in this directory, or null. */

@@ -3,6 +3,7 @@ package io.cairn.node.snapshot;
 import io.cairn.node.shard.Shard;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotHeader;
+import io.cairn.storage.StoreCopies;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +76,11 @@ final class SnapshotCopy implements AutoCloseable {
         .setPreviousEpoch(made.previousEpoch())
         .setTotalBytes(totalBytes)
         .build();
+  }
+
+  /** Verifies every block of one of its files. */
+  void verify(String file) {
+    StoreCopies.verifyFile(directory.resolve(file));
   }
 
   int fileCount() {

@@ -2,25 +2,32 @@ package io.cairn.node.snapshot;
 
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
+import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.storage.StoreCopies;
+import io.cairn.storage.StoreException;
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies shards from other nodes, one at a time. Asks the leader first, because it keeps the log
  * records that follow the copy, then the other in-sync replicas. If this node is forced to lead the
- * shard meanwhile, it keeps its own data.
+ * shard meanwhile, it keeps its own data. A copy is used only when all its blocks are verified.
  */
 public final class SnapshotFetcher implements AutoCloseable {
 
@@ -60,7 +67,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final Hello hello;
   private final long silenceMillis;
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Set<ReceivedSnapshot> unfinished = ConcurrentHashMap.newKeySet();
   private final NodeThread receiver;
 
   /**
@@ -95,65 +102,113 @@ public final class SnapshotFetcher implements AutoCloseable {
     receiver = new NodeThread("cairn-snapshot-fetch", failStop);
   }
 
+  /** Replaces a shard whose replica cannot catch up from the leader's log, and reopens it. */
   public void fetch(int shard) {
-    receiver.execute(() -> fetchUntilDone(shard));
+    later(
+        shard,
+        0,
+        () -> {
+          ReceivedSnapshot snapshot = newSnapshot(shard);
+          unfinished.add(snapshot);
+          attempt(shard, snapshot, 0);
+        });
   }
 
-  private void fetchUntilDone(int shard) {
-    try (ReceivedSnapshot snapshot = new ReceivedSnapshot(directory.snapshot(shard))) {
-      int attempt = 0;
-      while (closed.getCount() > 0) {
-        if (isInSync(shard)) { // only an operator can force this
-          LOG.warn("Shard {} is no longer copied, because this node was forced to lead it", shard);
-          reopen(shard, false);
-          return;
-        }
-        if (!isWanted(shard)) {
-          LOG.info("Shard {} is no longer copied, because this node is not to hold it", shard);
-          reopen(shard, false);
-          return;
-        }
-        List<Integer> sources = sources(shard);
-        if (!sources.isEmpty()) {
-          int source = sources.get(attempt % sources.size());
-          Outcome outcome = fetch(shard, source, snapshot);
-          if (outcome == Outcome.WHOLE) {
-            reopen(shard, true);
-            LOG.info("Shard {} was copied from node {}", shard, source);
-            return;
+  private ReceivedSnapshot newSnapshot(int shard) throws IOException {
+    return new ReceivedSnapshot(directory.snapshot(shard), StoreCopies::verify);
+  }
+
+  private interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /** Queues a step. A shard that has to wait lets the others go first. */
+  private void later(int shard, long delayMillis, Step step) {
+    receiver.after(
+        delayMillis,
+        TimeUnit.MILLISECONDS,
+        () -> {
+          try {
+            if (!context.isCancelled()) {
+              step.run();
+            }
+          } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+          } catch (IOException | RuntimeException failed) {
+            failStop.fail("Shard " + shard + " could not be copied from another node", failed);
           }
-          // The same source can continue its copy. Another one must start over.
-          attempt += outcome == Outcome.NOTHING ? 1 : 0;
-        }
-        if (closed.await(AGAIN_MILLIS, TimeUnit.MILLISECONDS)) {
-          return;
-        }
-      }
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    } catch (Throwable failed) {
-      failStop.fail("Shard " + shard + " could not be copied from another node", failed);
+        });
+  }
+
+  private void attempt(int shard, ReceivedSnapshot snapshot, int turn)
+      throws IOException, InterruptedException {
+    if (isInSync(shard)) { // only an operator can force this
+      LOG.warn("Shard {} is no longer copied, because this node was forced to lead it", shard);
+      finish(shard, snapshot, false);
+      return;
+    }
+    if (!isWanted(shard)) {
+      LOG.info("Shard {} is no longer copied, because this node is not to hold it", shard);
+      finish(shard, snapshot, false);
+      return;
+    }
+    List<Integer> sources = sources(shard);
+    Outcome outcome =
+        sources.isEmpty()
+            ? Outcome.NOTHING
+            : fetch(shard, sources.get(turn % sources.size()), snapshot, 0);
+    if (outcome == Outcome.WHOLE) {
+      finish(shard, snapshot, true);
+    } else {
+      // The same source can continue its copy. Another one must start over.
+      int next = outcome == Outcome.A_PART ? turn : turn + 1;
+      later(shard, AGAIN_MILLIS, () -> attempt(shard, snapshot, next));
     }
   }
 
+  private void finish(int shard, ReceivedSnapshot snapshot, boolean received) throws IOException {
+    unfinished.remove(snapshot);
+    snapshot.close();
+    reopen(shard, received, true);
+  }
+
   /** Reopens the shard. Retries while the disk is full, until the node stops. */
-  private void reopen(int shard, boolean received) throws InterruptedException {
-    boolean hasWarned = false;
-    do {
-      try {
-        reopener.reopen(shard, received);
-        return;
-      } catch (RuntimeException failed) {
-        if (!room.isWantOfSpace(shard, failed)) {
-          throw failed;
-        }
-        if (!hasWarned) {
-          LOG.warn(
-              "Shard {} is opened when its disk has free space: {}", shard, failed.getMessage());
-        }
-        hasWarned = true;
+  private void reopen(int shard, boolean received, boolean warns) {
+    try {
+      reopener.reopen(shard, received);
+    } catch (RuntimeException failed) {
+      if (!room.isWantOfSpace(shard, failed)) {
+        throw failed;
       }
-    } while (!closed.await(AGAIN_MILLIS, TimeUnit.MILLISECONDS));
+      if (warns) {
+        LOG.warn("Shard {} is opened when its disk has free space: {}", shard, failed.getMessage());
+      }
+      later(shard, AGAIN_MILLIS, () -> reopen(shard, received, false));
+    }
+  }
+
+  /** Does the job of {@link RepairHost#copy}. */
+  public void fetchForRepair(ShardMetadata agreed, Consumer<RepairHost.Outcome> then) {
+    int shard = agreed.shard();
+    later(
+        shard,
+        0,
+        () -> {
+          Outcome outcome;
+          try (ReceivedSnapshot snapshot = newSnapshot(shard)) {
+            long bytes;
+            do { // an interrupted copy continues, as long as it gets further
+              bytes = snapshot.receivedBytes();
+              outcome = fetch(shard, agreed.leader(), snapshot, agreed.epoch());
+            } while (outcome == Outcome.A_PART && snapshot.receivedBytes() > bytes);
+          }
+          then.accept(
+              switch (outcome) {
+                case WHOLE -> RepairHost.Outcome.DONE;
+                case DAMAGED -> RepairHost.Outcome.DAMAGED;
+                case A_PART, NOTHING -> RepairHost.Outcome.FAILED;
+              });
+        });
   }
 
   private boolean isInSync(int shard) {
@@ -185,20 +240,33 @@ public final class SnapshotFetcher implements AutoCloseable {
     return sources;
   }
 
-  private Outcome fetch(int shard, int source, ReceivedSnapshot snapshot)
+  /**
+   * @param leaderEpoch for a repair, the epoch in which the source leads; else 0
+   */
+  private Outcome fetch(int shard, int source, ReceivedSnapshot snapshot, long leaderEpoch)
       throws InterruptedException {
     Channel channel = channels.apply(source);
     if (channel == null) {
       return Outcome.NOTHING;
     }
-    SnapshotWriter writer = new SnapshotWriter(snapshot);
+    SnapshotWriter writer = new SnapshotWriter(snapshot, leaderEpoch);
     Context before = context.attach();
     try {
-      receive(
-          PeerGrpc.newBlockingV2Stub(channel).fetchSnapshot(request(shard, source, snapshot)),
-          writer);
+      FetchSnapshotRequest request =
+          request(shard, source, snapshot).setWholeLog(leaderEpoch > 0).build();
+      receive(PeerGrpc.newBlockingV2Stub(channel).fetchSnapshot(request), writer);
+      LOG.info("Shard {} was copied from node {}", shard, source);
       return Outcome.WHOLE;
-    } catch (StatusException | IOException failed) {
+    } catch (StatusException | IOException | StoreException failed) {
+      if (Damage.isCauseOf(failed)
+          || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
+        LOG.warn(
+            "The copy of shard {} from node {} is damaged, and is not used: {}",
+            shard,
+            source,
+            failed.getMessage());
+        return Outcome.DAMAGED;
+      }
       LOG.warn(
           "The copy of shard {} from node {} was interrupted: {}",
           shard,
@@ -226,7 +294,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  private FetchSnapshotRequest request(int shard, int source, ReceivedSnapshot snapshot)
+  private FetchSnapshotRequest.Builder request(int shard, int source, ReceivedSnapshot snapshot)
       throws IOException {
     FetchSnapshotRequest.Builder request =
         FetchSnapshotRequest.newBuilder()
@@ -237,19 +305,27 @@ public final class SnapshotFetcher implements AutoCloseable {
     if (id != null && file != null) {
       request.setSnapshotId(id).setFile(file).setFileOffset(snapshot.fileOffset());
     }
-    return request.build();
+    return request;
   }
 
   private enum Outcome {
     WHOLE,
     A_PART,
-    NOTHING
+    NOTHING,
+    DAMAGED
   }
 
   @Override
   public void close() {
-    closed.countDown();
+
     context.cancel(null);
     NodeThread.end(receiver, 5);
+    for (ReceivedSnapshot snapshot : unfinished) {
+      try {
+        snapshot.close();
+      } catch (IOException failed) {
+        LOG.debug("An unfinished copy cannot be closed: {}", failed.toString());
+      }
+    }
   }
 }

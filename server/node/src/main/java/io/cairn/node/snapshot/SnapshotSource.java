@@ -1,19 +1,27 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
+import io.cairn.node.shard.Pace;
+import io.cairn.node.shard.PendingRead;
+import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreException;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +39,7 @@ public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long STALLED_SECONDS = 30;
+  private static final long APPLIED_SECONDS = 10;
 
   /**
    * The time that a copy is kept after its call ended early, so that the receiver can fetch the
@@ -75,7 +84,8 @@ public final class SnapshotSource implements AutoCloseable {
       return;
     }
     Shard shard = shards.openOrNull(request.getShard());
-    if (shard == null || !shard.isHeld()) {
+    KeyValueStore store = shard == null ? null : shard.storeOrNull();
+    if (shard == null || store == null) {
       receiver.onError(
           Status.FAILED_PRECONDITION
               .withDescription("this node has no shard " + request.getShard())
@@ -85,10 +95,17 @@ public final class SnapshotSource implements AutoCloseable {
     int node = request.getFrom().getNodeId();
     SnapshotCopy copy = takeKeptOrNull(request.getShard(), node);
     try {
+      StoreException known = store.damageOrNull();
+      if (known != null) {
+        throw known;
+      }
       SnapshotChunks rest = copy == null ? null : copy.restOrNull(request);
       if (copy == null || rest == null) {
         if (copy != null) {
           copy.close();
+        }
+        if (request.getWholeLog()) {
+          awaitApplied(shard);
         }
         copy = SnapshotCopy.make(shard, directory, node);
       }
@@ -101,7 +118,7 @@ public final class SnapshotSource implements AutoCloseable {
       await(receiver);
       receiver.onNext(SnapshotPart.newBuilder().setHeader(copy.header()).build());
       try (SnapshotChunks chunks = rest == null ? copy.all() : rest) {
-        send(chunks, receiver);
+        send(copy, chunks, receiver);
       }
       await(receiver);
       receiver.onNext(
@@ -113,15 +130,42 @@ public final class SnapshotSource implements AutoCloseable {
       copy.close();
     } catch (IOException | RuntimeException failed) {
       LOG.warn("The copy of shard {} could not be sent: {}", request.getShard(), failed.toString());
-      if (copy != null) {
+      Status status = Status.UNAVAILABLE;
+      if (failed instanceof RuntimeException damage && Damage.isCauseOf(damage)) {
+        shard.onDamage(store, damage);
+        status = Status.DATA_LOSS;
+        if (copy != null) {
+          copy.close();
+        }
+      } else if (copy != null) {
         keepForAWhile(copy);
       }
       if (!receiver.isCancelled()) {
         receiver.onError(
-            Status.UNAVAILABLE
+            status
                 .withDescription("the copy could not be made or sent: " + failed.getMessage())
                 .asRuntimeException());
       }
+    }
+  }
+
+  /** Waits until the store has all that the log has now. Throws unless this replica leads. */
+  private static void awaitApplied(Shard shard) throws IOException {
+    CompletableFuture<Boolean> applied = new CompletableFuture<>();
+    shard.whenApplied(
+        new PendingRead(new ReplyLane(0, Runnable::run, () -> false), System.nanoTime()) {
+          @Override
+          protected void onReadable() {
+            applied.complete(true);
+          }
+
+          @Override
+          protected void onRefused(WriteResult.Refusal reason) {
+            applied.complete(false);
+          }
+        });
+    if (!applied.completeOnTimeout(false, APPLIED_SECONDS, TimeUnit.SECONDS).join()) {
+      throw new IOException("this node does not lead, or its store is behind");
     }
   }
 
@@ -147,11 +191,15 @@ public final class SnapshotSource implements AutoCloseable {
         });
   }
 
-  private void send(SnapshotChunks chunks, ServerCallStreamObserver<SnapshotPart> receiver)
+  private void send(
+      SnapshotCopy copy, SnapshotChunks chunks, ServerCallStreamObserver<SnapshotPart> receiver)
       throws IOException {
-    Pace pace = new Pace(bytesPerSecond);
+    Pace pace = new Pace(bytesPerSecond, () -> closed);
     SnapshotChunk chunk = chunks.nextOrNull();
     while (chunk != null) {
+      if (chunk.getFileOffset() == 0) {
+        copy.verify(chunk.getFile()); // so that this node learns of its damage
+      }
       pace.take(chunk.getData().size());
       await(receiver);
       receiver.onNext(SnapshotPart.newBuilder().setChunk(chunk).build());
@@ -170,25 +218,6 @@ public final class SnapshotSource implements AutoCloseable {
         throw new IOException("the receiver took nothing for " + STALLED_SECONDS + " s");
       }
       LockSupport.parkNanos(this, CHECK_NANOS);
-    }
-  }
-
-  /** Limits the rate at which bytes are sent. */
-  private static final class Pace {
-    private final long bytesPerSecond;
-    private long nextNanos = System.nanoTime();
-
-    Pace(long bytesPerSecond) {
-      this.bytesPerSecond = bytesPerSecond;
-    }
-
-    void take(int bytes) {
-      long now = System.nanoTime();
-      while (nextNanos - now > 0) {
-        LockSupport.parkNanos(this, nextNanos - now);
-        now = System.nanoTime();
-      }
-      nextNanos = now + (long) (bytes * 1e9 / bytesPerSecond);
     }
   }
 

@@ -7,10 +7,15 @@ import java.io.IOException;
 /** Writes the parts of a snapshot to disk as they arrive in one call. */
 final class SnapshotWriter {
   private final ReceivedSnapshot snapshot;
+  private final long leastEpoch;
   private boolean writtenAny;
   private boolean whole;
 
-  SnapshotWriter(ReceivedSnapshot snapshot) {
+  /**
+   * @param leastEpoch a copy whose last record is older is refused
+   */
+  SnapshotWriter(ReceivedSnapshot snapshot, long leastEpoch) {
+    this.leastEpoch = leastEpoch;
     this.snapshot = snapshot;
   }
 
@@ -23,6 +28,9 @@ final class SnapshotWriter {
     switch (part.getPartCase()) {
       case HEADER -> {
         SnapshotHeader header = part.getHeader();
+        if (header.getPreviousEpoch() < leastEpoch) {
+          throw new IOException("the copy is older than epoch " + leastEpoch);
+        }
         snapshot.begin(
             header.getSnapshotId(),
             new ReceivedSnapshot.Position(

@@ -23,7 +23,11 @@ class GateTest {
   private final Admission admission = new Admission(10);
   private final Answers answers =
       new Answers(
-          new NodeIdentity("cluster", "", 1, "store", 1), metrics, admission, nodeId -> null);
+          new NodeIdentity("cluster", "", 1, "store", 1),
+          metrics,
+          admission,
+          nodeId -> null,
+          () -> false);
   private final Gate gate = new Gate(admission, answers);
   private final List<FailureStatus> failures = new ArrayList<>();
   private final List<String> begun = new ArrayList<>();

@@ -89,7 +89,7 @@ class ApplierTest {
   }
 
   private Applier applier(KeyValueStore target) {
-    return new Applier(0, target, failStop, metrics.shard(0), reports::add);
+    return new Applier(0, target, failStop, metrics.shard(0), reports::add, failed -> false);
   }
 
   private static LogRecord record(long offset, int valueBytes) {

@@ -12,9 +12,11 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -36,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +48,19 @@ import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class ShardsTest {
+  private static final Repairer.Links NO_REPAIRS =
+      new Repairer.Links() {
+        @Override
+        public void copy(ShardMetadata shard, Consumer<RepairHost.Outcome> then) {
+          throw new AssertionError("nothing is damaged");
+        }
+
+        @Override
+        public void proposeForRepair(IsrChange change) {
+          throw new AssertionError("nothing is damaged");
+        }
+      };
+
   private static final NodeConfig CONFIG =
       NodeConfigLoader.load(Map.of("storage.flush-after", "1MiB"), Map.of(), null).config();
 
@@ -211,7 +227,10 @@ class ShardsTest {
   }
 
   private Adopter tell(Shards shards, ClusterMetadata metadata) {
-    Adopter own = adopter == null ? new Adopter(shards, TestMetadata.process(1), cluster) : adopter;
+    Adopter own =
+        adopter == null
+            ? new Adopter(shards, TestMetadata.process(1), cluster, NO_REPAIRS)
+            : adopter;
     adopter = own;
     cluster.execute(() -> own.onMetadata(metadata));
     return own;

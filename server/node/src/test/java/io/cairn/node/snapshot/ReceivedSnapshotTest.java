@@ -82,7 +82,8 @@ class ReceivedSnapshotTest {
   }
 
   private static void receive(DataDirectory directory, Position position) throws IOException {
-    try (ReceivedSnapshot snapshot = new ReceivedSnapshot(directory.snapshot(0))) {
+    try (ReceivedSnapshot snapshot =
+        new ReceivedSnapshot(directory.snapshot(0), store -> position.appliedOffset())) {
       snapshot.begin("id", position);
       snapshot.write("new", 0, ByteBuffer.allocate(0), 0);
       snapshot.complete(1);

@@ -41,7 +41,7 @@ class SnapshotTransferProperties {
       Path source = root.resolve("source");
       List<String> files = write(source, sizes, random);
       int sent = 0;
-      try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"))) {
+      try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"), store -> 0)) {
         boolean whole = false;
         while (!whole) {
           List<SnapshotPart> parts = parts(source, files, snapshot);
@@ -67,7 +67,7 @@ class SnapshotTransferProperties {
       Random random = new Random(seed);
       List<String> first = write(root.resolve("first"), List.of(5, 7), random);
       List<String> second = write(root.resolve("second"), List.of(3), random);
-      try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"))) {
+      try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"), store -> 0)) {
         List<SnapshotPart> parts = parts(root.resolve("first"), first, snapshot);
         receive(snapshot, parts.subList(0, 3), false);
         receive(snapshot, parts("another", root.resolve("second"), second, null), true);
@@ -95,7 +95,7 @@ class SnapshotTransferProperties {
 
   private static void receive(ReceivedSnapshot snapshot, List<SnapshotPart> parts, boolean whole)
       throws IOException {
-    SnapshotWriter writer = new SnapshotWriter(snapshot);
+    SnapshotWriter writer = new SnapshotWriter(snapshot, 0);
     for (SnapshotPart part : parts) {
       writer.write(part);
     }

@@ -59,6 +59,12 @@ public final class Adoption {
   /** The replicas that will be deleted, with the metadata that took each from this node. */
   private final Map<Integer, ClusterMetadata> leaving = new TreeMap<>();
 
+  /** The shards that {@link Repairs} has stopped. It alone opens or deletes them. */
+  private final Set<Integer> suspended = new TreeSet<>();
+
+  /** The shards whose log may lack records from the time when they counted as in sync. */
+  private final Set<Integer> onceSuspended = new TreeSet<>();
+
   public Adoption(ProcessId self, Host host) {
     this.self = self;
     this.host = host;
@@ -113,6 +119,33 @@ public final class Adoption {
     return metadata == null || shard >= metadata.nextNumber();
   }
 
+  // For the repairs
+
+  ClusterMetadata newest() {
+    return newest;
+  }
+
+  Set<Integer> suspended() {
+    return new TreeSet<>(suspended);
+  }
+
+  /** Leaves the shard to {@link Repairs}, unless a job works on it now. */
+  void maybeSuspend(int shard) {
+    if (!jobs.contains(shard)) {
+      suspended.add(shard);
+      onceSuspended.add(shard);
+    }
+  }
+
+  void resume(int shard) {
+    suspended.remove(shard);
+    onJobEnded(shard);
+  }
+
+  private @Nullable ReplicaStatus runningOrNull(int shard) {
+    return suspended.contains(shard) ? null : host.statusOrNull(shard);
+  }
+
   // Shards that come
 
   private void openMissing() {
@@ -120,6 +153,7 @@ public final class Adoption {
     for (ShardMetadata agreed : newest.shards().values()) {
       int shard = agreed.shard();
       if (agreed.involves(self.nodeId())
+          && !suspended.contains(shard)
           && !jobs.contains(shard)
           && host.statusOrNull(shard) == null) {
         open(agreed);
@@ -135,12 +169,18 @@ public final class Adoption {
     int shard = agreed.shard();
     Origin origin = agreed.keys().origin();
     ReplicaStatus parent = origin == null ? null : unawareParentOrNull(shard, origin);
+    if (origin != null && parent != null && host.logEndsAt(origin)) {
+      splits.put(shard, origin.shard());
+      maybeSplit(shard, origin, parent);
+      return;
+    }
+    if (origin != null
+        && onceSuspended.contains(origin.shard())
+        && agreed.replicas().contains(self.nodeId())) {
+      maybeSuspend(shard); // it may count as in sync, so an empty replica could be elected
+      return;
+    }
     if (origin != null && parent != null) {
-      if (host.logEndsAt(origin)) {
-        splits.put(shard, origin.shard());
-        maybeSplit(shard, origin, parent);
-        return;
-      }
       // A disk restored from an old copy lacks records. The new shard's leader notices that.
       Invariant.check(
           !agreed.isr().contains(self.member())
@@ -158,7 +198,7 @@ public final class Adoption {
   private @Nullable ReplicaStatus unawareParentOrNull(int shard, Origin origin) {
     int parent = origin.shard();
     boolean stays = !jobs.contains(parent) && !leaving.containsKey(parent);
-    return stays && isNew(shard, told.get(parent)) ? host.statusOrNull(parent) : null;
+    return stays && isNew(shard, told.get(parent)) ? runningOrNull(parent) : null;
   }
 
   /** Copies the parent's store once it has the whole log, which the split says is committed. */
@@ -220,7 +260,7 @@ public final class Adoption {
   private boolean deleteLeft() {
     boolean areAllWithdrawn = true;
     for (int shard : host.held()) {
-      ReplicaStatus status = host.statusOrNull(shard);
+      ReplicaStatus status = runningOrNull(shard);
       if (status == null || isBusy(shard)) {
         continue;
       }
@@ -242,11 +282,14 @@ public final class Adoption {
    * True if other nodes hold the shard, or it was merged into another one. Always false until this
    * process has registered, which proves that the data belongs to the cluster.
    */
-  private boolean isLeft(int shard) {
+  boolean isLeft(int shard) {
     ShardMetadata agreed = routed.shards().get(shard);
-    NodeMetadata node = routed.nodes().get(self.nodeId());
     return (agreed == null ? routed.isMerged(shard) : !agreed.involves(self.nodeId()))
-        && node != null
-        && node.process().equals(self);
+        && isRegisteredIn(routed);
+  }
+
+  boolean isRegisteredIn(ClusterMetadata metadata) {
+    NodeMetadata node = metadata.nodes().get(self.nodeId());
+    return node != null && node.process().equals(self);
   }
 }

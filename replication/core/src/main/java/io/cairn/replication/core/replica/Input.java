@@ -57,6 +57,9 @@ public sealed interface Input {
    */
   record Withdraw() implements Input {}
 
+  /** The log or the store is damaged. The replica stops, in any role, until it is replaced. */
+  record Damaged() implements Input {}
+
   /**
    * The metadata says that everything below this offset is committed, and this replica's log has
    * the same records.

@@ -166,7 +166,9 @@ public final class Replica {
     } else if (input instanceof Input.LogSpaceChanged changed) {
       log.onSpace(changed.space());
     } else if (input instanceof Input.Withdraw) {
-      withdraw(effects);
+      withdraw(Role.WITHDRAWN, effects);
+    } else if (input instanceof Input.Damaged) {
+      onDamaged(effects);
     } else if (input instanceof Input.DiskFailed failed) {
       onDiskFailed(failed.reason(), effects);
     } else {
@@ -183,6 +185,10 @@ public final class Replica {
       refuse(propose, refusal(), effects);
     } else if (input instanceof Input.Read read) {
       refuse(read.barriers(), refusal(), effects);
+    } else if (input instanceof Input.MetadataChanged changed && status.role() == Role.DAMAGED) {
+      ShardMetadata agreed = changed.metadata().shards().get(shard); // for clients that ask here
+      status.leader(
+          agreed == null || agreed.leader() == self.nodeId() ? NodeMetadata.NONE : agreed.leader());
     }
   }
 
@@ -407,15 +413,22 @@ public final class Replica {
    * always has records that it does not know to be committed. Those from its current leader are not
    * lost, because that leader has every record that it confirmed on disk.
    */
-  private void withdraw(Consumer<Effect> effects) {
+  private void withdraw(Role role, Consumer<Effect> effects) {
     boolean anotherLeads = status.leader() != NodeMetadata.NONE && status.leader() != self.nodeId();
     List<LogRecord> lost =
         log.uncommitted().stream()
             .filter(record -> !anotherLeads || record.epoch() < status.epoch())
             .toList();
     follower = null;
-    status.role(Role.WITHDRAWN);
+    status.role(role);
     effects.accept(new Effect.Withdrawn(lost));
+  }
+
+  private void onDamaged(Consumer<Effect> effects) {
+    if (leader != null) {
+      becomeFollower(status.epoch(), effects);
+    }
+    withdraw(Role.DAMAGED, effects);
   }
 
   private void onDiskFailed(String reason, Consumer<Effect> effects) {

@@ -32,6 +32,8 @@ public final class ReplicaStatus {
     REBUILDING,
     /** The replica has stopped, because other nodes hold the shard. */
     WITHDRAWN,
+    /** The replica has stopped, because it is damaged and other nodes can serve the shard. */
+    DAMAGED,
     /**
      * The replica has stopped, because the log or the store has failed. A violated invariant does
      * not cause this role: it throws an error, and the code that catches the error must stop the
@@ -40,20 +42,23 @@ public final class ReplicaStatus {
     HALTED;
 
     boolean mayBecome(Role next) {
+      if (next == DAMAGED) {
+        return !isOver();
+      }
       return switch (this) {
         case RECOVERING -> next == FOLLOWER || next == HALTED;
         case FOLLOWER ->
             next == OPENING_EPOCH || next == REBUILDING || next == WITHDRAWN || next == HALTED;
         case OPENING_EPOCH -> next == LEADER || next == FOLLOWER || next == HALTED;
         case LEADER -> next == FOLLOWER || next == HALTED;
-        case REBUILDING, WITHDRAWN -> next == HALTED;
+        case REBUILDING, WITHDRAWN, DAMAGED -> next == HALTED;
         case HALTED -> false;
       };
     }
 
     /** True if the replica has stopped for good. */
     public boolean isOver() {
-      return this == REBUILDING || this == WITHDRAWN || this == HALTED;
+      return this == REBUILDING || this == WITHDRAWN || this == DAMAGED || this == HALTED;
     }
   }
 
@@ -235,7 +240,7 @@ public final class ReplicaStatus {
     boolean strong = level == Consistency.STRONG;
     return switch (role) {
       case RECOVERING, REBUILDING, HALTED -> WriteResult.Refusal.NOT_SERVING;
-      case WITHDRAWN -> WriteResult.Refusal.NOT_LEADER;
+      case WITHDRAWN, DAMAGED -> WriteResult.Refusal.NOT_LEADER;
       case FOLLOWER ->
           strong || !holdsShard ? WriteResult.Refusal.NOT_LEADER : mergeRefusalOrNull();
       case OPENING_EPOCH, LEADER -> mergeRefusalOrNull();

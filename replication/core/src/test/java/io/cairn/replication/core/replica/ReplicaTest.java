@@ -19,6 +19,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +39,10 @@ class ReplicaTest {
     LEGAL.put(Role.LEADER, EnumSet.of(Role.FOLLOWER, Role.HALTED));
     LEGAL.put(Role.REBUILDING, EnumSet.of(Role.HALTED));
     LEGAL.put(Role.WITHDRAWN, EnumSet.of(Role.HALTED));
+    LEGAL.put(Role.DAMAGED, EnumSet.of(Role.HALTED));
+    for (Role running : List.of(Role.RECOVERING, Role.FOLLOWER, Role.OPENING_EPOCH, Role.LEADER)) {
+      Objects.requireNonNull(LEGAL.get(running)).add(Role.DAMAGED);
+    }
     LEGAL.put(Role.HALTED, EnumSet.noneOf(Role.class));
   }
 
@@ -98,7 +103,8 @@ class ReplicaTest {
             new Input.Tick(0),
             new Input.LogSpaceChanged(LogSpace.DELETES_ONLY),
             new Input.DiskFailed("test"),
-            new Input.Withdraw());
+            new Input.Withdraw(),
+            new Input.Damaged());
     assertThat(inputs.stream().<Class<?>>map(Object::getClass).toList())
         .containsExactlyInAnyOrder(Input.class.getPermittedSubclasses());
     Replica replica =

@@ -211,7 +211,7 @@ public final class CommandCalls {
 
     @Override
     public void onBroken(Reply.Broken broken) {
-      fail(Answers.of(broken.cause()));
+      fail(around.answers().ofUnread(broken.cause()));
     }
 
     @Override

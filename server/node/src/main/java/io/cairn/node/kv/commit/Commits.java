@@ -6,7 +6,6 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.ReadPool;
-import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.NodeThread;
@@ -326,7 +325,7 @@ public final class Commits implements AutoCloseable {
       calls.answer(
           to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
     } else if (reply instanceof Reply.Broken broken) {
-      refuse(to, request, Answers.of(broken.cause()));
+      refuse(to, request, around.answers().ofUnread(broken.cause()));
     } else {
       Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);
       refuse(to, request, CommandCodec.toWire(reply instanceof Problem known ? known : silent));

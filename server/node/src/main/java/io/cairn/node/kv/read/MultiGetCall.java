@@ -179,7 +179,7 @@ public final class MultiGetCall {
         refuseIfMoved();
       }
     } catch (RuntimeException failed) {
-      refuse(Answers.of(failed));
+      refuse(answers.ofUnread(failed));
     }
     if (!answered.get()) {
       awaitCommitted();

@@ -292,7 +292,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   private void fail(RuntimeException failed) {
-    answers.refuseRead(caller, Answers.of(failed));
+    answers.refuseRead(caller, answers.ofUnread(failed));
   }
 
   @Override

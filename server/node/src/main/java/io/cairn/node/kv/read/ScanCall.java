@@ -211,7 +211,7 @@ final class ScanCall {
       more = step();
     } catch (RuntimeException failed) {
       end();
-      answers.refuseRead(sink, Answers.of(failed));
+      answers.refuseRead(sink, answers.ofUnread(failed));
     }
     if (ended) {
       // The scan's slot in OpenScans may belong to another scan by now, so it must never be

@@ -47,7 +47,8 @@ class ScanCallTest {
                   new NodeIdentity("cluster", "", 1, "store", 1),
                   metrics,
                   admission,
-                  nodeId -> null),
+                  nodeId -> null,
+                  () -> false),
               turns::add,
               new Share(admission, 1000),
               place)

@@ -1,0 +1,225 @@
+package io.cairn.replication.core.host;
+
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.RepairHost.Outcome;
+import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.IsrMember;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces a node's damaged replicas. It works beside the node's {@link Adoption}, on its thread.
+ *
+ * <p>A damaged replica stops if another in-sync replica runs, and leaves the in-sync replicas. Then
+ * a verified copy from the leader replaces its log and store in one step. That copy has the
+ * leader's whole log, and so all that the replica has ever acknowledged. So a replica is never
+ * empty, and loses nothing even if a late proposal of the leader counts it as in sync again (I16).
+ *
+ * <p>While no other replica is known to be better, the damaged one runs and serves what it can.
+ */
+public final class Repairs {
+  private static final long AGAIN_NANOS = 500_000_000L;
+
+  /** The pause before damaged files are tried again. The operator may mend them meanwhile. */
+  private static final long REOPEN_NANOS = 10_000_000_000L;
+
+  /** How long a node that has offered a damaged copy counts as no better than this one. */
+  private static final long DISTRUST_NANOS = 3_600_000_000_000L;
+
+  private enum Job {
+    STOP,
+    COPY,
+    REOPEN,
+    DISCARD
+  }
+
+  /** The progress with one suspended shard. */
+  private static final class Repair {
+    @Nullable Job job;
+    boolean isStopped;
+    boolean hasCopy;
+
+    /** The node that was last asked for a copy. */
+    int source;
+
+    /** The shard's version at the last proposal. A newer one ends the pause. */
+    long proposedAtVersion = -1;
+
+    long nextStepNanos;
+    long nextReopenNanos;
+
+    Repair(long nowNanos) {
+      nextStepNanos = nowNanos;
+      nextReopenNanos = nowNanos;
+    }
+  }
+
+  private final ProcessId self;
+  private final Adoption adoption;
+  private final RepairHost host;
+  private final Map<Integer, Repair> repairs = new TreeMap<>();
+
+  /** By shard and node, the time at which that node's replica was found damaged too. */
+  private final Map<Integer, Map<Integer, Long>> alsoDamaged = new TreeMap<>();
+
+  private boolean keepsDamage;
+
+  public Repairs(ProcessId self, Adoption adoption, RepairHost host) {
+    this.self = self;
+    this.adoption = adoption;
+    this.host = host;
+  }
+
+  /**
+   * Takes all steps that are possible now. Call it before each {@link Adoption#advance}, and
+   * regularly.
+   */
+  public void advance(long nowNanos) {
+    ClusterMetadata metadata = adoption.newest();
+    boolean isRegistered = adoption.isRegisteredIn(metadata);
+    List<Integer> damaged = host.damaged();
+    alsoDamaged.keySet().retainAll(damaged);
+    keepsDamage = false;
+    for (int shard : damaged) {
+      ReplicaStatus status = host.statusOrNull(shard);
+      ShardMetadata agreed = metadata.shards().get(shard);
+      if (status == null) {
+        adoption.maybeSuspend(shard);
+      } else if (isRegistered && agreed != null && !status.role().isOver()) {
+        if (betterOnes(metadata, agreed, nowNanos).isEmpty()) {
+          keepsDamage = true;
+        } else {
+          adoption.maybeSuspend(shard);
+        }
+      }
+    }
+    if (isRegistered) {
+      for (int shard : adoption.suspended()) {
+        Repair repair = repairs.computeIfAbsent(shard, unused -> new Repair(nowNanos));
+        maybeStep(shard, repair, metadata, nowNanos);
+      }
+    }
+  }
+
+  /** True if a damaged replica runs, because no other one could serve its clients better. */
+  public boolean keepsDamage() {
+    return keepsDamage;
+  }
+
+  /** Returns the other in-sync replicas that run, and are not known to be damaged. */
+  private List<Integer> betterOnes(ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
+    Map<Integer, Long> found = alsoDamaged.getOrDefault(agreed.shard(), Map.of());
+    return agreed.isr().stream()
+        .filter(metadata::isElectable)
+        .map(IsrMember::nodeId)
+        .filter(node -> node != self.nodeId())
+        .filter(node -> !found.containsKey(node) || nowNanos - found.get(node) >= DISTRUST_NANOS)
+        .toList();
+  }
+
+  private void maybeStep(int shard, Repair repair, ClusterMetadata metadata, long nowNanos) {
+    ShardMetadata agreed = metadata.shards().get(shard);
+    boolean isAnswered =
+        agreed != null
+            && repair.proposedAtVersion >= 0
+            && agreed.version() > repair.proposedAtVersion;
+    if (repair.job != null || (nowNanos - repair.nextStepNanos < 0 && !isAnswered)) {
+      return;
+    }
+    repair.proposedAtVersion = -1;
+    if (!repair.isStopped) {
+      repair.job = Job.STOP;
+      host.stop(shard, agreed == null ? null : agreed.keys().origin());
+    } else if (repair.hasCopy) {
+      repair.job = Job.REOPEN;
+      host.reopen(shard);
+    } else if (agreed != null && agreed.involves(self.nodeId())) {
+      stepStopped(repair, metadata, agreed, nowNanos);
+    } else if (adoption.isLeft(shard)) {
+      repair.job = Job.DISCARD;
+      host.discard(shard);
+    }
+  }
+
+  private void stepStopped(
+      Repair repair, ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
+    List<Integer> better = betterOnes(metadata, agreed, nowNanos);
+    if (better.isEmpty() && nowNanos - repair.nextReopenNanos >= 0) {
+      repair.job = Job.REOPEN;
+      host.reopen(agreed.shard());
+      return;
+    }
+    IsrChange change = changeOrNull(agreed, better);
+    if (change != null) {
+      repair.nextStepNanos = nowNanos + AGAIN_NANOS;
+      repair.proposedAtVersion = agreed.version();
+      if (change.applyTo(metadata) instanceof ChangeResult.Applied) {
+        host.propose(change);
+      }
+    } else if (agreed.hasLeader()) {
+      repair.job = Job.COPY;
+      repair.source = agreed.leader();
+      host.copy(agreed);
+    }
+  }
+
+  /** Returns the change that must come before a copy can be fetched, or null. */
+  private @Nullable IsrChange changeOrNull(ShardMetadata agreed, List<Integer> better) {
+    if (!agreed.hasLeader()) {
+      return null;
+    }
+    if (agreed.leader() == self.nodeId()) {
+      return new IsrChange.Resign(agreed.shard(), self.nodeId(), agreed.epoch());
+    }
+    if (agreed.memberOrNull(self.nodeId()) != null) {
+      // The leader would propose the same, but its writes would wait for the lag timeout first.
+      List<ProcessId> others =
+          agreed.isr().stream()
+              .filter(member -> member.nodeId() != self.nodeId())
+              .map(
+                  member ->
+                      new ProcessId(member.nodeId(), member.storeId(), IsrChange.AlterIsr.NOT_SEEN))
+              .toList();
+      return new IsrChange.AlterIsr(
+          agreed.shard(), agreed.leader(), agreed.epoch(), agreed.version(), others);
+    }
+    return better.isEmpty() || better.contains(agreed.leader())
+        ? null
+        : new IsrChange.Transfer(agreed.shard(), agreed.epoch(), better.get(0));
+  }
+
+  /** Notes that a job of the {@link RepairHost} has ended. Call {@link #advance} afterwards. */
+  public void onJobEnded(int shard, Outcome outcome, long nowNanos) {
+    Repair repair = Invariant.checkPresent(repairs.get(shard), "a job belongs to a repair");
+    Job job = Invariant.checkPresent(repair.job, "a job has begun");
+    repair.job = null;
+    boolean isDone = outcome == Outcome.DONE;
+    repair.nextStepNanos = nowNanos + (isDone ? 0 : AGAIN_NANOS);
+    switch (job) {
+      case STOP -> repair.isStopped = isDone;
+      case COPY -> repair.hasCopy = isDone;
+      case REOPEN -> {
+        repair.hasCopy &= outcome == Outcome.FAILED;
+        repair.nextReopenNanos = nowNanos + REOPEN_NANOS;
+      }
+      case DISCARD -> {}
+    }
+    if (job == Job.COPY && outcome == Outcome.DAMAGED) {
+      Map<Integer, Long> found = alsoDamaged.computeIfAbsent(shard, unused -> new TreeMap<>());
+      if (found.put(repair.source, nowNanos) != null) {
+        repair.nextStepNanos = nowNanos + REOPEN_NANOS;
+      }
+    }
+    if (host.statusOrNull(shard) != null || (job == Job.DISCARD && isDone)) {
+      repairs.remove(shard);
+      adoption.resume(shard);
+    }
+  }
+}

@@ -1,0 +1,259 @@
+package io.cairn.cli.cluster;
+
+import static io.cairn.v1.DigestState.DIGEST_STATE_DAMAGED;
+import static io.cairn.v1.DigestState.DIGEST_STATE_DONE;
+import static io.cairn.v1.DigestState.DIGEST_STATE_MISSED;
+
+import com.google.protobuf.ByteString;
+import io.cairn.cli.shell.ClientCommand;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.Units;
+import io.cairn.client.CairnClient;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.DescribeRequest;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.NodeDescription;
+import io.cairn.v1.ShardDescription;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code cairn cluster verify}. */
+@Command(
+    name = "verify",
+    description = {
+      "Check that all replicas of each shard are sound and equal. The cluster keeps serving.",
+      "Each replica reads all its files, at most at replication.snapshot-rate. A damaged one is then"
+          + " copied anew by its node.",
+      "Exit code 3 if a replica is damaged or differs; else 1 if one could not be verified."
+    },
+    footer = {"  cairn cluster verify", "  cairn cluster verify --shards 0,4"})
+final class ClusterVerifyCommand extends ClientCommand {
+  private static final int ATTEMPTS = 20;
+  private static final long LOOK_MILLIS = 100;
+  private static final Duration LEAST_SILENCE = Duration.ofSeconds(30);
+  private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
+
+  @Mixin ShardsOption shards;
+
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private long lastLineNanos = System.nanoTime();
+  private int faulty;
+  private int incomplete;
+
+  @Override
+  protected int run(CairnClient client) throws InterruptedException {
+    DescribeResponse cluster = client.describe();
+    Deque<Integer> left = new ArrayDeque<>();
+    shards.of(cluster).forEach(shard -> left.add(shard.getShard()));
+    Set<Integer> planned = new HashSet<>(left);
+    int verified = 0;
+    try {
+      while (!left.isEmpty()) {
+        int shard = left.remove();
+        verify(client, shard, "Shard " + shard + " (" + ++verified + " of " + planned.size() + ")");
+        if (left.isEmpty() && shards.isEmpty()) { // also those that were split off meanwhile
+          shards
+              .of(client.describe())
+              .map(ShardDescription::getShard)
+              .filter(planned::add)
+              .forEach(left::add);
+        }
+      }
+    } finally {
+      channels.values().forEach(ManagedChannel::shutdownNow);
+    }
+    if (faulty + incomplete == 0) {
+      say("All replicas are sound and equal.");
+      return ExitCode.OK;
+    }
+    say(
+        "Shards with a fault: "
+            + faulty
+            + ". Not fully verified: "
+            + incomplete
+            + ". Sound and equal: "
+            + (verified - faulty - incomplete)
+            + ".");
+    return faulty > 0 ? ExitCode.UNHEALTHY : ExitCode.FAILED;
+  }
+
+  /**
+   * Asks all in-sync replicas for the same offset. In a quiet shard that is the leader's present
+   * one. In a busy shard it must lie ahead, and a miss shows how far.
+   */
+  private void verify(CairnClient client, int number, String title) throws InterruptedException {
+    long ahead = 0;
+    for (int attempt = 1; ; attempt++) {
+      DescribeResponse cluster = client.describe();
+      ShardDescription shard =
+          cluster.getShardsList().stream()
+              .filter(one -> one.getShard() == number)
+              .findAny()
+              .orElse(null);
+      if (shard == null) {
+        say("Shard " + number + ": merged into another shard meanwhile.");
+        return;
+      }
+      long offset = committedOffset(cluster, shard) + ahead;
+      List<ReplicaDigest> replicas = new ArrayList<>();
+      for (int nodeId : shard.getInSyncReplicasList()) {
+        ManagedChannel channel =
+            channels.computeIfAbsent(address(cluster, nodeId), this::channelTo);
+        replicas.add(ReplicaDigest.ask(nodeId, channel, number, offset));
+      }
+      try {
+        await(replicas, title);
+        OptionalLong missed =
+            replicas.stream()
+                .filter(one -> one.is(DIGEST_STATE_MISSED))
+                .mapToLong(one -> one.answer().getOffset())
+                .max();
+        if (missed.isEmpty()
+            || attempt == ATTEMPTS
+            || replicas.stream().anyMatch(one -> one.is(DIGEST_STATE_DAMAGED))) {
+          report(shard, replicas);
+          return;
+        }
+        ahead = missed.getAsLong() > offset ? 2 * (ahead + missed.getAsLong() - offset) : 0;
+      } finally {
+        replicas.forEach(ReplicaDigest::close);
+      }
+    }
+  }
+
+  /** Asks the leader. If it does not answer, the first node's knowledge has to do. */
+  private long committedOffset(DescribeResponse cluster, ShardDescription shard) {
+    long known = shard.getHighWatermark();
+    if (shard.getLeader() == 0) {
+      return known;
+    }
+    try {
+      return ClusterGrpc.newBlockingStub(
+              channels.computeIfAbsent(address(cluster, shard.getLeader()), this::channelTo))
+          .withDeadlineAfter(defaultTimeout().toMillis(), TimeUnit.MILLISECONDS)
+          .describe(DescribeRequest.getDefaultInstance())
+          .getShardsList()
+          .stream()
+          .filter(one -> one.getShard() == shard.getShard())
+          .mapToLong(ShardDescription::getHighWatermark)
+          .reduce(known, Math::max);
+    } catch (StatusRuntimeException silent) {
+      return known;
+    }
+  }
+
+  private static String address(DescribeResponse cluster, int nodeId) {
+    return cluster.getNodesList().stream()
+        .filter(node -> node.getNodeId() == nodeId)
+        .map(NodeDescription::getClientAddress)
+        .findAny()
+        .orElse("");
+  }
+
+  /** Waits until all have answered, or one has missed the offset. */
+  private void await(List<ReplicaDigest> replicas, String title) throws InterruptedException {
+    Duration silence = timeout == null ? LEAST_SILENCE : timeout;
+    for (ReplicaDigest replica : replicas) {
+      while (!replica.awaitEnd(LOOK_MILLIS, silence)) {
+        if (replicas.stream().anyMatch(one -> one.is(DIGEST_STATE_MISSED))) {
+          return;
+        }
+        long bytes = replicas.stream().mapToLong(one -> one.answer().getReadBytes()).sum();
+        tell(title + ": " + Units.bytes(bytes) + " read");
+      }
+    }
+  }
+
+  private void report(ShardDescription shard, List<ReplicaDigest> replicas) {
+    List<String> faults = new ArrayList<>();
+    List<String> gaps = new ArrayList<>();
+    Map<ByteString, List<Integer>> byDigest = new LinkedHashMap<>();
+    long keys = 0;
+    for (ReplicaDigest replica : replicas) {
+      if (replica.is(DIGEST_STATE_DONE)) {
+        byDigest
+            .computeIfAbsent(replica.answer().getDigest(), unused -> new ArrayList<>())
+            .add(replica.nodeId());
+        keys = replica.answer().getKeys();
+      } else if (replica.is(DIGEST_STATE_DAMAGED)) {
+        faults.add(
+            "node " + replica.nodeId() + " is DAMAGED (" + replica.answer().getDamage() + ")");
+      } else {
+        gaps.add("node " + replica.nodeId() + " " + replica.obstacle());
+      }
+    }
+    shard.getReplicasList().stream()
+        .filter(nodeId -> !shard.getInSyncReplicasList().contains(nodeId))
+        .forEach(nodeId -> gaps.add("node " + nodeId + " is not in sync, so it is not verified"));
+    List<String> parts = new ArrayList<>();
+    if (byDigest.size() > 1) {
+      faults.add(difference(shard.getShard(), List.copyOf(byDigest.values())));
+    } else if (byDigest.size() == 1) {
+      parts.add(
+          Units.count(keys)
+              + " keys, sound and equal on "
+              + nodes(byDigest.values().iterator().next()));
+    }
+    parts.addAll(faults);
+    parts.addAll(gaps);
+    say("Shard " + shard.getShard() + ": " + String.join("; ", parts) + ".");
+    faulty += faults.isEmpty() ? 0 : 1;
+    incomplete += faults.isEmpty() && !gaps.isEmpty() ? 1 : 0;
+  }
+
+  /** Sound files that differ are evidence of a bug, so nothing is repaired by itself. */
+  static String difference(int shard, List<List<Integer>> groups) {
+    String sentence =
+        "the replicas DIFFER: "
+            + groups.stream()
+                .map(ClusterVerifyCommand::nodes)
+                .collect(Collectors.joining(" against "))
+            + ". Keep copies of their data directories, and report this";
+    List<List<Integer>> odd = groups.stream().filter(group -> group.size() == 1).toList();
+    return groups.size() == 2 && odd.size() == 1
+        ? sentence
+            + ". Then `cairn cluster remove "
+            + odd.get(0).get(0)
+            + " --shards "
+            + shard
+            + "` has the odd one copied again"
+        : sentence;
+  }
+
+  private static String nodes(List<Integer> nodeIds) {
+    return (nodeIds.size() == 1 ? "node " : "nodes ") + ClusterView.list(nodeIds);
+  }
+
+  private void tell(String progress) {
+    if (shell().errorsAreTerminal()) {
+      shell().redraw(progress);
+    } else if (System.nanoTime() - lastLineNanos > BETWEEN_LINES.toNanos()) {
+      lastLineNanos = System.nanoTime();
+      shell().err().println(progress);
+    }
+  }
+
+  private void say(String line) {
+    if (shell().errorsAreTerminal()) {
+      shell().redraw("");
+    }
+    shell().out().println(line);
+    shell().out().flush();
+    lastLineNanos = System.nanoTime();
+  }
+}

@@ -1,0 +1,177 @@
+package io.cairn.node.shard;
+
+import com.google.common.base.Throwables;
+import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.CorruptRecordException;
+import io.cairn.storage.StoreException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The shards in which this node has found damage. Logs and stores remember what any caller has met,
+ * and {@link #collect} gathers that. {@link io.cairn.replication.core.host.Repairs} decides what
+ * follows. Any thread.
+ */
+public final class Damage {
+  private static final Logger LOG = LoggerFactory.getLogger(Damage.class);
+  private static final long REPORTED_NANOS = TimeUnit.DAYS.toNanos(1);
+
+  private record Repair(String sentence, long atNanos) {}
+
+  private final Shards shards;
+  private final boolean isAlone;
+
+  /** The first damage of each shard. Changed under this object's lock, together with its note. */
+  private final Map<Integer, String> found = new ConcurrentSkipListMap<>();
+
+  private final Map<Integer, Repair> repairs = new ConcurrentSkipListMap<>();
+  private volatile boolean isKept;
+
+  Damage(Shards shards, boolean isAlone) {
+    this.shards = shards;
+    this.isAlone = isAlone;
+  }
+
+  /** True if the failure, or one of its causes, says that files are damaged or missing. */
+  public static boolean isCauseOf(Throwable failed) {
+    return Throwables.getCausalChain(failed).stream()
+        .anyMatch(
+            cause ->
+                cause instanceof StoreException refused
+                    ? refused.category() == StoreException.Category.CORRUPTION
+                    : cause instanceof ReplicaLog.LogCorruptedException
+                        || cause instanceof CorruptRecordException);
+  }
+
+  /** True if the failure is damage that another node can make up for. It then stops no node. */
+  boolean isReparable(Throwable failed) {
+    return !isAlone && isCauseOf(failed);
+  }
+
+  /** True if a shard cannot be opened because of damage, so that the node can run without it. */
+  boolean explains(int shard, NodeStartException refused) {
+    if (isAlone || (!isCauseOf(refused) && shards.engines().isWantOfSpace(shard, refused))) {
+      return false;
+    }
+    recall(shard);
+    return isCauseOf(refused) || found.containsKey(shard);
+  }
+
+  /**
+   * True if a client that meets damage here should ask again, because another replica takes over.
+   */
+  public boolean othersServe() {
+    return !isAlone && !isKept;
+  }
+
+  void isKept(boolean value) {
+    isKept = value;
+  }
+
+  synchronized void collect() {
+    for (Shard shard : shards.held()) {
+      String met = found.containsKey(shard.number()) ? null : shard.damageOrNull();
+      if (met != null) {
+        add(shard.number(), met);
+      }
+    }
+  }
+
+  synchronized void add(int shard, String damage) {
+    if (found.putIfAbsent(shard, damage) == null) {
+      LOG.error("Shard {} is damaged on this node: {}", shard, damage);
+      note(shard, damage);
+    }
+  }
+
+  private void note(int shard, @Nullable String damage) {
+    try {
+      shards.engines().noteDamage(shard, damage);
+    } catch (IOException failed) { // after a restart, a read or the scrub finds it again
+      LOG.warn("Shard {}: its damage cannot be noted on disk: {}", shard, failed.toString());
+    }
+  }
+
+  /** Takes over what an earlier process has noted. */
+  synchronized void recall(int shard) {
+    try {
+      String noted = shards.engines().damageOrNull(shard);
+      if (noted != null && found.putIfAbsent(shard, noted) == null) {
+        LOG.error("Shard {} is still damaged on this node: {}", shard, noted);
+      }
+    } catch (IOException failed) {
+      LOG.warn("Shard {}: the note of its damage cannot be read: {}", shard, failed.toString());
+    }
+  }
+
+  /** Called when a copy has replaced the shard's log and store. */
+  synchronized void onReplaced(int shard) {
+    String damage = found.remove(shard);
+    if (damage != null) {
+      String sentence = "Shard " + shard + " was damaged, and was copied anew: " + damage;
+      LOG.warn("{}. Check the disk.", sentence);
+      repairs.put(shard, new Repair(sentence + ". Check the disk.", System.nanoTime()));
+    }
+  }
+
+  /** Called when all files of a shard were read. The operator may have put sound ones back. */
+  public synchronized void onVerified(Shard shard) {
+    if (shard.isHeld() && shard.damageOrNull() == null && found.remove(shard.number()) != null) {
+      LOG.info("Shard {} is no longer damaged", shard.number());
+      note(shard.number(), null);
+    }
+  }
+
+  synchronized void onDeleted(int shard) {
+    found.remove(shard);
+  }
+
+  /** Returns the numbers of the damaged shards, in order. */
+  public List<Integer> shards() {
+    return List.copyOf(found.keySet());
+  }
+
+  public @Nullable String ofOrNull(int shard) {
+    return found.get(shard);
+  }
+
+  /** One sentence for each shard that is damaged now. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    found.forEach(
+        (shard, damage) ->
+            problems.add("Shard " + shard + " is damaged: " + damage + ". " + outlook(shard)));
+    return problems;
+  }
+
+  private String outlook(int shard) {
+    if (isAlone) {
+      return "This node has the only copy: save what can be read, and restore the rest.";
+    }
+    if (shards.isHeld(shard)) {
+      return "It serves what it can, and is copied anew when a sound replica is in sync.";
+    }
+    ShardMetadata agreed = shards.table().metadata().shards().get(shard);
+    return agreed != null
+            && agreed.leader() == shards.shard(shard).nodeId()
+            && agreed.isr().size() == 1
+        ? "No other replica is in sync: put sound files back, or stop this node and force another"
+            + " leader."
+        : "It has stopped, and is copied anew from its leader.";
+  }
+
+  /** One sentence for each shard that was repaired within the last day. */
+  public List<String> repairs() {
+    repairs.values().removeIf(repair -> System.nanoTime() - repair.atNanos > REPORTED_NANOS);
+    return repairs.values().stream().map(Repair::sentence).toList();
+  }
+}

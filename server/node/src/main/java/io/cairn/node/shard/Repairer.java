@@ -1,0 +1,163 @@
+package io.cairn.node.shard;
+
+import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.commit.Outcome;
+import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.Repairs;
+import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the node's {@link Repairs} on the cluster's thread, and their jobs on other threads. Only
+ * the cluster's thread calls it.
+ */
+public final class Repairer implements RepairHost {
+
+  /** The node's cluster, as the repairs need it. */
+  public interface Links {
+    /** Does the job of {@link RepairHost#copy}, and reports its end from any thread. */
+    void copy(ShardMetadata shard, Consumer<Outcome> then);
+
+    void proposeForRepair(IsrChange change);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(Repairer.class);
+
+  private final Shards shards;
+  private final Damage damage;
+  private final NodeThread thread;
+  private final Links links;
+  private final Repairs repairs;
+  private final Runnable advanceAll;
+
+  /** The shards that have a copy which is not installed yet. */
+  private final Set<Integer> copied = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param advanceAll calls {@link #advance}, and then advances the adoption
+   */
+  Repairer(
+      Shards shards,
+      ProcessId self,
+      Adoption adoption,
+      NodeThread thread,
+      Links links,
+      Runnable advanceAll) {
+    this.shards = shards;
+    this.thread = thread;
+    this.links = links;
+    this.advanceAll = advanceAll;
+    damage = shards.damage();
+    repairs = new Repairs(self, adoption, this);
+  }
+
+  void advance() {
+    repairs.advance(System.nanoTime());
+    damage.isKept(repairs.keepsDamage());
+  }
+
+  @Override
+  public List<Integer> damaged() {
+    return damage.shards();
+  }
+
+  @Override
+  public @Nullable ReplicaStatus statusOrNull(int shard) {
+    return shards.isHeld(shard) ? shards.shard(shard).status() : null;
+  }
+
+  @Override
+  public void stop(int number, ShardKeys.@Nullable Origin origin) {
+    Shard shard = shards.shard(number);
+    begin(
+        number,
+        () -> {
+          if (shard.isHeld() && !shard.stopDamaged(shards.failStop())) {
+            return Outcome.FAILED;
+          }
+          shards.closeDamaged(number);
+          if (origin != null && shard.hasNeverRun() && damage.ofOrNull(number) == null) {
+            shards.engines().checkFolder(number);
+            shards.engines().noteCommitted(number, origin.endOffset());
+            damage.add(number, "it was split from the damaged shard " + origin.shard());
+          }
+          return Outcome.DONE;
+        });
+  }
+
+  @Override
+  public void copy(ShardMetadata shard) {
+    links.copy(
+        shard,
+        outcome -> {
+          if (outcome == Outcome.DONE) {
+            copied.add(shard.shard());
+          }
+          end(shard.shard(), outcome);
+        });
+  }
+
+  @Override
+  public void reopen(int shard) {
+    begin(
+        shard,
+        () -> {
+          if (copied.remove(shard)) {
+            shards.onCopied(shard);
+          }
+          shards.add(shard, null);
+          return shards.isHeld(shard) ? Outcome.DONE : Outcome.DAMAGED;
+        });
+  }
+
+  @Override
+  public void discard(int shard) {
+    begin(
+        shard,
+        () -> {
+          shards.delete(shard);
+          return Outcome.DONE;
+        });
+  }
+
+  @Override
+  public void propose(IsrChange change) {
+    links.proposeForRepair(change);
+  }
+
+  private interface Job {
+    Outcome run() throws IOException;
+  }
+
+  private void begin(int shard, Job job) {
+    shards.inBackground(
+        () -> {
+          try {
+            end(shard, job.run());
+          } catch (IOException | NodeStartException failed) {
+            LOG.warn("Shard {} cannot be repaired now: {}", shard, failed.getMessage());
+            end(shard, Outcome.FAILED);
+          }
+        });
+  }
+
+  private void end(int shard, Outcome outcome) {
+    thread.execute(
+        () -> {
+          repairs.onJobEnded(shard, outcome, System.nanoTime());
+          advanceAll.run();
+        });
+  }
+}

@@ -1,0 +1,162 @@
+package io.cairn.node.shard;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DurableFiles;
+import io.cairn.node.data.ShardFolders;
+import io.cairn.node.shard.FileCheck.Place;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.WeakHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads each shard's files once in {@code storage.scrub-every}, one shard at a time and slowly. So
+ * damage in data that nobody reads is found while other replicas are still sound. The progress is
+ * kept in the shard's folder, and a restart continues from there.
+ */
+public final class Scrub implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+  private static final long LOOK_MILLIS = 1_000;
+  private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_MILLIS = 600_000;
+
+  /**
+   * @param doneMillis when the last scrub ended, on the wall clock
+   * @param place how far the next one has come
+   */
+  private record Progress(long doneMillis, Place place) {}
+
+  private final Shards shards;
+  private final ShardFolders folders;
+  private final long periodMillis;
+  private final NodeThread thread;
+  private final Pace pace;
+  private volatile boolean closed;
+
+  /** By the open store, so that a replica that is replaced is looked at anew. */
+  private final Map<KeyValueStore, Progress> known = new WeakHashMap<>();
+
+  public Scrub(Shards shards, ShardFolders folders, NodeConfig.Storage config) {
+    this.shards = shards;
+    this.folders = folders;
+    periodMillis = config.scrubEveryMillis();
+    pace = new Pace(config.scrubBytesPerSecond(), () -> closed);
+    thread = new NodeThread("cairn-scrub", shards.failStop());
+    if (periodMillis > 0) {
+      thread.every(LOOK_MILLIS, this::scrubDue);
+    }
+  }
+
+  /** Takes the longest overdue first, so that a node that often restarts gets to all of them. */
+  private void scrubDue() {
+    record Due(Shard shard, KeyValueStore store, Progress progress) {}
+    List<Due> due = new ArrayList<>();
+    for (Shard shard : shards.held()) {
+      KeyValueStore store = shard.storeOrNull();
+      if (store != null) {
+        Progress progress = known.computeIfAbsent(store, unused -> read(shard.number()));
+        // A time far ahead was noted by a wrong clock.
+        if (Math.abs(System.currentTimeMillis() - progress.doneMillis) >= periodMillis) {
+          due.add(new Due(shard, store, progress));
+        }
+      }
+    }
+    due.sort(Comparator.comparingLong(each -> each.progress.doneMillis));
+    for (Due each : due) {
+      if (!closed) {
+        known.put(each.store, scrub(each.shard, each.progress));
+      }
+    }
+  }
+
+  private Progress scrub(Shard shard, Progress from) {
+    int number = shard.number();
+    try {
+      FileCheck check = new FileCheck(shard, from.place);
+      long savedNanos = System.nanoTime();
+      while (!check.isDone()) {
+        if (closed) {
+          return save(number, new Progress(from.doneMillis, check.place()));
+        }
+        long bytes = check.step();
+        if (System.nanoTime() - savedNanos > SAVE_NANOS) {
+          save(number, new Progress(from.doneMillis, check.place()));
+          savedNanos = System.nanoTime();
+        }
+        pace.take(bytes);
+      }
+      if (from.place.equals(Place.START)) {
+        shards.damage().onVerified(shard);
+      }
+    } catch (StoreClosedException | ReplicaLog.LogClosedException replaced) {
+      return from;
+    } catch (StoreException | ReplicaLog.LogFailedException failed) {
+      if (!Damage.isCauseOf(failed)) {
+        LOG.warn("Shard {}: its files cannot be checked now: {}", number, failed.getMessage());
+        return new Progress(
+            System.currentTimeMillis() - periodMillis + Math.min(RETRY_MILLIS, periodMillis),
+            from.place);
+      }
+    }
+    return save(number, new Progress(System.currentTimeMillis(), Place.START));
+  }
+
+  /** A shard that is noted as damaged is due at once: the operator may have mended its files. */
+  private Progress read(int shard) {
+    Progress overdue = new Progress(0, Place.START);
+    Path file = folders.scrub(shard);
+    try {
+      if (shards.damage().ofOrNull(shard) != null) {
+        return overdue;
+      }
+      if (Files.notExists(file)) {
+        return new Progress(folders.createdMillis(shard), Place.START);
+      }
+      Properties saved = new Properties();
+      saved.load(new StringReader(Files.readString(file)));
+      return new Progress(
+          Long.parseLong(saved.getProperty("done-millis")),
+          new Place(
+              saved.getProperty("table", ""), Long.parseLong(saved.getProperty("log-offset"))));
+    } catch (IOException | IllegalArgumentException unreadable) {
+      LOG.debug("{} cannot be read: {}", file, unreadable.toString());
+      return overdue;
+    }
+  }
+
+  private Progress save(int shard, Progress progress) {
+    try {
+      DurableFiles.write(
+          folders.scrub(shard),
+          "done-millis="
+              + progress.doneMillis
+              + "\ntable="
+              + progress.place.table()
+              + "\nlog-offset="
+              + progress.place.logOffset()
+              + "\n");
+    } catch (IOException failed) { // the next process reads some files again
+      LOG.debug("Shard {}: the progress of its scrub is not saved: {}", shard, failed.toString());
+    }
+    return progress;
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    thread.close();
+  }
+}

@@ -1,0 +1,145 @@
+package io.cairn.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.client.CairnClient;
+import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.shard.FileCheck;
+import io.cairn.node.shard.Shard;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The scrub finds damage that no request meets. A standalone node reports it, and keeps serving.
+ */
+@Timeout(120)
+class ScrubTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @TempDir Path directory;
+
+  private CairnNode start(String every) {
+    return CairnNode.start(
+        NodeConfigLoader.load(
+                Map.of(
+                    "data-dir",
+                    directory.toString(),
+                    "listen",
+                    "127.0.0.1:0",
+                    "metrics-listen",
+                    "off",
+                    "storage.scrub-every",
+                    every),
+                Map.of(),
+                null)
+            .config());
+  }
+
+  private static void fill(CairnNode node) {
+    try (CairnClient client =
+        CairnClient.builder()
+            .endpoints("127.0.0.1:" + node.ports().client())
+            .deadline(PATIENCE)
+            .build()) {
+      byte[] value = new byte[200_000];
+      new Random(1).nextBytes(value);
+      client.put(new byte[] {1}, value);
+    }
+  }
+
+  @Test
+  void damageInATableIsReportedUntilTheFileIsMended() throws IOException {
+    try (CairnNode node = start("168h")) {
+      fill(node);
+    }
+    Path table = largestTable();
+    flip(table);
+    // As if a scrub had been interrupted a moment ago, long after the last complete one.
+    Files.writeString(
+        directory.resolve("shards/0/scrub"), "done-millis=1\ntable=0\nlog-offset=0\n");
+    try (CairnNode node = start("168h")) {
+      awaitDamage(node, table);
+    }
+    try (CairnNode node = start("0s")) {
+      assertThat(node.problems()).anyMatch(each -> each.contains("Shard 0 is damaged"));
+    }
+    flip(table);
+    try (CairnNode node = start("168h")) {
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () -> assertThat(node.problems()).noneMatch(each -> each.contains("damaged")));
+    }
+  }
+
+  @Test
+  void damageInTheLogIsFoundThoughItsRecordIsInMemory() throws IOException {
+    try (CairnNode node = start("1s")) {
+      fill(node);
+      Path segment;
+      try (Stream<Path> files = Files.walk(directory.resolve("shards/0/log"))) {
+        segment =
+            files
+                .filter(file -> file.toString().matches(".*/seg[^/]*/[^/]*\\.cq4"))
+                .max(Comparator.naturalOrder())
+                .orElseThrow();
+      }
+      flip(segment);
+      awaitDamage(node, segment);
+      assertThat(node.failureOrNull()).isNull();
+    }
+  }
+
+  @Test
+  void aCheckContinuesWhereAnEarlierOneStopped() {
+    try (CairnNode node = start("0s")) {
+      fill(node);
+      Shard shard = node.shards().get(0);
+      shard.store().flush();
+      FileCheck check = new FileCheck(shard, FileCheck.Place.START);
+      int steps = 0;
+      for (; !check.isDone(); steps++) {
+        check.step();
+        check = new FileCheck(shard, check.place());
+      }
+      assertThat(steps).isEqualTo(shard.store().tableFiles().size() + 1);
+    }
+  }
+
+  private static void awaitDamage(CairnNode node, Path file) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> assertThat(node.problems()).anyMatch(each -> each.contains(file.toString())));
+  }
+
+  private Path largestTable() throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("shards/0/store"))) {
+      return files
+          .filter(file -> file.toString().endsWith(".sst"))
+          .max(Comparator.comparingLong(file -> file.toFile().length()))
+          .orElseThrow();
+    }
+  }
+
+  /** Flips a bit of the large value. */
+  private static void flip(Path file) throws IOException {
+    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+      bytes.seek(150_000);
+      int old = bytes.read();
+      bytes.seek(150_000);
+      bytes.write(old ^ 1);
+    }
+  }
+}

@@ -1,0 +1,234 @@
+package io.cairn.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.Iterators;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.client.CloseableIterator;
+import io.cairn.client.KeyRange;
+import io.cairn.client.KeyValue;
+import io.cairn.client.ScanOptions;
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.IsrMember;
+import io.cairn.storage.KeyValueStore;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One cluster goes through damage in stores and logs, and loses nothing. */
+@Timeout(240)
+class RepairTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int KEYS = 400;
+
+  @TempDir Path directory;
+  private TestCluster cluster;
+
+  @BeforeEach
+  void fill() {
+    cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"));
+    cluster.startAll();
+    cluster.awaitInSync(3);
+    try (CairnClient client = client(1, 2, 3)) {
+      IntStream.range(0, 2 * KEYS)
+          .mapToObj(i -> client.async().put(i < KEYS ? key(i) : otherKey(i - KEYS), value(i)))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void damageNeverSpreadsAndHealsByItself() throws IOException {
+    aReadAtADamagedLeaderIsAnsweredByAnother();
+    aNewDiskGetsNoDamagedCopy();
+    aNodeStartsWithADamagedLog();
+    theLastCopiesAreKept();
+  }
+
+  private void aReadAtADamagedLeaderIsAnsweredByAnother() throws IOException {
+    int leader = cluster.leader();
+    damageStore(leader, 0);
+    assertAllIsRead(leader);
+    awaitRepairs(leader);
+  }
+
+  private void aNewDiskGetsNoDamagedCopy() throws IOException {
+    int leader = cluster.leader();
+    int renewed = leader % 3 + 1;
+    cluster.stop(renewed);
+    cluster.wipe(renewed);
+    cluster.awaitInSync(2);
+    int damaged = leadWithoutALog();
+    damageStore(damaged, 0);
+    cluster.start(renewed);
+    awaitRepairs(damaged);
+  }
+
+  /** Lets a repaired replica lead. Its log begins after the keys, so it must send its store. */
+  private int leadWithoutALog() {
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsInstanceOf(AssertionError.class)
+        .until(
+            () -> {
+              int other =
+                  Objects.requireNonNull(cluster.metadata().shards().get(0)).isr().stream()
+                      .map(IsrMember::nodeId)
+                      .filter(node -> shard(node).log().startOffset() > 0)
+                      .findFirst()
+                      .orElseThrow();
+              cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), other));
+              return cluster.leader() == other;
+            });
+    return cluster.leader();
+  }
+
+  private void aNodeStartsWithADamagedLog() throws IOException {
+    TestCalls.put(cluster, "a", "in the log");
+    cluster.stop(1);
+    flip(cluster.dataDirectory(1).resolve("shards/0/log/manifest"));
+    cluster.start(1);
+    awaitRepairs(1);
+  }
+
+  /** The replicas give way to each other in turn, and then serve what they can. */
+  private void theLastCopiesAreKept() throws IOException {
+    for (int node = 1; node <= 3; node++) {
+      damageStore(node, 1);
+    }
+    List<byte[]> all = IntStream.range(0, KEYS).mapToObj(RepairTest::otherKey).toList();
+    try (CairnClient client = client(1, 2, 3)) {
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptionsInstanceOf(CairnException.class)
+          .untilAsserted(
+              () -> {
+                assertThatThrownBy(() -> client.multiGet(all))
+                    .hasMessageContaining("cannot read its data");
+                for (int node = 1; node <= 3; node++) {
+                  assertThat(cluster.node(node).problems())
+                      .anyMatch(
+                          each -> each.matches("Shard 1 is damaged.*It serves what it can.*"));
+                }
+                client.put(bytes("z"), bytes("still written"));
+                assertThat(client.get(otherKey(KEYS - 1))).isNotNull();
+              });
+      assertThat(count(client)).isEqualTo(KEYS);
+    }
+  }
+
+  private void awaitRepairs(int node) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> {
+              for (int each = 1; each <= 3; each++) {
+                assertThat(cluster.node(each).problems()).isEmpty();
+                assertThat(shard(each).status().isr()).hasSize(3);
+                assertThatCode(shard(each).store()::verifyChecksums).doesNotThrowAnyException();
+                assertThat(shard(each).store().get(key(KEYS / 2))).isNotNull();
+              }
+            });
+    assertAllIsRead(node);
+  }
+
+  private void assertAllIsRead(int node) {
+    try (CairnClient client = client(node)) {
+      assertThat(count(client)).isEqualTo(KEYS);
+    }
+  }
+
+  private static long count(CairnClient client) {
+    try (CloseableIterator<KeyValue> all =
+        client.scan(ScanOptions.in(KeyRange.prefix(bytes("key"))))) {
+      return Iterators.size(all);
+    }
+  }
+
+  /** Flips a bit in the middle of the table file that has the keys, which no cache has yet. */
+  private void damageStore(int node, int number) throws IOException {
+    await().atMost(PATIENCE).until(() -> cluster.node(node).shards().size() == 2);
+    KeyValueStore store = cluster.node(node).shards().get(number).store();
+    await().atMost(PATIENCE).until(() -> store.appliedOffset() > KEYS);
+    store.flush();
+    try (Stream<Path> files =
+        Files.list(cluster.dataDirectory(node).resolve("shards/" + number + "/store"))) {
+      flip(
+          files
+              .filter(file -> file.toString().endsWith(".sst"))
+              .max(Comparator.comparingLong(file -> file.toFile().length()))
+              .orElseThrow());
+    }
+  }
+
+  private static void flip(Path file) throws IOException {
+    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+      bytes.seek(bytes.length() / 3);
+      int old = bytes.read();
+      bytes.seek(bytes.length() / 3);
+      bytes.write(old ^ 1);
+    }
+  }
+
+  private Shard shard(int node) {
+    return cluster.node(node).shards().stream()
+        .filter(shard -> shard.number() == 0)
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("node " + node + " does not hold shard 0"));
+  }
+
+  private CairnClient client(int... nodes) {
+    return CairnClient.builder()
+        .endpoints(
+            IntStream.of(nodes)
+                .mapToObj(node -> "127.0.0.1:" + cluster.node(node).ports().client())
+                .collect(Collectors.joining(",")))
+        .deadline(PATIENCE)
+        .build();
+  }
+
+  private static byte[] key(int i) {
+    return bytes("key" + (1000 + i));
+  }
+
+  private static byte[] otherKey(int i) {
+    return bytes("other" + (1000 + i));
+  }
+
+  private static byte[] value(int i) {
+    byte[] value = new byte[500];
+    new Random(i).nextBytes(value);
+    return value;
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+}
