@@ -227,7 +227,10 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
           <configuration>
-            <archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive>
+            <archive>
+              <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
+              <manifestEntries><Automatic-Module-Name>${cairn.module}</Automatic-Module-Name></manifestEntries>
+            </archive>
           </configuration>
         </plugin>
         <plugin><artifactId>maven-source-plugin</artifactId><version>3.3.1</version></plugin>
@@ -237,6 +240,8 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
           <configuration>
             <doclint>all,-missing</doclint>
             <quiet>true</quiet>
+            <!-- A name in the manifest would otherwise make Javadoc put every library on the module path. -->
+            <legacyMode>true</legacyMode>
             <detectOfflineLinks>false</detectOfflineLinks>
             <additionalJOptions>
               <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>

@@ -10,6 +10,7 @@
   <name>Cairn benchmarks</name>
 
   <properties>
+    <cairn.module>io.cairn.benchmarks</cairn.module>
     <cairn.internal>true</cairn.internal>
   </properties>
 

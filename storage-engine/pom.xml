@@ -10,6 +10,10 @@
   <name>Cairn storage engine</name>
   <description>The keys and values of one shard replica, in RocksDB</description>
 
+  <properties>
+    <cairn.module>io.cairn.storage</cairn.module>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

@@ -11,6 +11,7 @@
   <name>Cairn budgets</name>
 
   <properties>
+    <cairn.module>io.cairn.benchmarks.budgets</cairn.module>
     <cairn.internal>true</cairn.internal>
     <!-- The tests print only the table of the budgets. -->
     <tests.quiet>false</tests.quiet>

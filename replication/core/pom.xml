@@ -10,6 +10,10 @@
   <name>Cairn replication core</name>
   <description>Cairn's replication protocol as pure functions</description>
 
+  <properties>
+    <cairn.module>io.cairn.replication.core</cairn.module>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>

@@ -10,6 +10,10 @@
   <name>Cairn journal</name>
   <description>Cairn's write-ahead log, on Chronicle Queue</description>
 
+  <properties>
+    <cairn.module>io.cairn.replication.journal</cairn.module>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>net.openhft</groupId><artifactId>chronicle-queue</artifactId></dependency>

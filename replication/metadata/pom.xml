@@ -11,6 +11,7 @@
   <description>The metadata of a Cairn cluster, agreed through Apache Ratis</description>
 
   <properties>
+    <cairn.module>io.cairn.replication.metadata</cairn.module>
     <compiler.lint.generated>,-deprecation</compiler.lint.generated>
   </properties>
 

@@ -10,6 +10,7 @@
   <name>Cairn simulator</name>
 
   <properties>
+    <cairn.module>io.cairn.replication.simulator</cairn.module>
     <cairn.internal>true</cairn.internal>
     <!-- The simulator never waits, so it leaves half of the processors to the modules that are built beside it. -->
     <tests.per.processor>0.5</tests.per.processor>

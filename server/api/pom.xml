@@ -11,6 +11,7 @@
   <description>Cairn's gRPC API: the protos and their generated classes</description>
 
   <properties>
+    <cairn.module>io.cairn.api</cairn.module>
     <compiler.lint.generated>,-deprecation</compiler.lint.generated>
   </properties>
 

@@ -10,6 +10,10 @@
   <name>Cairn Java client</name>
   <description>The Java client of Cairn, a durable, replicated key-value store</description>
 
+  <properties>
+    <cairn.module>io.cairn.client</cairn.module>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId></dependency>

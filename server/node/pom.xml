@@ -11,6 +11,7 @@
   <description>A Cairn node, to embed in a Java program</description>
 
   <properties>
+    <cairn.module>io.cairn.node</cairn.module>
     <!-- Three clusters for two processors: a cluster waits for most of its time, but starves among many. -->
     <tests.forks>3</tests.forks>
     <tests.per.processor>0.5</tests.per.processor>

@@ -10,6 +10,7 @@
   <name>Cairn reliability run</name>
 
   <properties>
+    <cairn.module>io.cairn.reliability</cairn.module>
     <cairn.internal>true</cairn.internal>
     <!-- Each test keeps two processors busy. -->
     <tests.programs.forks>0.5C</tests.programs.forks>

@@ -10,6 +10,10 @@
   <name>Cairn for JUnit</name>
   <description>A JUnit 5 extension that starts real Cairn nodes for tests</description>
 
+  <properties>
+    <cairn.module>io.cairn.test</cairn.module>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>

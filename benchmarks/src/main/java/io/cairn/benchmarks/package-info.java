@@ -1,5 +1,5 @@
 /**
- * JMH benchmarks of the hot path, the raw libraries that they are compared with, and the check of
+ * Internal: JMH benchmarks of the hot path, the raw libraries that they are compared with, and the check of
  * the budgets in {@code benchmarks/budgets.txt}.
  */
 @NullMarked

@@ -1,4 +1,4 @@
-/** Compares JMH's measurements of two commits. */
+/** Internal: compares JMH's measurements of two commits. */
 @NullMarked
 package io.cairn.benchmarks.compare;
 

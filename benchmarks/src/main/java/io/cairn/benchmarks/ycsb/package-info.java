@@ -1,5 +1,5 @@
 /**
- * Cairn as a database of YCSB, the Yahoo! Cloud Serving Benchmark. Runs the workloads A to F and
+ * Internal: Cairn as a database of YCSB, the Yahoo! Cloud Serving Benchmark. Runs the workloads A to F and
  * prints the results.
  */
 @NullMarked

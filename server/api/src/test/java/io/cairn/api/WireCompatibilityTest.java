@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -55,6 +56,22 @@ class WireCompatibilityTest {
       assertThat(WireFormat.broken(present, promised))
           .as("new on the wire: promise it by running this test with -Dcairn.wire.accept=true")
           .isEmpty();
+    }
+  }
+
+  @Test
+  void nothingReleasedIsGone() throws IOException {
+    List<String> present = WireFormat.describe(FILES);
+    try (Stream<Path> releases = Files.list(Path.of("../interfaces"))) {
+      assertThat(releases)
+          .isNotEmpty()
+          .allSatisfy(
+              release ->
+                  assertThat(
+                          WireFormat.broken(
+                              Files.readAllLines(release.resolve("wire.txt")), present))
+                      .as("gone from the protos since release %s", release.getFileName())
+                      .isEmpty());
     }
   }
 

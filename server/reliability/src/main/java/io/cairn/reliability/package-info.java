@@ -1,5 +1,5 @@
 /**
- * Exposes real nodes to kills, power cuts, failing disks and other faults, and checks every
+ * Internal: exposes real nodes to kills, power cuts, failing disks and other faults, and checks every
  * acknowledged write afterwards. {@code server/reliability/run} starts it;
  * docs/internals/testing.md explains how.
  */

@@ -1,5 +1,5 @@
 /**
- * The replication protocol as pure functions. It uses the JDK alone, and no clock, threads,
+ * Internal: the replication protocol as pure functions. It uses the JDK alone, and no clock, threads,
  * randomness or IO. Each package uses only those above it in this list:
  *
  * <ul>

@@ -1,5 +1,5 @@
 /**
- * A whole cluster in one thread and in virtual time. All faults come from one seed, and the same
+ * Internal: a whole cluster in one thread and in virtual time. All faults come from one seed, and the same
  * seed gives the same run, byte for byte. Never shipped. Begin with {@link
  * io.cairn.replication.simulator.Simulation}.
  *

@@ -1,4 +1,4 @@
-/** {@code cairn bench}: the command, its load driver, and the report. */
+/** Internal: {@code cairn bench}: the command, its load driver, and the report. */
 @NullMarked
 package io.cairn.cli.bench;
 

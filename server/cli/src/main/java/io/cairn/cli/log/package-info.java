@@ -1,4 +1,4 @@
-/** {@code cairn log}: reads the log of a stopped node. */
+/** Internal: {@code cairn log}: reads the log of a stopped node. */
 @NullMarked
 package io.cairn.cli.log;
 

@@ -1,4 +1,4 @@
-/** Rows of keys and values in files: TSV, CSV, JSON, plain lines. */
+/** Internal: rows of keys and values in files: TSV, CSV, JSON, plain lines. */
 @NullMarked
 package io.cairn.cli.rows;
 

@@ -1,5 +1,5 @@
 /**
- * The common part of all commands: streams, exit codes, options, the connection to a node, and
+ * Internal: the common part of all commands: streams, exit codes, options, the connection to a node, and
  * printing.
  */
 @NullMarked

@@ -1,4 +1,4 @@
-/** The node's part in its cluster: its membership, and the answers to other nodes. */
+/** Internal: the node's part in its cluster: its membership, and the answers to other nodes. */
 @NullMarked
 package io.cairn.node.cluster;
 

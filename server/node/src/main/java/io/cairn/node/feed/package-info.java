@@ -1,4 +1,4 @@
-/** The change feed: sends committed changes to clients, from the log on disk. */
+/** Internal: the change feed: sends committed changes to clients, from the log on disk. */
 @NullMarked
 package io.cairn.node.feed;
 

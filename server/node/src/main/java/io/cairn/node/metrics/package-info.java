@@ -1,4 +1,4 @@
-/** The node's metrics and the HTTP server that publishes them. */
+/** Internal: the node's metrics and the HTTP server that publishes them. */
 @NullMarked
 package io.cairn.node.metrics;
 

@@ -1,5 +1,5 @@
 /**
- * How requests enter the node and answers leave it: the gate with all checks, single calls and
+ * Internal: how requests enter the node and answers leave it: the gate with all checks, single calls and
  * pipelined streams.
  */
 @NullMarked

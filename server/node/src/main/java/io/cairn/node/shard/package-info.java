@@ -1,4 +1,4 @@
-/** The threads around one shard's replica, its log and its store. */
+/** Internal: the threads around one shard's replica, its log and its store. */
 @NullMarked
 package io.cairn.node.shard;
 

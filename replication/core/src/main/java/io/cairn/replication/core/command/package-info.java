@@ -1,5 +1,5 @@
 /**
- * Commands: transactions, and writes that depend on the state of their key. The rules that judge a
+ * Internal: commands: transactions, and writes that depend on the state of their key. The rules that judge a
  * command, split it by shard and join the answers.
  */
 @NullMarked

@@ -1,4 +1,4 @@
-/** Two-phase commit of transactions over several shards. */
+/** Internal: two-phase commit of transactions over several shards. */
 @NullMarked
 package io.cairn.replication.core.commit;
 

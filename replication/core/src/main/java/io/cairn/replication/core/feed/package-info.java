@@ -1,5 +1,5 @@
 /**
- * The change feed: which committed changes a subscription gets, from which position, and what its
+ * Internal: the change feed: which committed changes a subscription gets, from which position, and what its
  * position is afterwards. The node and the simulator use the same classes.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * The interface to a replica's log ({@link io.cairn.replication.core.log.ReplicaLog}), and data
+ * Internal: the interface to a replica's log ({@link io.cairn.replication.core.log.ReplicaLog}), and data
  * structures about its records that do not know the protocol.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * Positions: how far somebody has seen which keys. Sessions, write ids, scanned ranges and cursors
+ * Internal: positions: how far somebody has seen which keys. Sessions, write ids, scanned ranges and cursors
  * all use them. Clients run this code too.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * The format of the log: a record is a group of operations, and has the same bytes in memory, on
+ * Internal: the format of the log: a record is a group of operations, and has the same bytes in memory, on
  * disk and on the wire.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * One replica of a shard as a single-threaded state machine ({@link
+ * Internal: one replica of a shard as a single-threaded state machine ({@link
  * io.cairn.replication.core.replica.Replica}). Time and the results of IO come in as inputs, and
  * effects say what to do.
  *

@@ -1,4 +1,4 @@
-/** The state of transactions over several shards, as the log of one shard records it. */
+/** Internal: the state of transactions over several shards, as the log of one shard records it. */
 @NullMarked
 package io.cairn.replication.core.transaction;
 

@@ -1,5 +1,5 @@
 /**
- * Nodes and the metadata quorum. They stand in for threads and IO, and run the rules of {@code
+ * Internal: nodes and the metadata quorum. They stand in for threads and IO, and run the rules of {@code
  * replication/core}.
  */
 @NullMarked

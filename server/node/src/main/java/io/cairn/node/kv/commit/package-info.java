@@ -1,4 +1,4 @@
-/** Conditional writes, increments and transactions, also over several shards. */
+/** Internal: conditional writes, increments and transactions, also over several shards. */
 @NullMarked
 package io.cairn.node.kv.commit;
 

@@ -1,4 +1,4 @@
-/** Deletes the keys that have expired. */
+/** Internal: deletes the keys that have expired. */
 @NullMarked
 package io.cairn.node.kv.expiry;
 

@@ -1,4 +1,4 @@
-/** Gets and scans, and the threads that read from the stores. */
+/** Internal: gets and scans, and the threads that read from the stores. */
 @NullMarked
 package io.cairn.node.kv.read;
 

@@ -1,4 +1,4 @@
-/** Puts, deletes and clears that depend on nothing. */
+/** Internal: puts, deletes and clears that depend on nothing. */
 @NullMarked
 package io.cairn.node.kv.write;
 
