@@ -66,7 +66,8 @@ public final class AsyncCairnClient {
   }
 
   /** Returns the value of a key, or null if the key does not exist. */
-  public CompletableFuture<@Nullable VersionedValue> get(byte[] key, ConsistencyLevel level) {
+  public CompletableFuture<@Nullable VersionedValue> get(byte[] key, ConsistencyLevel asked) {
+    ConsistencyLevel level = client.cluster().levelOfRead(asked);
     byte[] own = key.clone();
     GetRequest request =
         GetRequest.newBuilder()
@@ -98,7 +99,7 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<List<@Nullable VersionedValue>> multiGet(
       List<byte[]> keys, ConsistencyLevel level) {
-    return new MultiGet(client, keys, level).start(mayWait);
+    return new MultiGet(client, keys, client.cluster().levelOfRead(level)).start(mayWait);
   }
 
   /** Returns true if a key exists. */
@@ -107,7 +108,8 @@ public final class AsyncCairnClient {
   }
 
   /** Returns true if a key exists. */
-  public CompletableFuture<Boolean> exists(byte[] key, ConsistencyLevel level) {
+  public CompletableFuture<Boolean> exists(byte[] key, ConsistencyLevel asked) {
+    ConsistencyLevel level = client.cluster().levelOfRead(asked);
     byte[] own = key.clone();
     ExistsRequest request =
         ExistsRequest.newBuilder()

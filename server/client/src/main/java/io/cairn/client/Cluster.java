@@ -5,7 +5,9 @@ import io.cairn.api.FailureStatus;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.Seen;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -36,6 +38,9 @@ final class Cluster implements AutoCloseable {
 
   /** A sentence about the last node that belonged to another cluster, for error messages. */
   private volatile @Nullable String foreigner;
+
+  /** True once an answer has not said how far it saw its keys, so that the session may lag. */
+  private volatile boolean sessionHasGap;
 
   private @Nullable CompletableFuture<ShardMap> fetching; // guarded by this
   private long nextFetchNanos; // guarded by this
@@ -207,6 +212,31 @@ final class Cluster implements AutoCloseable {
             + known.clusterId()
             + ": give it endpoints of one cluster.";
     return false;
+  }
+
+  /**
+   * Notes the answer to a request for several keys. If these are in several shards, release
+   * 01994544 reports no positions, or for a transaction positions before its writes.
+   */
+  void onPositions(ResponseHeader header, List<Seen> positions) {
+    ShardMap known = map;
+    if (known != null
+        && known.mayHaveOlderNodes()
+        && (positions.isEmpty() ? header.getEpoch() == 0 : !positions.get(0).hasStart())) {
+      sessionHasGap = true;
+    }
+  }
+
+  /**
+   * Returns the level at which a read is made. After a gap in the session only STRONG keeps the
+   * promise of SESSION, until the cluster is upgraded.
+   */
+  ConsistencyLevel levelOfRead(ConsistencyLevel asked) {
+    if (asked != ConsistencyLevel.SESSION || !sessionHasGap) {
+      return asked;
+    }
+    ShardMap known = map;
+    return known != null && known.mayHaveOlderNodes() ? ConsistencyLevel.STRONG : asked;
   }
 
   /** Error text about a node that turned out to belong to another cluster; null if none did. */

@@ -234,6 +234,7 @@ final class Route {
   void onAnswer(ResponseHeader header, @Nullable List<Seen> positions) {
     if (positions != null) {
       map().saw(header, positions);
+      client.cluster().onPositions(header, positions);
     } else if (keys.isEmpty()) {
       ShardMap map = client.cluster().mapOrNull();
       if (map != null && map.clusterId().equals(header.getClusterId())) {

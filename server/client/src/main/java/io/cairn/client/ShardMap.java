@@ -60,6 +60,7 @@ final class ShardMap {
   private final String clusterId;
   private final long version;
   private final Limits limits;
+  private final int featureLevel;
   private final Map<Integer, Node> nodes;
   private final KeyRanges ranges;
 
@@ -91,6 +92,7 @@ final class ShardMap {
     this.clusterId = answer.getHeader().getClusterId();
     this.version = answer.getVersion();
     this.limits = answer.getLimits();
+    this.featureLevel = answer.getLevel();
     this.nodes = nodes;
     isHashed = isHashed(answer);
     List<ShardDescription> described = inKeyOrder(answer);
@@ -167,6 +169,11 @@ final class ShardMap {
 
   Limits limits() {
     return limits;
+  }
+
+  /** True at the feature level of release 01994544, whose nodes know no other. */
+  boolean mayHaveOlderNodes() {
+    return featureLevel == 1;
   }
 
   /** Returns the number of the shard that has a key. */

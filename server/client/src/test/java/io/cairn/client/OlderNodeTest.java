@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.cairn.api.Failure;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.GetRequest;
+import io.cairn.v1.ScanRequest;
 import io.cairn.v1.Setting;
 import io.cairn.v1.SplitShard;
 import java.io.IOException;
@@ -29,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OlderNodeTest {
   private static final DescribeResponse OF_149962E = DescribeResponse.getDefaultInstance();
   private static final DescribeResponse OF_01994544 =
-      DescribeResponse.newBuilder().addSettings(Setting.newBuilder().setName("read-lease")).build();
+      DescribeResponse.newBuilder().setLevel(1).addSettings(Setting.newBuilder().setName("read-lease")).build();
 
   private static final byte[] KEY = bytes("k05");
   private static final Duration TTL = Duration.ofSeconds(10);
@@ -87,6 +89,30 @@ class OlderNodeTest {
     node.announced = OF_01994544;
 
     assertThat(client.putIf(KEY, KEY, Condition.absent()).done()).isTrue();
+  }
+
+  @Test
+  void sessionReadsAreStrongAfterAnAnswerWithoutPositionsUntilTheUpgrade() {
+    node.announced = OF_01994544;
+    client.get(KEY, SESSION);
+    client.multiGet(List.of(fixture.keyIn(0), fixture.keyIn(1)), STRONG);
+    client.get(KEY, SESSION);
+    client.scan(ScanOptions.all().at(SESSION)).forEachRemaining(entry -> {});
+
+    node.announced = OF_01994544.toBuilder().setLevel(2).build();
+    fixture.nodes.get(1).announced = node.announced;
+    node.faults.add(FakeNode.refuse(Failure.NOT_SERVING)); // so that the client fetches the map
+    client.put(KEY, KEY);
+    client.get(KEY, SESSION);
+
+    assertThat(node.requests)
+        .filteredOn(GetRequest.class::isInstance)
+        .extracting("consistency")
+        .containsExactly(SESSION.toWire(), STRONG.toWire(), SESSION.toWire());
+    assertThat(node.requests)
+        .filteredOn(ScanRequest.class::isInstance)
+        .extracting("consistency")
+        .containsExactly(STRONG.toWire());
   }
 
   @Test

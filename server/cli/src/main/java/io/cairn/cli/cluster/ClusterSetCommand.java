@@ -1,5 +1,6 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.api.Capability;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Table;
@@ -51,6 +52,11 @@ final class ClusterSetCommand extends ClusterChangeCommand {
   @Override
   protected int run(CairnClient client) throws InterruptedException {
     DescribeResponse before = client.describe();
+    if (!Capability.of(before).contains(Capability.CLUSTER_CHANGES)) {
+      throw CliException.failed(
+          "`cluster set` needs a newer node. Upgrade the cluster first, or use `cluster"
+              + " set-min-insync` and `cluster set-read-lease`.");
+    }
     if (name == null || value == null) {
       Table table = new Table("setting", "value", "meaning");
       before
