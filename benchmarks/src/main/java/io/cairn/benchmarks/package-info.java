@@ -1,6 +1,6 @@
 /**
- * Internal: JMH benchmarks of the hot path, the raw libraries that they are compared with, and the check of
- * the budgets in {@code benchmarks/budgets.txt}.
+ * Internal: JMH benchmarks of the hot path, the raw libraries that they are compared with, and the
+ * check of the budgets in {@code benchmarks/budgets.txt}.
  */
 @NullMarked
 package io.cairn.benchmarks;

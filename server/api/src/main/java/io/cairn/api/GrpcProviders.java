@@ -8,6 +8,8 @@ import io.grpc.NameResolverRegistry;
 /**
  * Registers the parts that each gRPC channel needs. Several of gRPC's jars list theirs in files of
  * the same name, and a program that is packed into one jar often keeps only one of these files.
+ *
+ * <p>Internal: for Cairn's own modules only.
  */
 public final class GrpcProviders {
 

@@ -5,6 +5,8 @@ import java.util.HexFormat;
 /**
  * Escapes the characters that a terminal or a viewer of logs would obey instead of showing them.
  * JSON keeps its meaning: inside its strings, only its own kind of escape is used.
+ *
+ * <p>Internal: for Cairn's own modules only.
  */
 public final class Printable {
 

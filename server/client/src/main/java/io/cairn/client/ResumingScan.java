@@ -89,7 +89,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     this.options = options;
     this.range = options.range();
     ConsistencyLevel asked = options.level();
-    this.level = client.cluster().levelOfRead(asked == null ? client.options().defaultLevel() : asked);
+    this.level =
+        client.cluster().levelOfRead(asked == null ? client.options().defaultLevel() : asked);
     this.ending = FORGOTTEN.register(this, current::close);
   }
 

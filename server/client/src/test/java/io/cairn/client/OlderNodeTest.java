@@ -31,7 +31,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OlderNodeTest {
   private static final DescribeResponse OF_149962E = DescribeResponse.getDefaultInstance();
   private static final DescribeResponse OF_01994544 =
-      DescribeResponse.newBuilder().setLevel(1).addSettings(Setting.newBuilder().setName("read-lease")).build();
+      DescribeResponse.newBuilder()
+          .setLevel(1)
+          .addSettings(Setting.newBuilder().setName("read-lease"))
+          .build();
 
   private static final byte[] KEY = bytes("k05");
   private static final Duration TTL = Duration.ofSeconds(10);

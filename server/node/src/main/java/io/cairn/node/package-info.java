@@ -1,4 +1,7 @@
-/** Internal, except for {@link io.cairn.node.CairnMember}: a node: combines configuration, data directory, shards and services. */
+/**
+ * Internal, except for {@link io.cairn.node.CairnMember}: a node: combines configuration, data
+ * directory, shards and services.
+ */
 @NullMarked
 package io.cairn.node;
 

@@ -1,6 +1,6 @@
 /**
- * Internal: exposes real nodes to kills, power cuts, failing disks and other faults, and checks every
- * acknowledged write afterwards. {@code server/reliability/run} starts it;
+ * Internal: exposes real nodes to kills, power cuts, failing disks and other faults, and checks
+ * every acknowledged write afterwards. {@code server/reliability/run} starts it;
  * docs/internals/testing.md explains how.
  */
 @NullMarked

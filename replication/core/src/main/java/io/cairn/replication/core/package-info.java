@@ -1,6 +1,6 @@
 /**
- * Internal: the replication protocol as pure functions. It uses the JDK alone, and no clock, threads,
- * randomness or IO. Each package uses only those above it in this list:
+ * Internal: the replication protocol as pure functions. It uses the JDK alone, and no clock,
+ * threads, randomness or IO. Each package uses only those above it in this list:
  *
  * <ul>
  *   <li>{@code record}: the format of the log's records

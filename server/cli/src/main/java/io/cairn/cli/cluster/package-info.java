@@ -1,4 +1,7 @@
-/** Internal: {@code cairn cluster} and {@code cairn status}: the state of the nodes, and its changes. */
+/**
+ * Internal: {@code cairn cluster} and {@code cairn status}: the state of the nodes, and its
+ * changes.
+ */
 @NullMarked
 package io.cairn.cli.cluster;
 

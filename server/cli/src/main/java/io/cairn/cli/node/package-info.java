@@ -1,4 +1,6 @@
-/** Internal: {@code cairn start} and {@code cairn config}: a node in this process, and its settings. */
+/**
+ * Internal: {@code cairn start} and {@code cairn config}: a node in this process, and its settings.
+ */
 @NullMarked
 package io.cairn.cli.node;
 

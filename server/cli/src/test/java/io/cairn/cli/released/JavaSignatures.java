@@ -34,7 +34,11 @@ final class JavaSignatures {
 
   /** Public only because the client and the node share them. Their Javadoc says so. */
   private static final Set<String> INTERNAL_CLASSES =
-      Set.of("io.cairn.api.FeedCursors", "io.cairn.api.Positions");
+      Set.of(
+          "io.cairn.api.FeedCursors",
+          "io.cairn.api.GrpcProviders",
+          "io.cairn.api.Positions",
+          "io.cairn.api.Printable");
 
   private static final Pattern TYPE = Pattern.compile("(.*(?:class|interface)) ([\\w.$]+).* \\{");
 

@@ -84,7 +84,8 @@ final class Outputs implements AutoCloseable {
       }
     }
     // Only a leader has followers, and the node that is asked leads by chance.
-    promises.removeIf(promise -> promise.startsWith("cairn status -o json: .shards[].followers[]."));
+    promises.removeIf(
+        promise -> promise.startsWith("cairn status -o json: .shards[].followers[]."));
     run("cluster set")
         .lines()
         .skip(1)

@@ -58,7 +58,7 @@ class PackagesTest {
     try (Stream<Path> files = Files.walk(sources)) {
       return files
           .filter(file -> file.toString().endsWith(".java"))
-          .map(file -> sources.relativize(file).getParent().toString().replace('/', '.'))
+          .map(file -> String.valueOf(sources.relativize(file).getParent()).replace('/', '.'))
           .distinct()
           .toList();
     }

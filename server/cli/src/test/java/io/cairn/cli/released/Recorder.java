@@ -3,18 +3,18 @@ package io.cairn.cli.released;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.replication.core.TestPorts;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
-import java.util.Map;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -33,10 +33,7 @@ final class Recorder {
     new Baseline(releases, "commands.txt").write(release, Inputs.commands());
     new Baseline(releases, "settings.txt").write(release, Inputs.settings());
     try (Outputs outputs =
-        new Outputs(
-            Path.of(arguments[2]),
-            TestPorts.take(Outputs.PORTS),
-            Recorder::run)) {
+        new Outputs(Path.of(arguments[2]), TestPorts.take(Outputs.PORTS), Recorder::run)) {
       long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
       while (outputs.run("cluster status").isEmpty()) {
         if (System.nanoTime() - endNanos > 0) {

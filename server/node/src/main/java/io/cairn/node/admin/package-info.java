@@ -1,4 +1,7 @@
-/** Internal: the cluster service: what a node reports to operators, and the changes that they ask for. */
+/**
+ * Internal: the cluster service: what a node reports to operators, and the changes that they ask
+ * for.
+ */
 @NullMarked
 package io.cairn.node.admin;
 

@@ -1,4 +1,7 @@
-/** Internal, except for {@link io.cairn.node.config.ConfigException}: the node's settings: where their values come from and which values are allowed. */
+/**
+ * Internal, except for {@link io.cairn.node.config.ConfigException}: the node's settings: where
+ * their values come from and which values are allowed.
+ */
 @NullMarked
 package io.cairn.node.config;
 

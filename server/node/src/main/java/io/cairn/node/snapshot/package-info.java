@@ -1,5 +1,6 @@
 /**
- * Internal: copies of stores, for replicas that cannot catch up because the leader has trimmed its log.
+ * Internal: copies of stores, for replicas that cannot catch up because the leader has trimmed its
+ * log.
  *
  * <ol>
  *   <li>Such a replica stops. {@link io.cairn.node.snapshot.SnapshotFetcher} asks the leader for a

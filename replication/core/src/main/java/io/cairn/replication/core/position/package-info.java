@@ -1,6 +1,6 @@
 /**
- * Internal: positions: how far somebody has seen which keys. Sessions, write ids, scanned ranges and cursors
- * all use them. Clients run this code too.
+ * Internal: positions: how far somebody has seen which keys. Sessions, write ids, scanned ranges
+ * and cursors all use them. Clients run this code too.
  */
 @NullMarked
 package io.cairn.replication.core.position;

@@ -1,4 +1,7 @@
-/** Internal: clients, subscribers, operators and large faults: all that acts on the cluster from outside. */
+/**
+ * Internal: clients, subscribers, operators and large faults: all that acts on the cluster from
+ * outside.
+ */
 @NullMarked
 package io.cairn.replication.simulator.workload;
 

@@ -1,4 +1,6 @@
-/** Internal: time, chance, links, logs and stores of a run, and the shape that its seed gives it. */
+/**
+ * Internal: time, chance, links, logs and stores of a run, and the shape that its seed gives it.
+ */
 @NullMarked
 package io.cairn.replication.simulator.world;
 
