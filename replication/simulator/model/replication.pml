@@ -10,6 +10,8 @@
  * offset and the epoch of the leader that made it; nothing else of it matters.
  *
  * Failure detection only decides when: here anybody in the ISR may be elected at any moment, dead or alive.
+ * Likewise a leader may propose to take any member out at any moment, or never. That covers a leader that keeps absent
+ * members in the ISR.
  *
  * Each BUG_... leaves one rule out. The check wants every one of them to be found.
  */

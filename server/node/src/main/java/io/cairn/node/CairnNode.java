@@ -414,6 +414,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   @Override
+  public @Nullable String misplacedOrNull() {
+    return cluster().misplacedOrNull();
+  }
+
+  @Override
   public long millisUntilLevelRises() {
     return cluster().millisUntilLevelRises();
   }

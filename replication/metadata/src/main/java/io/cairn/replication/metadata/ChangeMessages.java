@@ -1,6 +1,7 @@
 package io.cairn.replication.metadata;
 
 import com.google.protobuf.ByteString;
+import io.cairn.replication.core.metadata.AssignId;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.FeatureLevel;
@@ -240,6 +241,11 @@ final class ChangeMessages {
     }
 
     @Override
+    public MetadataChangeMessage.Builder assignId(AssignId change) {
+      return message().setAssignId(change.randomId());
+    }
+
+    @Override
     public MetadataChangeMessage.Builder raiseLevel(FeatureLevel.Raise change) {
       return message()
           .setRaiseLevel(
@@ -375,6 +381,7 @@ final class ChangeMessages {
           new ChangeSetting(
               MetadataMessages.setting(message.getChangeSetting()),
               message.getChangeSetting().getValue());
+      case ASSIGN_ID -> new AssignId(message.getAssignId());
       case RAISE_LEVEL ->
           new FeatureLevel.Raise(
               message.getRaiseLevel().getLevel(), message.getRaiseLevel().getByOperator());

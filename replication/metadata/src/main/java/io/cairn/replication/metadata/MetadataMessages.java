@@ -37,6 +37,7 @@ final class MetadataMessages {
         Metadata.newBuilder()
             .setVersion(metadata.version())
             .setLevel(metadata.level())
+            .setRandomId(metadata.settings().randomId())
             .setLongestReadLeaseMillis(metadata.readLease().longestMillis());
     for (ClusterSetting setting : ClusterSetting.values()) {
       int value = metadata.settings().get(setting);
@@ -86,7 +87,7 @@ final class MetadataMessages {
     for (Setting each : message.getSettingsList()) {
       settings = settings.with(setting(each), each.getValue());
     }
-    return settings;
+    return settings.withRandomId(message.getRandomId());
   }
 
   static Setting setting(ClusterSetting setting, int value) {

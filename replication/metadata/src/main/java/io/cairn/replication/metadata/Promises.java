@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Properties;
@@ -31,6 +32,17 @@ final class Promises {
     Properties properties = new Properties();
     properties.load(new StringReader(Files.readString(file)));
     return properties.getProperty("term") == null;
+  }
+
+  /**
+   * Hands the data of one Raft group to another, if the first has any. Ratis keeps a group's id
+   * only as the name of its folder.
+   */
+  static void move(RatisOptions from, RatisOptions to) throws IOException {
+    if (!from.cluster().equals(to.cluster()) && Files.exists(group(from))) {
+      Files.move(group(from), group(to), StandardCopyOption.ATOMIC_MOVE);
+      MetadataFile.forceDirectory(to.directory());
+    }
   }
 
   static void discard(RatisOptions options) throws IOException {

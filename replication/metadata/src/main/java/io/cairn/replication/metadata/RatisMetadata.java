@@ -134,6 +134,19 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
+   * Replaces the cluster's name in the options by its random id. From now on this member talks only
+   * to members with that id. It keeps its log and its vote, and restarts if it runs. The caller
+   * must pass the same id before every later start.
+   *
+   * @param randomId ignored if empty
+   */
+  public void useId(String randomId) {
+    if (!randomId.isEmpty()) {
+      supervisor.useId(randomId);
+    }
+  }
+
+  /**
    * Accepts the address at which a member was found. Ratis uses the first address of a member for
    * as long as it runs. So Ratis is restarted if the address has changed.
    */

@@ -59,6 +59,10 @@ public record RatisOptions(
     return new RatisOptions(self, found, cluster, directory, listenHost, timing, storage, tls);
   }
 
+  RatisOptions inCluster(String value) {
+    return new RatisOptions(self, founders, value, directory, listenHost, timing, storage, tls);
+  }
+
   public RatisOptions withTls(Tls value) {
     return new RatisOptions(self, founders, cluster, directory, listenHost, timing, storage, value);
   }

@@ -104,7 +104,8 @@ final class RatisSettings {
 
   static Parameters parameters(RatisOptions options) {
     Parameters parameters = new Parameters();
-    RecipientCheck check = new RecipientCheck(peerId(options.self().nodeId()));
+    RecipientCheck check =
+        new RecipientCheck(peerId(options.self().nodeId()), group(options).getGroupId());
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters, (server, services) -> server.intercept(check));
     Tls tls = options.tls();

@@ -57,6 +57,10 @@ final class RatisSupervisor implements AutoCloseable {
   private volatile Runnable voteLostListener = () -> {};
   private volatile @Nullable Runnable removedListener;
   private volatile boolean closing;
+
+  /** The options with the cluster's random id, once it is known. */
+  private volatile RatisOptions identified;
+
   private boolean joining; // guarded by this
   private @Nullable Run run; // of the member; guarded by this
 
@@ -70,6 +74,7 @@ final class RatisSupervisor implements AutoCloseable {
       AtomicLong callIds,
       MetadataStateMachine.Owner owner) {
     this.options = options;
+    identified = options;
     this.stoppedByFullDisk = stoppedByFullDisk;
     this.callIds = callIds;
     this.owner = owner;
@@ -123,7 +128,9 @@ final class RatisSupervisor implements AutoCloseable {
     }
     joining = joins;
     Files.createDirectories(options.directory());
-    if (Promises.areLost(options)) {
+    RatisOptions used = identified;
+    Promises.move(options, used);
+    if (Promises.areLost(used)) {
       if (isFullDisk(null)) {
         later(this::restart, RESTART_MILLIS);
       } else {
@@ -132,10 +139,10 @@ final class RatisSupervisor implements AutoCloseable {
       return;
     }
     try {
-      Run begun = new Run();
+      Run begun = new Run(used.cluster());
       RatisMember started =
           new RatisMember(
-              joining ? options.joining() : options.at(places),
+              joining ? used.joining() : used.at(places),
               places.values(),
               clientId,
               callIds,
@@ -202,6 +209,23 @@ final class RatisSupervisor implements AutoCloseable {
       }
     } catch (IOException e) {
       onStopped(e);
+    }
+  }
+
+  /** See {@link RatisMetadata#useId}. */
+  void useId(String randomId) {
+    if (!randomId.equals(identified.cluster())) {
+      identified = options.inCluster(randomId);
+      later(this::maybeChangeGroup, 0);
+    }
+  }
+
+  private synchronized void maybeChangeGroup() {
+    Run current = run;
+    if (member != null && current != null && !current.cluster.equals(identified.cluster())) {
+      LOG.info("the cluster has an id now: restarting this node's part in the metadata quorum");
+      current.ended.set(true);
+      restart();
     }
   }
 
@@ -284,6 +308,7 @@ final class RatisSupervisor implements AutoCloseable {
       running.close();
     }
     Promises.discard(options);
+    Promises.discard(identified);
   }
 
   @Override
@@ -301,6 +326,11 @@ final class RatisSupervisor implements AutoCloseable {
   /** Forwards the events of one {@link RatisMember}. Reports at most once that it has stopped. */
   private final class Run implements MetadataStateMachine.Owner {
     private final AtomicBoolean ended = new AtomicBoolean();
+    private final String cluster;
+
+    Run(String cluster) {
+      this.cluster = cluster;
+    }
 
     @Override
     public void onMetadata(ClusterMetadata metadata) {

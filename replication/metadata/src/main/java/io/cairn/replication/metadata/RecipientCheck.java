@@ -4,6 +4,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -15,13 +16,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses messages meant for another member that used to have this member's address. Ratis does not
- * check this: a leader would mistake this member for the other, and count one disk as two.
+ * check this: a leader would mistake this member for the other, and count one disk as two. Also
+ * refuses members of another cluster, in plainer words than Ratis would.
  */
 final class RecipientCheck implements ServerInterceptor {
   private final RaftPeerId self;
+  private final RaftGroupId group;
 
-  RecipientCheck(RaftPeerId self) {
+  RecipientCheck(RaftPeerId self, RaftGroupId group) {
     this.self = self;
+    this.group = group;
   }
 
   @Override
@@ -33,18 +37,12 @@ final class RecipientCheck implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         RaftRpcRequestProto request = requestOrNull(message);
-        if (request == null || request.getReplyId().equals(self.toByteString())) {
+        String problem = request == null ? null : problemOrNull(request);
+        if (problem == null) {
           super.onMessage(message);
         } else if (!refused) {
           refused = true;
-          call.close(
-              Status.FAILED_PRECONDITION.withDescription(
-                  "node "
-                      + self
-                      + " is here, not node "
-                      + request.getReplyId().toStringUtf8()
-                      + ": correct the addresses in cluster.members."),
-              new Metadata());
+          call.close(Status.FAILED_PRECONDITION.withDescription(problem), new Metadata());
         }
       }
 
@@ -55,6 +53,21 @@ final class RecipientCheck implements ServerInterceptor {
         }
       }
     };
+  }
+
+  private @Nullable String problemOrNull(RaftRpcRequestProto request) {
+    if (!request.getRaftGroupId().getId().equals(group.toByteString())) {
+      return "node "
+          + self
+          + " belongs to another cluster: give each cluster addresses of its own.";
+    }
+    return request.getReplyId().equals(self.toByteString())
+        ? null
+        : "node "
+            + self
+            + " is here, not node "
+            + request.getReplyId().toStringUtf8()
+            + ": correct the addresses in cluster.members.";
   }
 
   /** Returns the request of one member to another; null for a client's request. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
+import io.cairn.replication.core.metadata.AssignId;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
@@ -160,7 +161,9 @@ class MetadataCodecProperties {
             new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 2),
             new ChangeSetting(ClusterSetting.READ_LEASE, 500),
             new ChangeSetting(ClusterSetting.READ_LEASE, 100),
-            new FeatureLevel.Raise(2, true));
+            new NodeChange.Register(2, new UUID(2, -2), 2, List.of("b:1"), 99, release(1, 2)),
+            new FeatureLevel.Raise(2, true),
+            new AssignId("a".repeat(32)));
     return Arbitraries.integers()
         .between(0, beginning.size())
         .flatMap(

@@ -34,6 +34,7 @@ final class ClusterDescription {
             .setMinInsyncReplicas(metadata.settings().get(ClusterSetting.MIN_INSYNC_REPLICAS))
             .setReadLeaseMillis(metadata.settings().get(ClusterSetting.READ_LEASE))
             .setLevel(metadata.level())
+            .setRandomId(view.identity().randomId())
             .setMillisUntilLevelRises(Math.max(0, view.millisUntilLevelRises()))
             .setController(quorum.controllerOrNone())
             .addAllMetadataMembers(quorum.memberIds())

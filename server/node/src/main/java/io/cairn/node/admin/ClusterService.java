@@ -117,6 +117,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void describe(DescribeRequest request, StreamObserver<DescribeResponse> observer) {
+    String misplaced = node.misplacedOrNull();
+    if (misplaced != null) { // the client would take another cluster's shards for its own
+      observer.onError(
+          FailureStatus.ofRead(Failure.NOT_SERVING, "The other nodes refuse this one: " + misplaced)
+              .toException());
+      return;
+    }
     observer.onNext(describe());
     observer.onCompleted();
   }

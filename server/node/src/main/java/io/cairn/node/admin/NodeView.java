@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.v1.NodeHealth;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The facts about the node that the cluster service reports. Any thread. */
 public interface NodeView {
@@ -19,6 +20,9 @@ public interface NodeView {
 
   /** Computes the problems from the present state. Does not wait for the disk. */
   NodeProblems findProblems();
+
+  /** Returns why the nodes around this one refuse it as one of another cluster, or null. */
+  @Nullable String misplacedOrNull();
 
   long uptimeMillis();
 

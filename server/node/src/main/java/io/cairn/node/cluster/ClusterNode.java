@@ -9,6 +9,7 @@ import io.cairn.node.kv.commit.CommitLinks;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.peer.StrangerCheck;
 import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
 import io.cairn.node.shard.FailStop;
@@ -20,6 +21,7 @@ import io.cairn.node.snapshot.SnapshotSource;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
+import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -32,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,7 +82,13 @@ public final class ClusterNode implements AutoCloseable {
                 NodeThread.factory("cairn-metadata", failStop));
         return;
       }
-      PeerNetwork peers = new PeerNetwork(hello, config.network().tls(), timer, router);
+      PeerNetwork peers =
+          new PeerNetwork(
+              hello,
+              new StrangerCheck(directory, new Acquaintance()),
+              config.network().tls(),
+              timer,
+              router);
       network = peers;
       if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
         client = null;
@@ -100,6 +109,21 @@ public final class ClusterNode implements AutoCloseable {
               + "."
               + Advice.after(failed),
           failed);
+    }
+  }
+
+  /** A node outside the quorum cannot harm it, and learns the id with the metadata. */
+  private final class Acquaintance implements StrangerCheck.Acquaintance {
+    @Override
+    public boolean isFounded() {
+      return member != null && member.isFounded();
+    }
+
+    @Override
+    public boolean knows(IsrMember disk) {
+      NodeMetadata node = quorum.current().nodes().get(disk.nodeId());
+      return (node != null && node.storeId().equals(disk.storeId()))
+          || (member != null && member.knows(disk));
     }
   }
 
@@ -259,6 +283,24 @@ public final class ClusterNode implements AutoCloseable {
   public @Nullable String clientAddressOrNull(int nodeId) {
     NodeMetadata node = quorum.current().nodes().get(nodeId);
     return node == null || node.clientAddress().isEmpty() ? null : node.clientAddress();
+  }
+
+  /**
+   * Returns why most members of the metadata quorum refuse this node as one of another cluster, or
+   * null. The clients that call this node then mean their cluster, not this node's.
+   */
+  public @Nullable String misplacedOrNull() {
+    NodeConfig.Cluster cluster = config.cluster();
+    PeerNetwork peers = network;
+    Membership started = membership;
+    if (cluster == null || peers == null || (started != null && started.isRegistered())) {
+      return null;
+    }
+    List<String> refusals =
+        cluster.members().stream()
+            .flatMap(other -> Stream.ofNullable(peers.strangerOrNull(other.nodeId())))
+            .toList();
+    return 2 * refusals.size() > cluster.members().size() ? refusals.get(0) : null;
   }
 
   /** The problems of this node in its cluster, one sentence each. */

@@ -55,7 +55,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Path path;
   private final Path realPath;
   private final FileChannel lockChannel;
-  private volatile NodeIdentity identity; // only its level changes
+  private volatile NodeIdentity identity; // only its level and its random id change
   private final Starts starts;
   private final ShardFolders shards;
   private final int firstShards;
@@ -260,6 +260,15 @@ public final class DataDirectory implements AutoCloseable {
       NodeIdentity raised = identity.atLevel(level);
       DurableFiles.write(path.resolve(IDENTITY), raised.toText());
       identity = raised;
+    }
+  }
+
+  /** Notes the cluster's random id, unless it is empty or the directory has one. */
+  public synchronized void noteRandomId(String randomId) throws IOException {
+    if (!randomId.isEmpty() && identity.randomId().isEmpty()) {
+      NodeIdentity noted = identity.withRandomId(randomId);
+      DurableFiles.write(path.resolve(IDENTITY), noted.toText());
+      identity = noted;
     }
   }
 

@@ -15,16 +15,24 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * The identity of a data directory, fixed when it is created.
+ * The identity of a data directory.
  *
- * @param clusterId 32 hex digits
+ * @param clusterId 32 hex digits, by which clients and cursors name the cluster. It never changes,
+ *     because a client refuses the answers of another.
  * @param clusterName empty for a standalone node
  * @param storeId 32 hex digits; a new one after a disk was swapped or wiped
  * @param level the newest feature level whose formats may be in the directory
+ * @param randomId 32 hex digits, by which nodes recognise their cluster; empty until the node knows
+ *     it, and below feature level 2
  */
 public record NodeIdentity(
-    String clusterId, String clusterName, int nodeId, String storeId, int level) {
+    String clusterId, String clusterName, int nodeId, String storeId, int level, String randomId) {
   private static final String FORMAT = "format-version";
+
+  /** Makes the identity of a node that knows no random id. */
+  public NodeIdentity(String clusterId, String clusterName, int nodeId, String storeId, int level) {
+    this(clusterId, clusterName, nodeId, storeId, level, "");
+  }
 
   /**
    * @param clusterName empty for a standalone node, which has a random cluster id
@@ -57,7 +65,13 @@ public record NodeIdentity(
   }
 
   NodeIdentity atLevel(int newLevel) {
-    return new NodeIdentity(clusterId, clusterName, nodeId, storeId, newLevel);
+    return new NodeIdentity(clusterId, clusterName, nodeId, storeId, newLevel, randomId);
+  }
+
+  /** The level rises too: an earlier release would not find the quorum's data, and vote anew. */
+  NodeIdentity withRandomId(String id) {
+    int needed = Math.max(level, FeatureLevel.CLUSTER_ID);
+    return new NodeIdentity(clusterId, clusterName, nodeId, storeId, needed, id);
   }
 
   /** The store id as a UUID. */
@@ -82,7 +96,7 @@ public record NodeIdentity(
         "cluster-name=" + clusterName,
         "node-id=" + nodeId,
         "store-id=" + storeId,
-        "");
+        randomId.isEmpty() ? "" : "random-id=" + randomId + "\n");
   }
 
   static NodeIdentity parse(String text, Path file) {
@@ -116,7 +130,8 @@ public record NodeIdentity(
         properties.getProperty("cluster-name", "").trim(),
         number(properties, "node-id", file),
         required(properties, "store-id", file),
-        level);
+        level,
+        properties.getProperty("random-id", "").trim());
   }
 
   private static int number(Properties properties, String name, Path file) {

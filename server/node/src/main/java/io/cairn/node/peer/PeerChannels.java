@@ -4,6 +4,7 @@ import io.cairn.api.GrpcProviders;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
@@ -67,9 +68,10 @@ public final class PeerChannels {
   }
 
   /** Opens a channel to "host:port". Its callbacks run on network threads. */
-  ManagedChannel open(String address) {
+  ManagedChannel open(String address, ClientInterceptor... interceptors) {
     return NettyChannelBuilder.forTarget(address, newestUsable())
         .directExecutor()
+        .intercept(interceptors)
         .maxInboundMessageSize(PeerNetwork.MAX_MESSAGE_BYTES)
         .keepAliveTime(PeerNetwork.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(PeerNetwork.ANSWER_SECONDS, TimeUnit.SECONDS)

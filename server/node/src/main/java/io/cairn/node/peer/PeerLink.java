@@ -5,6 +5,7 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -64,6 +65,8 @@ final class PeerLink implements AutoCloseable {
   private @Nullable ProcessId peer; // guarded by this
   private boolean closed; // guarded by this
   private boolean nobodyThere; // guarded by this
+  private @Nullable String stranger; // guarded by this
+  private boolean hasLoggedOutage; // guarded by this
 
   /** The reason for the last failure, by address. */
   private final Map<String, String> problems = new LinkedHashMap<>(); // guarded by this
@@ -184,6 +187,11 @@ final class PeerLink implements AutoCloseable {
     return nobodyThere;
   }
 
+  /** Returns the refusal if a node of another cluster is at the address tried last, or null. */
+  synchronized @Nullable String strangerOrNull() {
+    return stranger;
+  }
+
   /**
    * True if the connection was refused or the host is unknown. A connection that hangs or breaks
    * does not count: the process may still be there.
@@ -276,6 +284,8 @@ final class PeerLink implements AutoCloseable {
         peer = process;
         problems.clear();
         nobodyThere = false;
+        stranger = null;
+        hasLoggedOutage = false;
       }
       LOG.info("Connected to {} at {}", process, at);
       listener.onConnected(process, at, answer);
@@ -283,18 +293,24 @@ final class PeerLink implements AutoCloseable {
 
     @Override
     public void onError(Throwable failed) {
+      Status status = Status.fromThrowable(failed);
       synchronized (PeerLink.this) {
         nobodyThere = isNobodyThere(failed);
+        stranger = StrangerCheck.isRefusal(failed) ? status.getDescription() : null;
       }
-      ended(String.valueOf(failed.getMessage()));
+      ended(
+          String.valueOf(failed.getMessage()), status.getCode() == Status.Code.FAILED_PRECONDITION);
     }
 
     @Override
     public void onCompleted() {
-      ended("it closed the connection");
+      ended("it closed the connection", false);
     }
 
-    private void ended(String reason) {
+    /**
+     * @param isRefusal true if a node has answered, and the reason tells the operator what to do
+     */
+    private void ended(String reason, boolean isRefusal) {
       greeted = true; // no greeting is expected now
       ProcessId lost;
       boolean isNew;
@@ -306,7 +322,9 @@ final class PeerLink implements AutoCloseable {
           heartbeats.cancel(reason, null);
           heartbeats = null;
         }
-        isNew = !reason.equals(problems.put(at, reason));
+        boolean hasChanged = !reason.equals(problems.put(at, reason));
+        isNew = !hasLoggedOutage || (isRefusal && hasChanged);
+        hasLoggedOutage = true;
         if (closed) {
           return;
         }

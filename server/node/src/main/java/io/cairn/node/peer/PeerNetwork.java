@@ -60,6 +60,7 @@ public final class PeerNetwork implements AutoCloseable {
   static final long ANSWER_SECONDS = 8;
 
   private final NodeConfig.@Nullable Tls tls;
+  private final StrangerCheck strangers;
   private final PeerChannels channels;
   private final ScheduledExecutorService timer;
   private final Listener listener;
@@ -76,11 +77,13 @@ public final class PeerNetwork implements AutoCloseable {
 
   public PeerNetwork(
       Hello hello,
+      StrangerCheck strangers,
       NodeConfig.@Nullable Tls tls,
       ScheduledExecutorService timer,
       Listener listener) {
     this.hello = hello;
     this.tls = tls;
+    this.strangers = strangers;
     channels = new PeerChannels(tls);
     this.timer = timer;
     this.listener = listener;
@@ -102,6 +105,7 @@ public final class PeerNetwork implements AutoCloseable {
               .permitKeepAliveTime(1, TimeUnit.SECONDS)
               .permitKeepAliveWithoutCalls(true)
               .addService(service)
+              .intercept(strangers)
               .build()
               .start();
       server = started;
@@ -179,7 +183,7 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   public ManagedChannel newChannel(String address) {
-    return channels.open(address);
+    return channels.open(address, strangers);
   }
 
   /** Returns false if there is no open stream to exactly this process. */
@@ -217,6 +221,12 @@ public final class PeerNetwork implements AutoCloseable {
           }
         });
     return absent;
+  }
+
+  /** Returns why the node at this one's address is of another cluster, or null. */
+  public @Nullable String strangerOrNull(int nodeId) {
+    PeerLink link = links.get(nodeId);
+    return link == null ? null : link.strangerOrNull();
   }
 
   /** The nodes that cannot be reached, one sentence for each address. */

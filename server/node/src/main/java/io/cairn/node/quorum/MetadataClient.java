@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.AddressBook;
+import io.cairn.node.peer.StrangerCheck;
 import io.cairn.node.shard.FailStop;
 import io.cairn.peer.v1.MetadataVersion;
 import io.cairn.peer.v1.PeerGrpc;
@@ -42,6 +43,7 @@ public final class MetadataClient implements AutoCloseable {
   /** How long to wait for the first metadata after asking a node. A member sends it at once. */
   private static final long ANSWER_MILLIS = 5_000;
 
+  private final DataDirectory directory;
   private final String clusterId;
   private final KnownNodes nodes;
   private final Function<String, ManagedChannel> newChannel;
@@ -63,6 +65,7 @@ public final class MetadataClient implements AutoCloseable {
       ScheduledExecutorService timer,
       FailStop failStop)
       throws IOException {
+    this.directory = directory;
     clusterId = directory.identity().clusterId();
     nodes =
         new KnownNodes(
@@ -134,6 +137,7 @@ public final class MetadataClient implements AutoCloseable {
       if (!LevelCheck.passes(version.getLevel(), failStop)) {
         return;
       }
+      StrangerCheck.note(directory, version.getRandomId());
       try {
         metadata.learnQuorum(version.getController(), version.getMembersList());
         metadata.learn(MetadataCodec.decodeMetadata(version.getMetadata().toByteArray()));

@@ -29,9 +29,12 @@ public final class QuorumAnswers {
   private final MetadataQuorum metadata;
   private final QuorumFounding founding;
   private final QuorumSeats seats;
+  private final RandomId randomId;
   private final Set<MetadataWatch> watches = ConcurrentHashMap.newKeySet();
 
-  QuorumAnswers(MetadataQuorum metadata, QuorumFounding founding, QuorumSeats seats) {
+  QuorumAnswers(
+      MetadataQuorum metadata, QuorumFounding founding, QuorumSeats seats, RandomId randomId) {
+    this.randomId = randomId;
     this.metadata = metadata;
     this.founding = founding;
     this.seats = seats;
@@ -106,6 +109,7 @@ public final class QuorumAnswers {
               .setController(metadata.controllerOrNone())
               .addAllMembers(metadata.memberIds())
               .setLevel(newest.level())
+              .setRandomId(randomId.get())
               .build();
       if (isNewer || !now.equals(sent)) {
         sentVersion = newest.version();
@@ -136,7 +140,7 @@ public final class QuorumAnswers {
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
-  private static void answer(CompletableFuture<Void> changed, StreamObserver<SeatAnswer> observer) {
+  private void answer(CompletableFuture<Void> changed, StreamObserver<SeatAnswer> observer) {
     changed.whenComplete(
         (nothing, failed) -> {
           if (failed != null) {
@@ -145,7 +149,7 @@ public final class QuorumAnswers {
                     .withDescription(String.valueOf(failed.getMessage()))
                     .asRuntimeException());
           } else {
-            observer.onNext(SeatAnswer.getDefaultInstance());
+            observer.onNext(SeatAnswer.newBuilder().setRandomId(randomId.get()).build());
             observer.onCompleted();
           }
         });

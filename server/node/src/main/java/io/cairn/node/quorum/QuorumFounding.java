@@ -1,5 +1,6 @@
 package io.cairn.node.quorum;
 
+import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.OldCopyException;
 import io.cairn.node.peer.PeerCodec;
@@ -7,12 +8,14 @@ import io.cairn.node.shard.FailStop;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
+import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.metadata.RatisMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -69,6 +72,7 @@ final class QuorumFounding {
   private final QuorumPeers peers;
   private final RatisMetadata metadata;
   private final QuorumSeat seat;
+  private final TakenNodeId taken;
   private final Predicate<Throwable> isFullDisk;
   private final FailStop failStop;
   private final Map<Integer, FoundingAnswer> answers = new TreeMap<>();
@@ -80,6 +84,9 @@ final class QuorumFounding {
   private @Nullable FoundingRecord decided;
 
   private int rounds;
+
+  /** True once a member has answered that the quorum was founded without this disk. */
+  private boolean isLate;
 
   /** The members whose answers confirm that this data directory is not an old copy. */
   private final Set<Integer> checkedBy = new HashSet<>();
@@ -117,6 +124,7 @@ final class QuorumFounding {
     this.isFullDisk = isFullDisk;
     this.failStop = failStop;
     seat = new QuorumSeat(peers, metadata);
+    taken = new TakenNodeId(peers.hello().getNodeId(), peers.failureTimeoutMillis(), failStop);
     metadata.whenVoteIsLost(() -> peers.later(this::onVoteLost, 0));
     if (!peers.others().isEmpty()) {
       metadata.whenRemoved(() -> peers.later(() -> roundsRemoved = 1, 0));
@@ -127,6 +135,9 @@ final class QuorumFounding {
   void beginIfKnown() throws IOException {
     FoundingRecord known = FoundingRecord.readOrNull(directory);
     if (known == null && (peers.others().isEmpty() || holdsAnOlderQuorum())) {
+      if (!holdsAnOlderQuorum()) {
+        peers.randomId().note(peers.randomId().ofFounders(List.of()));
+      }
       known = new FoundingRecord(false, Map.of());
       known.write(directory);
     }
@@ -148,6 +159,7 @@ final class QuorumFounding {
 
   private void run(FoundingRecord how) throws IOException {
     begun = true;
+    metadata.useId(peers.randomId().get());
     if (how.joined()) {
       metadata.join();
     } else {
@@ -255,6 +267,13 @@ final class QuorumFounding {
     return record != null;
   }
 
+  /** True if the disk is that of another founder, or a node's newest. Any thread. */
+  boolean knows(IsrMember disk) {
+    FoundingRecord known = record;
+    return newestStarts.of(disk.nodeId(), disk.storeId()) != 0
+        || (known != null && disk.storeId().equals(known.stores().get(disk.nodeId())));
+  }
+
   /** Answers another member's question of how the quorum was founded. Any thread. */
   FoundingAnswer answer(int nodeId, UUID storeId) {
     FoundingRecord known = record;
@@ -270,22 +289,36 @@ final class QuorumFounding {
         .setAskerForgotten(metadata.current().forgotten().contains(nodeId))
         .setNewestStart(newestStarts.of(nodeId, storeId))
         .setLevel(metadata.current().level())
+        .setRandomId(peers.randomId().get())
+        .setNewestLevel(CairnVersion.release().newestLevel())
+        .setTakenAt(TakenNodeId.addressOf(nodeId, storeId, metadata))
         .build();
   }
 
   private void ask() {
-    if (record != null || decided != null) {
+    if (record != null || decided != null || failStop.hasFailed()) {
       return;
     }
+    taken.onRound(AGAIN_MILLIS);
     if (++rounds % ROUNDS_PER_COMPLAINT == 0) {
+      complain();
+    }
+    answers.clear();
+    ask(this::onAnswer);
+    peers.later(this::ask, AGAIN_MILLIS);
+  }
+
+  private void complain() {
+    if (isLate) {
+      LOG.warn(
+          "The cluster is older than this disk. This node waits for the controller to take it in,"
+              + " which needs a majority of the metadata quorum without this node");
+    } else {
       LOG.warn(
           "The metadata quorum waits for an answer of {}: a new cluster begins when all its members"
               + " have been started",
           peers.others().stream().filter(m -> !answers.containsKey(m.nodeId())).toList());
     }
-    answers.clear();
-    ask(this::onAnswer);
-    peers.later(this::ask, AGAIN_MILLIS);
   }
 
   private void ask(BiConsumer<NodeConfig.Member, FoundingAnswer> onAnswer) {
@@ -316,7 +349,11 @@ final class QuorumFounding {
       return;
     }
     switch (answer.getFounding()) {
-      case FOUNDING_WITHOUT_ASKER -> seat.maybeVacate(this::onVacated);
+      case FOUNDING_WITHOUT_ASKER -> {
+        isLate = true;
+        taken.onAnswer(answer.getTakenAt());
+        seat.maybeVacate(this::onVacated);
+      }
       case FOUNDING_NOT_BEGUN, FOUNDING_WITH_ASKER -> {
         answers.put(other.nodeId(), answer);
         if (answers.size() == peers.others().size()) {
@@ -331,14 +368,14 @@ final class QuorumFounding {
     Map<Integer, UUID> stores = new TreeMap<>();
     answers.forEach((nodeId, each) -> stores.put(nodeId, PeerCodec.uuid(each.getStoreId())));
     LOG.info("Founds the metadata quorum with nodes {}", stores.keySet());
-    decide(new FoundingRecord(false, stores));
+    decide(new FoundingRecord(false, stores), peers.randomId().ofFounders(answers.values()));
   }
 
-  private void onVacated() {
+  private void onVacated(String randomId) {
     if ((record == null && decided == null) || beginsAnew) {
       beginsAnew = false;
       LOG.info("The metadata quorum is older than this disk: this node joins it");
-      decide(new FoundingRecord(true, Map.of()));
+      decide(new FoundingRecord(true, Map.of()), randomId);
     }
   }
 
@@ -372,9 +409,10 @@ final class QuorumFounding {
     }
   }
 
-  private void decide(FoundingRecord how) {
+  private void decide(FoundingRecord how, String randomId) {
     decided = how;
     try {
+      peers.randomId().note(randomId);
       how.write(directory);
       record = how;
       if (how.joined()) {
@@ -384,7 +422,7 @@ final class QuorumFounding {
     } catch (IOException failed) {
       if (isFullDisk.test(failed)) {
         LOG.warn("The disk of {} is full: the metadata quorum waits for free space", directory);
-        peers.later(() -> decide(how), FULL_DISK_MILLIS);
+        peers.later(() -> decide(how, randomId), FULL_DISK_MILLIS);
       } else {
         failStop.fail("The cluster's metadata cannot be opened", failed);
       }

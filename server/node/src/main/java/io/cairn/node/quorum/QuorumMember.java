@@ -5,6 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.FailStop;
 import io.cairn.peer.v1.Hello;
+import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.journal.Inodes;
@@ -22,12 +23,13 @@ import java.util.function.Function;
 
 /** This node as a member of the metadata quorum. Any thread may call it. */
 public final class QuorumMember {
-  private static final long FORGET_MILLIS = 1_000;
+  private static final long TICK_MILLIS = 1_000;
 
   private final RatisMetadata metadata;
   private final ScheduledExecutorService timer;
   private final FailStop failStop;
   private final QuorumFounding founding;
+  private final RandomId randomId;
   private final QuorumSeats seats;
   private final QuorumAnswers answers;
 
@@ -37,14 +39,16 @@ public final class QuorumMember {
   private QuorumMember(
       RatisMetadata metadata,
       QuorumFounding founding,
+      RandomId randomId,
       ScheduledExecutorService timer,
       FailStop failStop) {
     this.metadata = metadata;
     this.timer = timer;
     this.failStop = failStop;
     this.founding = founding;
+    this.randomId = randomId;
     seats = new QuorumSeats(metadata);
-    answers = new QuorumAnswers(metadata, founding, seats);
+    answers = new QuorumAnswers(metadata, founding, seats, randomId);
   }
 
   /**
@@ -68,17 +72,19 @@ public final class QuorumMember {
     stopWith(metadata, failStop);
     NewestStarts starts = new NewestStarts(directory.newestStarts());
     metadata.listen(starts::onMetadata);
+    RandomId randomId = new RandomId(directory, metadata);
+    long timeoutMillis = config.replication().failureTimeoutMillis();
     QuorumFounding founding =
         new QuorumFounding(
             directory.clusterMetadata(),
             directory.earlierStarts(),
             starts,
-            new QuorumPeers(hello, cluster.members(), newChannel, timer),
+            new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis),
             metadata,
             metadata::isFullDisk,
             failStop);
     founding.beginIfKnown();
-    return new QuorumMember(metadata, founding, timer, failStop);
+    return new QuorumMember(metadata, founding, randomId, timer, failStop);
   }
 
   private static RatisOptions options(
@@ -122,8 +128,7 @@ public final class QuorumMember {
   @SuppressWarnings("FutureReturnValueIgnored") // the task handles its own failure
   public void start() {
     founding.start();
-    timer.scheduleWithFixedDelay(
-        this::maybeForget, FORGET_MILLIS, FORGET_MILLIS, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   public MetadataQuorum metadata() {
@@ -137,6 +142,11 @@ public final class QuorumMember {
   /** True if this disk is part of the quorum. */
   public boolean isFounded() {
     return founding.isFounded();
+  }
+
+  /** True if the disk is that of a node of this cluster, even while this member does not run. */
+  public boolean knows(IsrMember disk) {
+    return founding.knows(disk);
   }
 
   /**
@@ -156,8 +166,9 @@ public final class QuorumMember {
     }
   }
 
-  private void maybeForget() {
+  private void tick() {
     try {
+      randomId.tick();
       seats.maybeForget();
     } catch (RuntimeException failed) {
       failStop.fail("The members of the metadata quorum cannot be changed", failed);

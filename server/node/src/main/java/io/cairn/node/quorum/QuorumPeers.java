@@ -23,6 +23,8 @@ final class QuorumPeers {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumPeers.class);
 
   private final Hello hello;
+  private final RandomId randomId;
+  private final long failureTimeoutMillis;
   private final NodeConfig.Member self;
   private final List<NodeConfig.Member> others;
   private final Function<String, ManagedChannel> newChannel;
@@ -31,10 +33,14 @@ final class QuorumPeers {
 
   QuorumPeers(
       Hello hello,
+      RandomId randomId,
       List<NodeConfig.Member> members,
       Function<String, ManagedChannel> newChannel,
-      ScheduledExecutorService timer) {
+      ScheduledExecutorService timer,
+      long failureTimeoutMillis) {
     this.hello = hello;
+    this.randomId = randomId;
+    this.failureTimeoutMillis = failureTimeoutMillis;
     this.newChannel = newChannel;
     this.timer = timer;
     self = members.stream().filter(m -> m.nodeId() == hello.getNodeId()).findFirst().orElseThrow();
@@ -44,6 +50,15 @@ final class QuorumPeers {
   /** Returns the Hello that introduces this process. {@link #helloTo} also names the receiver. */
   Hello hello() {
     return hello;
+  }
+
+  RandomId randomId() {
+    return randomId;
+  }
+
+  /** Returns the silence after which the others count a process as failed. */
+  long failureTimeoutMillis() {
+    return failureTimeoutMillis;
   }
 
   NodeConfig.Member self() {

@@ -4,6 +4,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.peer.v1.SeatAnswer;
 import io.cairn.peer.v1.SeatRequest;
 import io.cairn.replication.metadata.RatisMetadata;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,8 +42,10 @@ final class QuorumSeat {
   /**
    * Asks each other member once to remove this node from the quorum, unless earlier requests are
    * still unanswered. Only the controller agrees.
+   *
+   * @param whenVacated gets the cluster's random id; empty if it has none
    */
-  void maybeVacate(Runnable whenVacated) {
+  void maybeVacate(Consumer<String> whenVacated) {
     if (vacating > 0) {
       return;
     }
@@ -55,7 +58,7 @@ final class QuorumSeat {
               peers.<SeatAnswer>answer(
                   vacated -> {
                     vacating = 0;
-                    whenVacated.run();
+                    whenVacated.accept(vacated.getRandomId());
                   },
                   () -> vacating = Math.max(0, vacating - 1)));
     }

@@ -3,6 +3,8 @@ package io.cairn.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.node.CairnNode;
+import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
@@ -37,12 +39,16 @@ class QuorumMembershipTest {
       cluster.awaitInSync(3);
       assertThat(cluster.founding(1).joined()).isFalse();
       assertThat(cluster.founding(1).stores()).containsOnlyKeys(2, 3);
+      assertThatASecondNodeIsRefusedAs(
+          cluster.node(1).metadataQuorum().controllerOrNone(), cluster);
       int wiped = cluster.leader() % 3 + 1;
       cluster.stop(wiped);
       cluster.wipe(wiped);
       cluster.start(wiped);
       cluster.awaitInSync(3);
       assertThat(cluster.founding(wiped).joined()).isTrue();
+      assertThat(cluster.node(wiped).identity().randomId())
+          .isEqualTo(cluster.node(wiped % 3 + 1).identity().randomId());
 
       cluster.stop(wiped % 3 + 1);
       // Needs a majority of the quorum: the wiped member and another one.
@@ -51,6 +57,27 @@ class QuorumMembershipTest {
       cluster.start(wiped);
       cluster.awaitInSync(2);
       TestCalls.put(cluster, "after", "all");
+    }
+  }
+
+  /** The second node has an empty disk too. It does not ask the node whose number it has. */
+  private void assertThatASecondNodeIsRefusedAs(int controller, TestCluster cluster) {
+    int nodeId = Math.max(1, controller);
+    List<Integer> ports = TestPorts.take(2);
+    Map<String, String> elsewhere =
+        Map.of(
+            "data-dir",
+            directory.resolve("second").toString(),
+            "listen",
+            "127.0.0.1:0",
+            "cluster.failure-timeout",
+            "200ms",
+            "cluster.members",
+            cluster.membersWith(nodeId, "127.0.0.1:" + ports.get(0) + "/" + ports.get(1)));
+    try (CairnNode second = CairnNode.start(cluster.config(nodeId, elsewhere))) {
+      await().atMost(PATIENCE).until(() -> second.failureOrNull() != null);
+      assertThat(second.failureOrNull())
+          .contains("node-id " + nodeId + " is taken", cluster.peerAddress(nodeId));
     }
   }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.cairn.node.CairnNode;
+import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.quorum.FoundingRecord;
 import io.cairn.node.shard.Shard;
@@ -81,6 +82,12 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public CairnNode start(int nodeId, Map<String, String> others) {
+    CairnNode node = CairnNode.start(config(nodeId, others));
+    nodes.put(nodeId, node);
+    return node;
+  }
+
+  NodeConfig config(int nodeId, Map<String, String> others) {
     Map<String, String> flags = new HashMap<>(settings);
     flags.put("node-id", Integer.toString(nodeId));
     flags.put("cluster.name", "test");
@@ -94,9 +101,7 @@ public final class TestCluster implements AutoCloseable {
     flags.put("limits.max-unapplied", "4MiB");
     flags.put("log.disk-reserve", "16MiB");
     flags.putAll(others);
-    CairnNode node = CairnNode.start(NodeConfigLoader.load(flags, Map.of(), null).config());
-    nodes.put(nodeId, node);
-    return node;
+    return NodeConfigLoader.load(flags, Map.of(), null).config();
   }
 
   /** Starts a node outside the metadata quorum. */

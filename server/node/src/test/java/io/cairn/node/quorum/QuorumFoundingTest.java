@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.shard.FailStop;
 import io.cairn.peer.v1.FoundingAnswer;
@@ -48,12 +50,15 @@ class QuorumFoundingTest {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final String otherName = InProcessServerBuilder.generateName();
   private Server other;
+  private DataDirectory data;
 
   /** The newest start of this node, on its present disk, that the other node knows of. */
   private volatile long newestStart;
 
   @BeforeEach
   void startTheOther() throws IOException {
+    Map<String, String> flags = Map.of("data-dir", directory.resolve("data").toString());
+    data = DataDirectory.open(NodeConfigLoader.load(flags, Map.of(), null).config());
     other =
         InProcessServerBuilder.forName(otherName)
             .addService(
@@ -78,6 +83,7 @@ class QuorumFoundingTest {
   void stopAll() {
     other.shutdownNow();
     timer.shutdownNow();
+    data.close();
   }
 
   /**
@@ -104,9 +110,11 @@ class QuorumFoundingTest {
               new NewestStarts(directory.resolve("newest-starts")),
               new QuorumPeers(
                   hello,
+                  new RandomId(data, metadata),
                   List.of(member(1), member(2)),
                   address -> InProcessChannelBuilder.forName(otherName).build(),
-                  timer),
+                  timer,
+                  1_000),
               metadata,
               failure -> refused.incrementAndGet() > 0,
               failStop);
@@ -147,9 +155,11 @@ class QuorumFoundingTest {
               new NewestStarts(directory.resolve("newest-starts")),
               new QuorumPeers(
                   hello,
+                  new RandomId(data, metadata),
                   List.of(member(1), member(2), member(3)),
                   address -> InProcessChannelBuilder.forName(otherName).build(),
-                  timer),
+                  timer,
+                  1_000),
               metadata,
               failure -> false,
               failStop);

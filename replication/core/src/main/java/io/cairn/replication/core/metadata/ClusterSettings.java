@@ -10,9 +10,11 @@ import java.util.Map;
  *
  * @param values all but the read lease; a setting that is absent has its default, 0
  * @param readLease stored separately, because it also records the longest lease ever set
+ * @param randomId see {@link AssignId}; empty if none was assigned
  */
-public record ClusterSettings(Map<ClusterSetting, Integer> values, ReadLease readLease) {
-  public static final ClusterSettings DEFAULTS = new ClusterSettings(Map.of(), ReadLease.NONE);
+public record ClusterSettings(
+    Map<ClusterSetting, Integer> values, ReadLease readLease, String randomId) {
+  public static final ClusterSettings DEFAULTS = new ClusterSettings(Map.of(), ReadLease.NONE, "");
 
   public ClusterSettings {
     Invariant.check(
@@ -38,7 +40,7 @@ public record ClusterSettings(Map<ClusterSetting, Integer> values, ReadLease rea
 
   public ClusterSettings with(ClusterSetting setting, int value) {
     if (setting == ClusterSetting.READ_LEASE) {
-      return new ClusterSettings(values, readLease.of(value));
+      return new ClusterSettings(values, readLease.of(value), randomId);
     }
     Map<ClusterSetting, Integer> changed = copy(values);
     if (value == 0) {
@@ -46,6 +48,10 @@ public record ClusterSettings(Map<ClusterSetting, Integer> values, ReadLease rea
     } else {
       changed.put(setting, value);
     }
-    return new ClusterSettings(changed, readLease);
+    return new ClusterSettings(changed, readLease, randomId);
+  }
+
+  public ClusterSettings withRandomId(String assigned) {
+    return new ClusterSettings(values, readLease, assigned);
   }
 }

@@ -12,6 +12,7 @@ public sealed interface MetadataChange
         SplitChange,
         MergeChange,
         ChangeSetting,
+        AssignId,
         FeatureLevel.Raise {
 
   /** Applies this change. Only {@link ClusterMetadata#apply} calls this, and checks the result. */
@@ -31,6 +32,8 @@ public sealed interface MetadataChange
           SplitChange.Cases<R>,
           MergeChange.Cases<R> {
     R changeSetting(ChangeSetting change);
+
+    R assignId(AssignId change);
 
     R raiseLevel(FeatureLevel.Raise change);
   }

@@ -48,6 +48,24 @@ class FeatureLevelTest {
   }
 
   @Test
+  void aClusterGetsOneIdFromLevelTwoOn() {
+    startThreeWithShards(OLD, Release.UNKNOWN, OLD);
+    String id = "a".repeat(32);
+    cluster.refuse(new AssignId(id), ChangeResult.Refusal.INVALID);
+    start(2, 2, OLD);
+    cluster.apply(new FeatureLevel.Raise(2, true));
+    cluster.refuse(new AssignId("a"), ChangeResult.Refusal.INVALID);
+
+    cluster.apply(new AssignId(id));
+    cluster.metadata =
+        ((ChangeResult.Applied) cluster.metadata.apply(new AssignId("b".repeat(32)))).metadata();
+    cluster.apply(new ChangeSetting(ClusterSetting.READ_LEASE, 100));
+    cluster.apply(new ChangeSetting(ClusterSetting.UPGRADE_HOLD, 1));
+
+    assertThat(cluster.metadata.settings().randomId()).isEqualTo(id);
+  }
+
+  @Test
   void aProgramThatIsTooOldOrTooNewIsRefused() {
     startThreeWithShards(NEW, NEW, NEW);
     assertThat(cluster.metadata.level()).isEqualTo(3);
