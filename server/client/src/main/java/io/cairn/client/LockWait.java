@@ -241,7 +241,10 @@ final class LockWait implements Dependents.Dependent {
     if (!queue.ahead().equals(before)) {
       isFree = false; // a new turn has begun
     }
-    if (found == null) {
+    if (found != null && found.ttlMillis() == 0) {
+      // No lock, or a node too old for locks. The answer to a put tells which, and writes nothing.
+      insistUntilNanos = System.nanoTime() + INSIST_NANOS;
+    } else if (found == null) {
       onFree();
     } else {
       onHeld(found);

@@ -83,7 +83,10 @@ class OlderNodeTest {
             client.change(
                 ChangeRequest.newBuilder().setSplitShard(SplitShard.getDefaultInstance()).build()));
 
-    assertThat(node.requests).isEmpty();
+    assertThat(node.requests)
+        .as("only the plain reads with which a lock begins")
+        .allMatch(
+            sent -> sent instanceof GetRequest get && get.getConsistency() == STRONG.toWire());
     assertThat(client.get(KEY)).extracting(VersionedValue::text).isEqualTo("first");
   }
 
