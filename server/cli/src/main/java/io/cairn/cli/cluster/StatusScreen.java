@@ -52,7 +52,9 @@ final class StatusScreen {
         String.format(
             Locale.ROOT,
             "Cluster %s: %s with %s, metadata version %d, feature level %d.",
-            agreed.getHeader().getClusterId(),
+            agreed.getRandomId().isEmpty()
+                ? agreed.getHeader().getClusterId()
+                : agreed.getRandomId(),
             count(agreed.getShardsCount(), "shard"),
             Units.bytes(agreed.getShardsList().stream().mapToLong(view::bytes).sum()),
             agreed.getVersion(),

@@ -3,6 +3,7 @@ package io.cairn.replication.core.replica;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.List;
 
 /**
@@ -18,14 +19,17 @@ final class AbsentReplicas {
   /** The long wait, in lag timeouts. A node that stops has left the metadata quorum by then. */
   private static final int PATIENCE_LAGS = 30;
 
+  /** A replica that has not joined may have failed. In this many lag timeouts that is known. */
+  private static final int DOUBT_LAGS = 4;
+
   private final Followers followers;
-  private final long patienceTicks;
+  private final long lagTicks;
   private boolean hasReasonToDrop;
   private long waitedTicks;
 
   AbsentReplicas(Followers followers, ReplicaOptions.Replication options) {
     this.followers = followers;
-    patienceTicks = (long) PATIENCE_LAGS * options.isrLagTicks();
+    lagTicks = options.isrLagTicks();
   }
 
   void onTick() {
@@ -42,11 +46,16 @@ final class AbsentReplicas {
    *     commit to catch up.
    */
   List<IsrMember> keep(
-      List<IsrMember> absent, ClusterMetadata metadata, boolean isAwaited, boolean anyLags) {
+      List<IsrMember> absent,
+      ShardMetadata shard,
+      ClusterMetadata metadata,
+      boolean isAwaited,
+      boolean anyLags) {
     hasReasonToDrop = !absent.isEmpty() && (isAwaited || anyLags);
     boolean drops =
         hasReasonToDrop
-            && (waitedTicks >= patienceTicks || (isAwaited && !areMostNodesGone(metadata)));
+            && (waitedTicks >= PATIENCE_LAGS * lagTicks
+                || (isAwaited && !areMostNodesGone(shard, metadata)));
     return drops ? absent.stream().filter(this::answers).toList() : absent;
   }
 
@@ -54,18 +63,26 @@ final class AbsentReplicas {
    * True if the cluster is probably being stopped. The quorum may still agree to a smaller ISR, but
    * will soon be unable to agree to anything.
    */
-  private boolean areMostNodesGone(ClusterMetadata metadata) {
+  private boolean areMostNodesGone(ShardMetadata shard, ClusterMetadata metadata) {
     long running =
         metadata.nodes().values().stream()
             .filter(NodeMetadata::alive)
-            .filter(node -> !isDisconnected(node.nodeId()))
+            .filter(node -> !mayBeGone(node.nodeId(), shard))
             .count();
     return 2 * running < metadata.nodes().size();
   }
 
-  private boolean isDisconnected(int nodeId) {
-    return followers.all().stream()
-        .anyMatch(follower -> follower.nodeId() == nodeId && follower.isConnectionLost());
+  private boolean mayBeGone(int nodeId, ShardMetadata shard) {
+    if (nodeId == shard.leader() || !shard.involves(nodeId)) {
+      return false;
+    }
+    boolean isInDoubt = waitedTicks < DOUBT_LAGS * lagTicks;
+    for (FollowerProgress follower : followers.all()) {
+      if (follower.nodeId() == nodeId) {
+        return follower.isConnectionLost() || (isInDoubt && !follower.isJoined());
+      }
+    }
+    return isInDoubt;
   }
 
   /** True for a node that is stopping and still acknowledges, so that nobody waits for it. */

@@ -96,7 +96,7 @@ final class InSyncReplicas {
     List<IsrMember> absent = absent(wanted, metadata);
     boolean anyLags = !absent.isEmpty() && anyOtherRuns(wanted, metadata);
     absentReplicas
-        .keep(absent, metadata, isAwaited, anyLags)
+        .keep(absent, agreed, metadata, isAwaited, anyLags)
         .forEach(member -> wanted.add(unseen(member)));
     boolean isDue =
         proposed

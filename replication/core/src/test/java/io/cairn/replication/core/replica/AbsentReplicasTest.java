@@ -67,6 +67,16 @@ class AbsentReplicasTest {
     assertThat(proposedWithin(2)).containsExactly(1);
   }
 
+  /** Node 3 may have been killed a moment before node 2 stopped. */
+  @Test
+  void aReplicaThatHasNotJoinedIsDoubtedForAWhile() {
+    agree(new NodeChange.Ready(3, THREE.storeId(), 1, List.of()));
+    read();
+    int doubt = 4 * ReplicaOptions.Replication.defaults().isrLagTicks();
+    assertThat(proposedWithin(doubt - 1)).isEmpty();
+    assertThat(proposedWithin(2)).containsExactly(1);
+  }
+
   @Test
   void aWipedDiskIsNotKept() {
     agree(register(2, new UUID(9, 9)));
