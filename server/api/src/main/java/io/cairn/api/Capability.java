@@ -36,7 +36,8 @@ public enum Capability {
   SESSION_READS("A SESSION read"),
   WATCHES("A watch"),
   /** Settings by name, feature levels, splits and the draining of nodes. */
-  CLUSTER_CHANGES("This change of the cluster");
+  CLUSTER_CHANGES("This change of the cluster"),
+  KEPT_EXPIRY("A put that keeps the key's expiry");
 
   /** Release 01994544 names no capabilities. It has these, and release 149962e has none. */
   private static final Set<Capability> UNANNOUNCED =
@@ -72,7 +73,9 @@ public enum Capability {
     if (request instanceof GetRequest get) {
       return ofReadOrNull(get.getConsistency());
     } else if (request instanceof PutRequest put) {
-      if (put.hasCondition() || put.getReturnFound()) {
+      if (put.getKeepExpiry()) {
+        return KEPT_EXPIRY;
+      } else if (put.hasCondition() || put.getReturnFound()) {
         return CONDITIONS;
       }
       return put.getTtlMillis() != 0 ? TIME_TO_LIVE : null;
@@ -88,12 +91,21 @@ public enum Capability {
       return ofReadOrNull(keys.getConsistency());
     } else if (request instanceof IncrementRequest) {
       return INCREMENTS;
-    } else if (request instanceof TxnRequest) {
-      return TRANSACTIONS;
+    } else if (request instanceof TxnRequest txn) {
+      return keepsExpiry(txn) ? KEPT_EXPIRY : TRANSACTIONS;
     } else if (request instanceof WatchRequest) {
       return WATCHES;
     }
     return request instanceof ChangeRequest change ? ofChangeOrNull(change) : null;
+  }
+
+  private static boolean keepsExpiry(TxnRequest txn) {
+    for (int i = 0; i < txn.getWritesCount(); i++) {
+      if (txn.getWrites(i).getPut().getKeepExpiry()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static @Nullable Capability ofReadOrNull(Consistency level) {

@@ -136,17 +136,17 @@ public final class AsyncCairnClient {
 
   /** Sets a key to a value, which may be empty. Returns the key's new version. */
   public CompletableFuture<Long> put(byte[] key, byte[] value, ConsistencyLevel level) {
-    return put(key, value, level, 0);
+    return put(key, value, level, 0, false);
   }
 
   /** Sets a key to a value, which may be empty. Returns the key's new version. */
   public CompletableFuture<Long> put(byte[] key, byte[] value, WriteOption... options) {
     WriteOptions all = WriteOptions.of(client.options().defaultWriteLevel(), options);
-    return put(key, value, all.level(), all.ttlMillis());
+    return put(key, value, all.level(), all.ttlMillis(), all.keepsExpiry());
   }
 
   private CompletableFuture<Long> put(
-      byte[] key, byte[] value, ConsistencyLevel level, long ttlMillis) {
+      byte[] key, byte[] value, ConsistencyLevel level, long ttlMillis, boolean keepsExpiry) {
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     ByteString valueBytes = ByteString.copyFrom(value);
@@ -162,6 +162,7 @@ public final class AsyncCairnClient {
                 .setConsistency(consistency)
                 .setWriteId(id)
                 .setTtlMillis(ttlMillis)
+                .setKeepExpiry(keepsExpiry)
                 .build());
   }
 
@@ -193,7 +194,7 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<Written> putIf(
       byte[] key, byte[] value, Condition condition, WriteOption... options) {
-    long ttlMillis = WriteOptions.ofStrong(options).ttlMillis();
+    WriteOptions all = WriteOptions.ofStrong(options);
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     ByteString valueBytes = ByteString.copyFrom(value);
@@ -208,7 +209,8 @@ public final class AsyncCairnClient {
                 .setConsistency(Consistency.CONSISTENCY_STRONG)
                 .setWriteId(id)
                 .setCondition(condition.toWire())
-                .setTtlMillis(ttlMillis)
+                .setTtlMillis(all.ttlMillis())
+                .setKeepExpiry(all.keepsExpiry())
                 .build());
   }
 

@@ -150,6 +150,50 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
+   * Sets a key to a value, and returns the value that it replaced, or null. Always STRONG. It is a
+   * small {@linkplain #transact transaction}, so the result is right even after a failover.
+   */
+  public byte @Nullable [] getAndPut(byte[] key, byte[] value, WriteOption... options) {
+    return transact(
+        transaction -> {
+          byte[] before = transaction.get(key);
+          transaction.put(key, value, options);
+          return before;
+        });
+  }
+
+  /** Deletes a key, and returns the value that it had, or null. Like {@link #getAndPut}. */
+  public byte @Nullable [] getAndDelete(byte[] key) {
+    return transact(
+        transaction -> {
+          byte[] before = transaction.get(key);
+          if (before != null) {
+            transaction.delete(key);
+          }
+          return before;
+        });
+  }
+
+  /**
+   * Lets a key live for at least this time from now. It keeps its value. A key that would live
+   * longer, or for ever, is left alone. Always STRONG.
+   *
+   * @return false if the key does not exist
+   */
+  public boolean extendExpiry(byte[] key, Duration ttl) {
+    WriteOption expiry = WriteOption.expireAfter(ttl);
+    return transact(
+        transaction -> {
+          byte[] value = transaction.get(key);
+          long leftMillis = transaction.ttlMillis(key);
+          if (value != null && leftMillis > 0 && Duration.ofMillis(leftMillis).compareTo(ttl) < 0) {
+            transaction.put(key, value, expiry);
+          }
+          return value != null;
+        });
+  }
+
+  /**
    * Adds to a number and returns the sum. Always STRONG.
    *
    * @see AsyncCairnClient#increment

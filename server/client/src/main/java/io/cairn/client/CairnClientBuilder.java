@@ -23,6 +23,7 @@ public final class CairnClientBuilder {
   private ChannelCredentials credentials = InsecureChannelCredentials.create();
   private ClientOptions options = ClientOptions.DEFAULTS;
   private boolean ownThread;
+  private @Nullable CallListener listener;
 
   CairnClientBuilder() {}
 
@@ -205,6 +206,17 @@ public final class CairnClientBuilder {
   }
 
   /**
+   * Who learns the latencies, retries and errors of the calls. Default: Micrometer's global
+   * registry, if the program has Micrometer.
+   *
+   * @see MicrometerListener
+   */
+  public CairnClientBuilder listener(CallListener newListener) {
+    listener = newListener;
+    return this;
+  }
+
+  /**
    * Makes the client. It connects with its first call.
    *
    * @throws IllegalArgumentException if there is no endpoint, an endpoint is malformed, or the
@@ -221,7 +233,8 @@ public final class CairnClientBuilder {
             options,
             timer,
             () -> ThreadLocalRandom.current().nextDouble(),
-            newClientId());
+            newClientId(),
+            listener == null ? CallReports.byDefault() : new CallReports(listener));
     if (embedded != null) {
       state.endBefore(embedded);
     }

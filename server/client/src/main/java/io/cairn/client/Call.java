@@ -216,6 +216,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     if (route.isToLeader()) {
       client.waiting().onLeaderAnswered(route);
     }
+    client.reports().onEnd(rpc, client.timer().nanoTime() - startNanos, attempts, null);
     client.callbacks().complete(this, rpc.result().apply(answer), null);
   }
 
@@ -318,6 +319,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     FailureStatus told =
         rpc.retryRule().isWrite() ? failure.withWriteOutcome(finalOutcome(failure)) : failure;
     long spentNanos = client.timer().nanoTime() - startNanos;
+    client.reports().onEnd(rpc, spentNanos, attempts, failure.failure());
     FailureStatus story =
         Failures.withStory(told, attempts, spentNanos, client.cluster().foreignerOrNull());
     client.callbacks().complete(this, null, CairnException.of(story, cause));

@@ -101,6 +101,11 @@ public final class Change {
     return value.getModifiedMillis();
   }
 
+  /** Returns the time that the value had left when it was sent; 0 if it never expires. */
+  public long ttlMillis() {
+    return value.getTtlMillis();
+  }
+
   /** True if the change sets or deletes this key. */
   public boolean concerns(byte[] other) {
     if (type != Type.RANGE_DELETE) {

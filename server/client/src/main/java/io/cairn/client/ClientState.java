@@ -42,6 +42,7 @@ final class ClientState implements AutoCloseable {
   private final Timer timer;
   private final DoubleSupplier random;
   private final long clientId;
+  private final CallReports reports;
   private final AtomicLong lastSequence = new AtomicLong();
   private final Places places;
   private final Cluster cluster;
@@ -61,7 +62,13 @@ final class ClientState implements AutoCloseable {
    * @param clientId names the client in the ids of its writes; never 0
    */
   ClientState(
-      Nodes nodes, ClientOptions options, Timer timer, DoubleSupplier random, long clientId) {
+      Nodes nodes,
+      ClientOptions options,
+      Timer timer,
+      DoubleSupplier random,
+      long clientId,
+      CallReports reports) {
+    this.reports = reports;
     this.nodes = nodes;
     this.options = options;
     this.timer = timer;
@@ -183,6 +190,10 @@ final class ClientState implements AutoCloseable {
             () -> {
               var unused = dependents.end(); // the first caller has waited
             });
+  }
+
+  CallReports reports() {
+    return reports;
   }
 
   long clientId() {

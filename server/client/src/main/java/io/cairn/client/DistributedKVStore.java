@@ -2,8 +2,13 @@ package io.cairn.client;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -124,6 +129,31 @@ public final class DistributedKVStore implements AutoCloseable {
     return value == null ? null : Text.decode("value", value.value());
   }
 
+  /** Returns those of the keys that exist with their values, in the order given. */
+  public Map<String, String> multiGet(Collection<String> keys) {
+    return multiGet(keys, ConsistencyLevel.STRONG);
+  }
+
+  /**
+   * Returns those of the keys that exist with their values, in the order given. To read keys at one
+   * moment, use a transaction.
+   *
+   * @param keys at most 1,000 by default
+   */
+  public Map<String, String> multiGet(Collection<String> keys, ConsistencyLevel level) {
+    List<String> names = List.copyOf(keys);
+    List<@Nullable VersionedValue> values =
+        client.multiGet(names.stream().map(key -> Text.encode("key", key)).toList(), level);
+    Map<String, String> found = new LinkedHashMap<>();
+    for (int i = 0; i < names.size(); i++) {
+      VersionedValue value = values.get(i);
+      if (value != null) {
+        found.put(names.get(i), Text.decode("value", value.value()));
+      }
+    }
+    return found;
+  }
+
   /** Returns true if a key exists. */
   public boolean exists(String key) {
     return exists(key, ConsistencyLevel.STRONG);
@@ -173,6 +203,37 @@ public final class DistributedKVStore implements AutoCloseable {
     return client
         .deleteIf(Text.encode("key", key), Condition.value(Text.encode("expected value", expected)))
         .done();
+  }
+
+  /** Sets a key to a value, and returns the value that it replaced, or null. */
+  public @Nullable String getAndPut(String key, String value, WriteOption... options) {
+    return transact(
+        transaction -> {
+          String before = transaction.get(key);
+          transaction.put(key, value, options);
+          return before;
+        });
+  }
+
+  /** Deletes a key, and returns the value that it had, or null. */
+  public @Nullable String getAndDelete(String key) {
+    return transact(
+        transaction -> {
+          String before = transaction.get(key);
+          if (before != null) {
+            transaction.delete(key);
+          }
+          return before;
+        });
+  }
+
+  /**
+   * Lets a key live for at least this time from now. Returns false if it does not exist.
+   *
+   * @see CairnClient#extendExpiry
+   */
+  public boolean extendExpiry(String key, Duration ttl) {
+    return client.extendExpiry(Text.encode("key", key), ttl);
   }
 
   /**
@@ -261,6 +322,72 @@ public final class DistributedKVStore implements AutoCloseable {
    */
   public Stream<String> keyStream() {
     return client.keys(allStrong()).stream().map(key -> Text.decode("key", key));
+  }
+
+  /** Returns the entries whose keys start with a prefix, in key order, as a map in memory. */
+  public Map<String, String> scan(String prefix) {
+    Map<String, String> found = new LinkedHashMap<>();
+    try (Stream<Map.Entry<String, String>> entries = entryStream(prefix, ConsistencyLevel.STRONG)) {
+      entries.forEachOrdered(entry -> found.put(entry.getKey(), entry.getValue()));
+    }
+    return found;
+  }
+
+  /** Like {@link #scan}, for any number of entries. Close it, as a {@link #keyStream}. */
+  public Stream<Map.Entry<String, String>> entryStream(String prefix, ConsistencyLevel level) {
+    return client
+        .scan(ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix))).at(level))
+        .stream()
+        .map(
+            entry ->
+                Map.entry(
+                    Text.decode("key", entry.key()), Text.decode("value", entry.value().value())));
+  }
+
+  /** Counts the keys that start with a prefix. It reads them all, so many keys take long. */
+  public long count(String prefix) {
+    KeyRange range = KeyRange.prefix(Text.encode("prefix", prefix));
+    try (Stream<byte[]> keys =
+        client.keys(ScanOptions.in(range).at(ConsistencyLevel.STRONG)).stream()) {
+      return keys.count();
+    }
+  }
+
+  /**
+   * Deletes the keys that start with a prefix. Otherwise like {@link #clear(ConsistencyLevel)}.
+   *
+   * @throws IllegalArgumentException if the prefix is empty
+   */
+  public void clearPrefix(String prefix) {
+    client.clear(KeyRange.prefix(notEmpty(prefix)), ConsistencyLevel.STRONG);
+  }
+
+  private static byte[] notEmpty(String prefix) {
+    if (prefix.isEmpty()) {
+      throw new IllegalArgumentException("the prefix is empty, which would mean every key");
+    }
+    return Text.encode("prefix", prefix);
+  }
+
+  /**
+   * Returns the keys with a prefix as a map that all programs share:
+   *
+   * <pre>{@code
+   * ConcurrentMap<String, Long> visits = store.map("visits/", Codec.TEXT, Codec.LONG);
+   * visits.merge("home", 1L, Long::sum);
+   * }</pre>
+   *
+   * <p>The map holds no data: each method is a STRONG call. Those of one key are atomic. The
+   * function of {@code compute} or {@code merge} may run more than once, so it must have no other
+   * effects. {@code size} reads all keys. Iterators go in the order of the encoded keys, and may or
+   * may not show changes made meanwhile. Keys and values are never null.
+   *
+   * @param prefix not empty, and not the start of other keys: end it with a slash
+   * @param options of each write, for example a time to live
+   */
+  public <K, V> ConcurrentMap<K, V> map(
+      String prefix, Codec<K> keys, Codec<V> values, WriteOption... options) {
+    return new PrefixMap<>(client, notEmpty(prefix), keys, values, options);
   }
 
   private static ScanOptions allStrong() {

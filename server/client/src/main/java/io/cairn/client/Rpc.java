@@ -53,7 +53,18 @@ record Rpc<Q, A, R extends @Nullable Object>(
     RetryRule retryRule,
     Function<A, ResponseHeader> header,
     Function<A, R> result,
-    @Nullable Piped<Q, A> pipedOrNull) {
+    @Nullable Piped<Q, A> pipedOrNull,
+    String name) {
+
+  Rpc(
+      MethodDescriptor<Q, A> method,
+      RetryRule retryRule,
+      Function<A, ResponseHeader> header,
+      Function<A, R> result,
+      @Nullable Piped<Q, A> pipedOrNull) {
+    this(
+        method, retryRule, header, result, pipedOrNull, String.valueOf(method.getBareMethodName()));
+  }
 
   /**
    * The envelopes of request and answer on a pipelined stream.

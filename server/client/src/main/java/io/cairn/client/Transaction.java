@@ -2,12 +2,14 @@ package io.cairn.client;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.collect.ObjectArrays;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -141,7 +143,25 @@ public final class Transaction {
    * @param options a time to live, or none
    */
   public void put(byte[] key, byte[] value, WriteOption... options) {
-    write(key, new Set(value.clone(), options));
+    boolean keeps = WriteOptions.ofStrong(options).keepsExpiry();
+    write(key, new Set(value.clone(), keeps ? keeping(writes.get(key), options) : options));
+  }
+
+  /** Returns the options of a put that keeps the expiry that the transaction's own write left. */
+  private static WriteOption[] keeping(@Nullable Pending own, WriteOption[] options) {
+    if (own instanceof Add add) {
+      return ObjectArrays.concat(add.options, WriteOption.keepExpiry());
+    }
+    if (own instanceof Set set) {
+      return set.value == null ? notKeeping(options) : set.options;
+    }
+    return options;
+  }
+
+  private static WriteOption[] notKeeping(WriteOption[] options) {
+    return Arrays.stream(options)
+        .filter(option -> option != KeepExpiry.KEEP_EXPIRY)
+        .toArray(WriteOption[]::new);
   }
 
   /** Deletes a key. */
@@ -161,7 +181,9 @@ public final class Transaction {
     if (own instanceof Add add) {
       write(key, new Add(sum(add.delta, delta), add.options));
     } else if (own instanceof Set set) {
-      write(key, new Set(sum(set.value, delta), set.value == null ? options : set.options));
+      write(
+          key,
+          new Set(sum(set.value, delta), set.value == null ? notKeeping(options) : set.options));
     } else if (isCleared(key)) {
       write(key, new Set(sum(null, delta), options));
     } else {
@@ -199,6 +221,13 @@ public final class Transaction {
       throw new IllegalStateException(
           "The transaction has ended: use it only inside the function, and on its thread.");
     }
+  }
+
+  /** Returns the time that a key has left, as it was read; 0 if it is absent or never expires. */
+  long ttlMillis(byte[] key) {
+    read(key);
+    VersionedValue found = Objects.requireNonNull(read.get(key)).value;
+    return found == null ? 0 : found.ttlMillis();
   }
 
   // Committing; used by Transactions

@@ -97,6 +97,7 @@ public final class Txn {
    * @param options a time to live, or none
    */
   public Txn put(byte[] key, byte[] value, WriteOption... options) {
+    WriteOptions all = WriteOptions.ofStrong(options);
     longestValue = Math.max(longestValue, value.length);
     request.addWrites(
         TxnWrite.newBuilder()
@@ -104,7 +105,8 @@ public final class Txn {
                 TxnPut.newBuilder()
                     .setKey(key(key))
                     .setValue(ByteString.copyFrom(value))
-                    .setTtlMillis(WriteOptions.ofStrong(options).ttlMillis())));
+                    .setTtlMillis(all.ttlMillis())
+                    .setKeepExpiry(all.keepsExpiry())));
     return this;
   }
 

@@ -32,6 +32,7 @@ public final class Watch implements AutoCloseable {
   private final CompletableFuture<Boolean> saved = new CompletableFuture<>();
 
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> copied = new CompletableFuture<>();
 
   /**
    * Counts the notifications that are not handled yet. The thread that raises it from 0 starts the
@@ -71,6 +72,9 @@ public final class Watch implements AutoCloseable {
     this.kept = kept;
     this.begun = begun;
     streams = new WatchStreams(client, options, this::onNews);
+    if (!options.copies() && options.cursorOrNull() == null) {
+      copied.complete(null);
+    }
   }
 
   /**
@@ -161,6 +165,9 @@ public final class Watch implements AutoCloseable {
       if (kept != null) {
         kept.onHandled(batch);
       }
+      if (!batch.isCopying()) {
+        copied.complete(null);
+      }
     }
   }
 
@@ -173,6 +180,8 @@ public final class Watch implements AutoCloseable {
     client.dependents().remove(dependent);
     saved.complete(true);
     reporter = null;
+    copied.completeExceptionally(
+        failure == null ? CairnException.of(Failures.closedMeanwhile(), null) : failure);
     boolean byUser =
         failure == null
             || begun.isCompletedExceptionally()
@@ -189,6 +198,14 @@ public final class Watch implements AutoCloseable {
         thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
       }
     }
+  }
+
+  /**
+   * Returns a future that completes when the listener has handled all of the copy that {@link
+   * WatchOptions#snapshotFirst} asks for. It fails if the watch ends before that.
+   */
+  public CompletableFuture<@Nullable Void> copied() {
+    return copied.copy();
   }
 
   /**

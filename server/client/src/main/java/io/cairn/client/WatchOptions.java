@@ -27,13 +27,20 @@ public final class WatchOptions {
   private final boolean copies;
   private final @Nullable ConsistencyLevel level;
   private final byte @Nullable [] cursorKey;
+  private final boolean hidesRenewals;
 
   private WatchOptions(
       WatchRequest request,
       byte @Nullable [] cursor,
       boolean copies,
       @Nullable ConsistencyLevel level,
-      byte @Nullable [] cursorKey) {
+      byte @Nullable [] cursorKey,
+      boolean hidesRenewals) {
+    if (hidesRenewals && (request.getKeysOnly() || request.getOnlyCount() > 0)) {
+      throw new IllegalArgumentException(
+          "withoutRenewals() needs all changes with their values: leave out only() and keysOnly()");
+    }
+    this.hidesRenewals = hidesRenewals;
     this.request = request;
     this.cursor = cursor;
     this.copies = copies;
@@ -43,7 +50,7 @@ public final class WatchOptions {
 
   /** Every key. */
   public static WatchOptions all() {
-    return new WatchOptions(WatchRequest.getDefaultInstance(), null, false, null, null);
+    return new WatchOptions(WatchRequest.getDefaultInstance(), null, false, null, null, false);
   }
 
   private static void requireSome(int count) {
@@ -63,7 +70,7 @@ public final class WatchOptions {
               .setStart(ByteString.copyFrom(key))
               .setEnd(ByteString.copyFrom(next)));
     }
-    return new WatchOptions(request.build(), null, false, null, null);
+    return new WatchOptions(request.build(), null, false, null, null, false);
   }
 
   /** One key or several. */
@@ -91,7 +98,8 @@ public final class WatchOptions {
         null,
         false,
         null,
-        null);
+        null,
+        false);
   }
 
   /**
@@ -99,7 +107,7 @@ public final class WatchOptions {
    * with the changes since. Nothing is missing in between.
    */
   public WatchOptions snapshotFirst() {
-    return new WatchOptions(request, null, true, level, cursorKey);
+    return new WatchOptions(request, null, true, level, cursorKey, hidesRenewals);
   }
 
   /**
@@ -109,7 +117,7 @@ public final class WatchOptions {
    *     that one, or a subset
    */
   public WatchOptions from(byte[] newCursor) {
-    return new WatchOptions(request, newCursor.clone(), false, level, cursorKey);
+    return new WatchOptions(request, newCursor.clone(), false, level, cursorKey, hidesRenewals);
   }
 
   /**
@@ -125,7 +133,7 @@ public final class WatchOptions {
    * @param newKey a key that has no other use; one program at a time should use it
    */
   public WatchOptions cursorIn(byte[] newKey) {
-    return new WatchOptions(request, cursor, copies, level, newKey.clone());
+    return new WatchOptions(request, cursor, copies, level, newKey.clone(), hidesRenewals);
   }
 
   /** Makes the watch save its cursor in a key of the store. See {@link #cursorIn(byte[])}. */
@@ -141,6 +149,15 @@ public final class WatchOptions {
             .addAllOnly(Arrays.stream(types).map(Change.Type::toWire).toList()));
   }
 
+  /**
+   * Leaves out puts that only move the expiry time of a key, as {@link KeptKey} and {@link Lock}
+   * make them. The watch knows the values that it has reported, so without {@link #snapshotFirst}
+   * it reports the first renewal of each key. It keeps a hash for each key that expires.
+   */
+  public WatchOptions withoutRenewals() {
+    return new WatchOptions(request, cursor, copies, level, cursorKey, true);
+  }
+
   /** Reports no values. */
   public WatchOptions keysOnly() {
     return with(request.toBuilder().setKeysOnly(true));
@@ -152,11 +169,11 @@ public final class WatchOptions {
    * what is committed.
    */
   public WatchOptions at(ConsistencyLevel newLevel) {
-    return new WatchOptions(request, cursor, copies, newLevel, cursorKey);
+    return new WatchOptions(request, cursor, copies, newLevel, cursorKey, hidesRenewals);
   }
 
   private WatchOptions with(WatchRequest.Builder changed) {
-    return new WatchOptions(changed.build(), cursor, copies, level, cursorKey);
+    return new WatchOptions(changed.build(), cursor, copies, level, cursorKey, hidesRenewals);
   }
 
   WatchRequest request() {
@@ -169,6 +186,10 @@ public final class WatchOptions {
 
   byte @Nullable [] cursorKeyOrNull() {
     return cursorKey;
+  }
+
+  boolean hidesRenewals() {
+    return hidesRenewals;
   }
 
   boolean copies() {

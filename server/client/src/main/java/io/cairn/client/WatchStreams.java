@@ -60,6 +60,7 @@ final class WatchStreams implements AutoCloseable {
 
   private final ClientState client;
   private final WatchOptions options;
+  private final Renewals renewals = new Renewals();
   private final Runnable onNews;
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
 
@@ -323,7 +324,10 @@ final class WatchStreams implements AutoCloseable {
     for (io.cairn.v1.Change change : response.getChangesList()) {
       Change.Type type = Change.Type.ofOrNull(change.getType());
       if (type != null) {
-        changes.add(new Change(type, change));
+        Change next = new Change(type, change);
+        if (!(options.hidesRenewals() && renewals.isRenewal(next))) {
+          changes.add(next);
+        }
       }
     }
     if (first && changes.isEmpty()) {

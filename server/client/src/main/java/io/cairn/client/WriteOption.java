@@ -3,7 +3,7 @@ package io.cairn.client;
 import java.time.Duration;
 
 /** Changes how a write is done. Options are the last arguments of a call, in any order. */
-public sealed interface WriteOption permits ConsistencyLevel, TimeToLive {
+public sealed interface WriteOption permits ConsistencyLevel, KeepExpiry, TimeToLive {
 
   /**
    * The key expires after this time, unless it is written again before. It then looks as if
@@ -14,5 +14,13 @@ public sealed interface WriteOption permits ConsistencyLevel, TimeToLive {
    */
   static WriteOption expireAfter(Duration ttl) {
     return new TimeToLive(ttl);
+  }
+
+  /**
+   * A key that exists keeps its expiry time, or still has none. {@link #expireAfter} then applies
+   * only to a new key. Such a write is always STRONG.
+   */
+  static WriteOption keepExpiry() {
+    return KeepExpiry.KEEP_EXPIRY;
   }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param ttlMillis 0 for a key that does not expire
  */
-record WriteOptions(ConsistencyLevel level, long ttlMillis) {
+record WriteOptions(ConsistencyLevel level, long ttlMillis, boolean keepsExpiry) {
 
   /**
    * @param defaultLevel if the options name none
@@ -17,6 +17,7 @@ record WriteOptions(ConsistencyLevel level, long ttlMillis) {
   static WriteOptions of(ConsistencyLevel defaultLevel, WriteOption... options) {
     ConsistencyLevel level = null;
     Duration ttl = null;
+    boolean keepsExpiry = false;
     for (WriteOption option : options) {
       if (option instanceof ConsistencyLevel named) {
         refuseSecond(level, named);
@@ -25,21 +26,29 @@ record WriteOptions(ConsistencyLevel level, long ttlMillis) {
         refuseSecond(ttl, given.ttl());
         ttl = given.ttl();
       }
+      keepsExpiry |= option == KeepExpiry.KEEP_EXPIRY;
     }
-    return new WriteOptions(
-        level == null ? defaultLevel : level, ttl == null ? 0 : TimeUnit.MILLISECONDS.convert(ttl));
+    if (level == null) {
+      level = keepsExpiry ? ConsistencyLevel.STRONG : defaultLevel;
+    }
+    WriteOptions all =
+        new WriteOptions(level, ttl == null ? 0 : TimeUnit.MILLISECONDS.convert(ttl), keepsExpiry);
+    return keepsExpiry ? all.requireStrong() : all;
   }
 
   /** The options of a write that depends on the key's current value. */
   static WriteOptions ofStrong(WriteOption... options) {
-    WriteOptions all = of(ConsistencyLevel.STRONG, options);
-    if (all.level != ConsistencyLevel.STRONG) {
+    return of(ConsistencyLevel.STRONG, options).requireStrong();
+  }
+
+  private WriteOptions requireStrong() {
+    if (level != ConsistencyLevel.STRONG) {
       throw new IllegalArgumentException(
           "a write that depends on the old value is always STRONG, because a failover could take"
               + " back what it depends on: leave out "
-              + all.level);
+              + level);
     }
-    return all;
+    return this;
   }
 
   private static void refuseSecond(@org.jspecify.annotations.Nullable Object first, Object second) {

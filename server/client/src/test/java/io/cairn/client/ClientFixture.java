@@ -29,7 +29,9 @@ final class ClientFixture implements AutoCloseable {
             nodes.subList(0, seeds).stream().map(this::target).toList(),
             this::targetOrNull,
             Network.shared());
-    client = new CairnClient(new ClientState(known, options, timer, () -> 0.5, CLIENT_ID));
+    client =
+        new CairnClient(
+            new ClientState(known, options, timer, () -> 0.5, CLIENT_ID, CallReports.byDefault()));
   }
 
   /** A client of a cluster with one shard, which the first node leads. */

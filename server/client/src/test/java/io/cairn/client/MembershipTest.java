@@ -151,7 +151,8 @@ class MembershipTest {
             ClientFixture.options(Integer.MAX_VALUE, 100, pipelining),
             fixture.timer,
             () -> 0.5,
-            ClientFixture.CLIENT_ID));
+            ClientFixture.CLIENT_ID,
+            CallReports.byDefault()));
   }
 
   @Test

@@ -95,6 +95,8 @@ class OlderNodeTest {
     node.announced = OF_01994544;
 
     assertThat(client.putIf(KEY, KEY, Condition.absent()).done()).isTrue();
+    assertRefused(() -> client.put(KEY, KEY, WriteOption.keepExpiry()));
+    assertRefused(() -> client.txn(new Txn().put(KEY, KEY, WriteOption.keepExpiry())));
   }
 
   @Test

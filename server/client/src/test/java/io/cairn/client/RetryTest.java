@@ -142,7 +142,8 @@ class RetryTest {
             ClientFixture.options(30, 10, false),
             fixture.timer,
             () -> 0.5,
-            ClientFixture.CLIENT_ID));
+            ClientFixture.CLIENT_ID,
+            CallReports.byDefault()));
   }
 
   /** Counts the requests that are being sent at the same time. */

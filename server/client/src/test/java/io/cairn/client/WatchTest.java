@@ -59,7 +59,8 @@ class WatchTest {
                 Duration.ZERO),
             timer,
             () -> 0.5,
-            7);
+            7,
+            CallReports.byDefault());
     client = new CairnClient(state);
     open.add(client);
     open.addAll(cluster.nodes);

@@ -4,6 +4,7 @@ import com.google.common.net.HostAndPort;
 import io.cairn.api.Failure;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.CallListener;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
@@ -91,6 +92,7 @@ public abstract class ClientCommand extends BaseCommand {
     Duration deadline = timeout == null ? defaultTimeout() : timeout;
     try {
       return CairnClient.builder()
+          .listener(CallListener.NONE)
           .endpoints(hosts)
           .deadline(deadline)
           .requestTimeout(longestAttempt(deadline))

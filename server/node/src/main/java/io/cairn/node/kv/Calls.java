@@ -122,7 +122,9 @@ final class Calls {
                         + request.getValue().size()
                         + request.getCondition().getValue().size(),
                 (request, bytes, caller) -> {
-                  if (request.hasCondition() || request.getReturnFound()) {
+                  if (request.hasCondition()
+                      || request.getReturnFound()
+                      || request.getKeepExpiry()) {
                     commands.put(request, bytes, caller);
                   } else {
                     WriteCall.put(around, request, bytes, caller);

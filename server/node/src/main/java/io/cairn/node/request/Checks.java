@@ -89,7 +89,8 @@ public final class Checks {
     if (problem == null && request.hasCondition()) {
       problem = condition(request.getCondition());
     }
-    if (problem == null && (request.hasCondition() || request.getReturnFound())) {
+    if (problem == null
+        && (request.hasCondition() || request.getReturnFound() || request.getKeepExpiry())) {
       problem = strong(request.getConsistency());
     }
     return problem;

@@ -77,9 +77,17 @@ public record Command(
    * @param end only for a clear: the end of its range
    * @param value only for a put
    * @param delta only for an increment
-   * @param ttlMillis 0 for no expiry. An increment uses it only if the key does not exist.
+   * @param ttlMillis 0 for no expiry
+   * @param keepsExpiry true if the time to live applies only to a key that does not exist
    */
-  public record Write(Kind kind, Key key, Key end, ByteSource value, long delta, long ttlMillis) {
+  public record Write(
+      Kind kind,
+      Key key,
+      Key end,
+      ByteSource value,
+      long delta,
+      long ttlMillis,
+      boolean keepsExpiry) {
 
     /** The kinds of writes. */
     public enum Kind {
@@ -90,19 +98,23 @@ public record Command(
     }
 
     public static Write put(Key key, ByteSource value, long ttlMillis) {
-      return new Write(Kind.PUT, key, Key.EMPTY, value, 0, ttlMillis);
+      return put(key, value, ttlMillis, false);
+    }
+
+    public static Write put(Key key, ByteSource value, long ttlMillis, boolean keepsExpiry) {
+      return new Write(Kind.PUT, key, Key.EMPTY, value, 0, ttlMillis, keepsExpiry);
     }
 
     public static Write delete(Key key) {
-      return new Write(Kind.DELETE, key, Key.EMPTY, Key.EMPTY, 0, 0);
+      return new Write(Kind.DELETE, key, Key.EMPTY, Key.EMPTY, 0, 0, false);
     }
 
     public static Write increment(Key key, long delta, long ttlMillis) {
-      return new Write(Kind.INCREMENT, key, Key.EMPTY, Key.EMPTY, delta, ttlMillis);
+      return new Write(Kind.INCREMENT, key, Key.EMPTY, Key.EMPTY, delta, ttlMillis, true);
     }
 
     public static Write clear(Range range) {
-      return new Write(Kind.CLEAR, range.start(), range.end(), Key.EMPTY, 0, 0);
+      return new Write(Kind.CLEAR, range.start(), range.end(), Key.EMPTY, 0, 0, false);
     }
 
     /** Returns the keys that it changes. */
@@ -147,13 +159,16 @@ public record Command(
     return hull;
   }
 
-  /** Returns the keys to look up: those of the checks, the gets and the increments, in order. */
+  /**
+   * Returns the keys to look up: those of the checks, the gets and the writes that keep an expiry,
+   * in order.
+   */
   List<Key> lookedUp() {
     List<Key> keys = new ArrayList<>();
     checks.forEach(check -> keys.add(check.key));
     keys.addAll(gets);
     for (Write write : writes) {
-      if (write.kind == Write.Kind.INCREMENT) {
+      if (write.keepsExpiry) {
         keys.add(write.key);
       }
     }
@@ -162,7 +177,16 @@ public record Command(
 
   /** True if the command needs the value of a {@link #lookedUp} key, not just its version. */
   boolean needsValue(int index) {
-    return index >= checks.size() || checks.get(index).is == Check.Is.VALUE;
+    if (index < checks.size()) {
+      return checks.get(index).is == Check.Is.VALUE;
+    }
+    int write = index - checks.size() - gets.size();
+    return write < 0
+        || writes.stream().filter(Write::keepsExpiry).toList().get(write).kind != Write.Kind.PUT;
+  }
+
+  boolean hasIncrements() {
+    return writes.stream().anyMatch(write -> write.kind == Write.Kind.INCREMENT);
   }
 
   KeySelection scannedKeys() {

@@ -261,7 +261,7 @@ public final class CommandRun {
       return stage instanceof Stage.Whole
           && operations.size() == 1
           && command.hull().isSingleKey()
-          && !hasSums();
+          && !command.hasIncrements();
     }
 
     private Reply recall(long offset) {
@@ -289,10 +289,6 @@ public final class CommandRun {
       return new Answer(true, 0, true, List.of(), List.of(), List.of(earlier), List.of(seen));
     }
 
-    private boolean hasSums() {
-      return look.count() > command.checks().size() + command.gets().size();
-    }
-
     @Override
     public void onNotMet(WriteResult.NotMet notMet) {
       long epoch = notMet.epoch();
@@ -316,7 +312,8 @@ public final class CommandRun {
       Span seen = seen(notMet.epoch(), notMet.offset() + 1);
       Judgement judged = judgement;
       if (judged == null) {
-        boolean onlyAdds = command.checks().isEmpty() && command.scanned().isEmpty() && hasSums();
+        boolean onlyAdds =
+            command.checks().isEmpty() && command.scanned().isEmpty() && command.hasIncrements();
         return onlyAdds && stage instanceof Stage.Whole
             ? Judgement.noSum("The value to increment")
             : new Answer(false, 0, true, List.of(), List.of(), List.of(), List.of(seen));

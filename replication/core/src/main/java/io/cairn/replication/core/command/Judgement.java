@@ -4,6 +4,7 @@ import io.cairn.replication.core.command.Command.Write;
 import io.cairn.replication.core.command.Reply.Problem;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.Look;
 import io.cairn.replication.core.replica.PendingTail.Entry;
 import java.util.ArrayList;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes) {
 
   /**
-   * Returns one operation for each write. An increment has the largest size that its result can
-   * have.
+   * Returns one operation for each write. Those that depend on the key have the largest size that
+   * their result can have.
    *
    * @param id for the first operation
    */
@@ -34,7 +35,13 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
       Key key = write.key();
       operations.add(
           switch (write.kind()) {
-            case PUT -> Operation.put(key, write.value(), -write.ttlMillis(), client, sequence);
+            case PUT ->
+                Operation.put(
+                    key,
+                    write.value(),
+                    write.keepsExpiry() ? Long.MAX_VALUE : -write.ttlMillis(),
+                    client,
+                    sequence);
             case DELETE -> Operation.delete(key, client, sequence);
             case INCREMENT ->
                 Operation.put(key, StoredNumber.LONGEST, Long.MAX_VALUE, client, sequence);
@@ -70,14 +77,14 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
     List<byte[]> writes = index == newest.count() ? planned : new ArrayList<>(planned);
     for (int i = 0; index < newest.count(); i++) {
       Write write = command.writes().get(i);
-      if (write.kind() == Write.Kind.INCREMENT) {
+      if (write.keepsExpiry()) {
         Entry found = newest.found(index++);
-        byte[] sum =
-            sumOrNull(write, isCleared(command, write.key()) ? null : found, planned.get(i));
-        if (sum == null) {
+        byte[] put =
+            putOrNull(write, isCleared(command, write.key()) ? null : found, planned.get(i));
+        if (put == null) {
           return new Judgement(0, noSum("The value of " + write.key()), List.of());
         }
-        writes.set(i, sum);
+        writes.set(i, put);
       }
     }
     return new Judgement(0, null, writes);
@@ -89,17 +96,25 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
         .anyMatch(write -> write.clears(key));
   }
 
-  /** Takes the write id from the planned operation, so that the sum never needs more space. */
-  private static byte @Nullable [] sumOrNull(Write write, @Nullable Entry before, byte[] planned) {
-    Long sum = StoredNumber.sumOrNull(before == null ? null : before.value(), write.delta());
-    return sum == null
-        ? null
-        : Operation.put(
-            write.key(),
-            StoredNumber.text(sum),
-            before == null ? -write.ttlMillis() : before.expiryMillis(),
-            Operation.clientId(planned),
-            Operation.sequence(planned));
+  /**
+   * Returns null if an increment has no sum. Takes the write id from the planned operation, so that
+   * the result never needs more space.
+   */
+  private static byte @Nullable [] putOrNull(Write write, @Nullable Entry before, byte[] planned) {
+    ByteSource value = write.value();
+    if (write.kind() == Write.Kind.INCREMENT) {
+      Long sum = StoredNumber.sumOrNull(before == null ? null : before.value(), write.delta());
+      if (sum == null) {
+        return null;
+      }
+      value = StoredNumber.text(sum);
+    }
+    return Operation.put(
+        write.key(),
+        value,
+        before == null ? -write.ttlMillis() : before.expiryMillis(),
+        Operation.clientId(planned),
+        Operation.sequence(planned));
   }
 
   static Problem noSum(String subject) {

@@ -186,7 +186,12 @@ class CommandProperties {
         boolean expires = write.ttlMillis() > 0;
         switch (write.kind()) {
           case CLEAR, DELETE -> next.keySet().removeIf(write.keys()::contains);
-          case PUT -> next.put(write.key(), new Stored(write.value().toString(), 0, expires));
+          case PUT -> {
+            Stored before = write.keepsExpiry() ? next.get(write.key()) : null;
+            next.put(
+                write.key(),
+                new Stored(write.value().toString(), 0, before == null ? expires : before.expires));
+          }
           case INCREMENT -> {
             Stored before = next.getOrDefault(write.key(), new Stored("0", 0, expires));
             if (!before.value.matches("-?[0-9]+")) {
@@ -250,7 +255,7 @@ class CommandProperties {
         writes.add(
             anyOf(
                 List.of(
-                    Write.put(key(name), anyValue(), ttlMillis),
+                    Write.put(key(name), anyValue(), ttlMillis, random.nextBoolean()),
                     Write.increment(key(name), anyOf(NUMBERS), ttlMillis),
                     Write.delete(key(name)))));
       }

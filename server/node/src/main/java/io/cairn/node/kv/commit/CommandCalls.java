@@ -2,6 +2,7 @@ package io.cairn.node.kv.commit;
 
 import static io.cairn.node.kv.commit.CommandCodec.key;
 
+import io.cairn.api.Capability;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
@@ -20,6 +21,7 @@ import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Answer;
 import io.cairn.replication.core.command.Stage;
 import io.cairn.replication.core.command.StoredNumber;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -60,8 +62,15 @@ public final class CommandCalls {
 
   public void put(PutRequest request, long bytes, Caller<PutResponse> caller) {
     Write put =
-        Write.put(key(request.getKey()), new KeySource(request.getValue()), request.getTtlMillis());
-    Command command = conditional(put, request.hasCondition() ? request.getCondition() : null);
+        Write.put(
+            key(request.getKey()),
+            new KeySource(request.getValue()),
+            request.getTtlMillis(),
+            request.getKeepExpiry());
+    Command command =
+        request.hasCondition() || request.getReturnFound()
+            ? conditional(put, request.hasCondition() ? request.getCondition() : null)
+            : new Command(List.of(), List.of(), List.of(put));
     BiConsumer<Call<PutResponse>, Answer> respond =
         (call, answer) -> {
           PutResponse.Builder response =
@@ -146,6 +155,13 @@ public final class CommandCalls {
     Call<TxnResponse> call = new Call<>(command, bytes, caller, this::respondToTxn);
     if (layout.isInOneShard(command)) {
       call.run(request.getWriteId());
+    } else if (mayBeMisread(request, call.metadata().level(), call.metadata().nodes().size())) {
+      call.fail(
+          FailureStatus.ofRead(
+              Failure.UNIMPLEMENTED,
+              "A transaction over several shards can keep a key's expiry only from feature level "
+                  + FeatureLevel.KEPT_EXPIRY
+                  + ". Finish the upgrade of the cluster first."));
     } else {
       commits.begin(
           call.shard,
@@ -157,6 +173,13 @@ public final class CommandCalls {
             call.flush();
           });
     }
+  }
+
+  /** True if a part may go to a node that would skip one of its fields. */
+  static boolean mayBeMisread(TxnRequest request, int level, int nodes) {
+    return level < FeatureLevel.KEPT_EXPIRY
+        && nodes > 1
+        && Capability.neededByOrNull(request) == Capability.KEPT_EXPIRY;
   }
 
   private void respondToTxn(Call<TxnResponse> call, Answer answer) {

@@ -86,7 +86,12 @@ final class CommandCodec {
     TxnPut put = write.getPut();
     TxnIncrement increment = write.getIncrement();
     return switch (write.getWriteCase()) {
-      case PUT -> Write.put(key(put.getKey()), new KeySource(put.getValue()), put.getTtlMillis());
+      case PUT ->
+          Write.put(
+              key(put.getKey()),
+              new KeySource(put.getValue()),
+              put.getTtlMillis(),
+              put.getKeepExpiry());
       case DELETE -> Write.delete(key(write.getDelete()));
       case INCREMENT ->
           Write.increment(key(increment.getKey()), increment.getDelta(), increment.getTtlMillis());
@@ -153,7 +158,8 @@ final class CommandCodec {
             TxnPut.newBuilder()
                 .setKey(key)
                 .setValue(UnsafeByteOperations.unsafeWrap(value))
-                .setTtlMillis(write.ttlMillis()));
+                .setTtlMillis(write.ttlMillis())
+                .setKeepExpiry(write.keepsExpiry()));
       }
       case DELETE -> wire.setDelete(key);
       case INCREMENT ->

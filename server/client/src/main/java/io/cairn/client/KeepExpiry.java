@@ -1,0 +1,6 @@
+package io.cairn.client;
+
+/** See {@link WriteOption#keepExpiry}. */
+enum KeepExpiry implements WriteOption {
+  KEEP_EXPIRY
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.kv.commit;
+
+import org.jspecify.annotations.NullMarked;
