@@ -14,6 +14,7 @@
   <modules>
     <module>bom</module>
     <module>api</module>
+    <module>spring-boot-starter</module>
     <module>client</module>
     <module>node</module>
     <module>test</module>

@@ -15,8 +15,8 @@
   </properties>
 
   <dependencies>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency>
-    <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>${cairn.version}</version></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-spring-boot-starter</artifactId><version>${cairn.version}</version></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><version>${cairn.version}</version></dependency>
   </dependencies>
 

@@ -43,8 +43,10 @@ final class JavaNames {
   private static final Set<String> FOREIGN =
       Set.of(
           "DynamicPropertySource",
+          "EnableSchedulerLock",
           "MAVEN_GPG_PASSPHRASE",
           "RegisterExtension",
+          "SchedulerLock",
           "multiGetAsList",
           "publishNotReadyAddresses",
           "thenApplyAsync");

@@ -1,6 +1,7 @@
 package io.cairn.program;
 
 import io.cairn.client.DistributedKVStore;
+import io.micrometer.core.instrument.Metrics;
 import jakarta.annotation.PreDestroy;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,32 +12,43 @@ import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.ApplicationContext;
 
 /**
  * Uses Cairn as a user's program does. It has an embedded store and one that it reaches over the
- * network. It calls both from threads of several kinds, and writes a last time when Spring destroys
- * its beans. The second run checks the data that the first run wrote.
+ * network, made by the starter. It calls both from threads of several kinds, and writes a last time
+ * when Spring destroys its beans. The second run checks the data that the first run wrote.
  */
 @SpringBootApplication
+@EnableCaching
 public class Program implements ApplicationRunner {
 
   private static final int KEYS = 200;
 
   private List<DistributedKVStore> stores = List.of();
+  private final DistributedKVStore connected;
+  private final ApplicationContext context;
 
-  /** {@code --data=FOLDER --node=HOST:PORT --run=first|second}. */
+  Program(DistributedKVStore connected, ApplicationContext context) {
+    this.connected = connected;
+    this.context = context;
+  }
+
+  /** {@code --data=FOLDER --cairn.endpoints=HOST:PORT --run=first|second}. */
   public static void main(String[] arguments) {
     SpringApplication.run(Program.class, arguments);
   }
 
   @Override
-  public void run(ApplicationArguments arguments) {
+  public void run(ApplicationArguments arguments) throws ReflectiveOperationException {
     // The common pool's threads do not have the program's class loader as context loader.
     DistributedKVStore embedded =
         CompletableFuture.supplyAsync(
                 () -> DistributedKVStore.open(Path.of(value(arguments, "data"))))
             .join();
-    DistributedKVStore connected = DistributedKVStore.connect(value(arguments, "node"));
     stores = List.of(embedded, connected);
     boolean first = value(arguments, "run").equals("first");
     for (DistributedKVStore store : stores) {
@@ -49,7 +61,20 @@ public class Program implements ApplicationRunner {
           "a value is not what was written");
       check(store.keys().size() == (first ? KEYS : 2 * KEYS), "the keys are not what was written");
     }
+    useStarter();
     System.out.println("All is well.");
+  }
+
+  private void useStarter() throws ReflectiveOperationException {
+    Cache cache = context.getBean(CacheManager.class).getCache("prices");
+    cache.put("tea", 3);
+    check(connected.exists("cache/prices/tea"), "the cache is not in the store");
+    cache.clear();
+    // The indicator's type depends on the version of Spring Boot.
+    Object indicator = context.getBean("cairnHealthIndicator");
+    Object health = indicator.getClass().getInterfaces()[0].getMethod("health").invoke(indicator);
+    check(health.toString().startsWith("UP"), "the health is " + health);
+    check(Metrics.globalRegistry.get("cairn.client.calls").timer() != null, "no call was measured");
   }
 
   /** In a shutdown hook. */

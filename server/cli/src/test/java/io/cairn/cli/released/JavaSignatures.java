@@ -22,6 +22,7 @@ final class JavaSignatures {
           "io.cairn.api",
           "io.cairn.client",
           "io.cairn.client.spi",
+          "io.cairn.spring",
           "io.cairn.storage",
           "io.cairn.test");
 

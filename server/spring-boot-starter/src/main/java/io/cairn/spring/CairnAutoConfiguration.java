@@ -1,0 +1,143 @@
+package io.cairn.spring;
+
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnClientBuilder;
+import io.cairn.client.DistributedKVStore;
+import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.node.CairnMember;
+import io.grpc.ChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** Makes Cairn's beans from {@link CairnProperties}. A bean of the program replaces each. */
+@AutoConfiguration(
+    beforeName = {
+      "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration",
+      "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration"
+    })
+@EnableConfigurationProperties(CairnProperties.class)
+@Import({CairnHealth.Boot3.class, CairnHealth.Boot4.class})
+public class CairnAutoConfiguration {
+
+  @Bean
+  @ConditionalOnMissingBean
+  CairnClient cairnClient(
+      CairnProperties properties,
+      ObjectProvider<EmbeddedNode> members,
+      ObjectProvider<CairnClientCustomizer> customizers)
+      throws IOException {
+    CairnClientBuilder builder = CairnClient.builder();
+    EmbeddedNode member = members.getIfAvailable();
+    if (member != null && !properties.endpoints().isEmpty()) {
+      throw new IllegalStateException("Set cairn.endpoints or cairn.member.*, but not both.");
+    } else if (member != null) {
+      builder.embedded(member);
+    } else if (properties.member() != null) {
+      throw new IllegalStateException("cairn.member.* needs io.cairn:cairn-server-node.");
+    } else {
+      String endpoints = String.join(",", properties.endpoints());
+      builder.endpoints(endpoints.isEmpty() ? "127.0.0.1:7400" : endpoints);
+    }
+    if (properties.tls() != null) {
+      builder.credentials(credentials(properties.tls()));
+    }
+    Optional.ofNullable(properties.consistency()).ifPresent(builder::defaultConsistency);
+    Optional.ofNullable(properties.deadline()).ifPresent(builder::deadline);
+    Optional.ofNullable(properties.requestTimeout()).ifPresent(builder::requestTimeout);
+    customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+    return builder.build();
+  }
+
+  private static ChannelCredentials credentials(CairnProperties.Tls tls) throws IOException {
+    TlsChannelCredentials.Builder credentials = TlsChannelCredentials.newBuilder();
+    Path certificate = tls.certificate();
+    Path key = tls.key();
+    if (tls.ca() != null) {
+      credentials.trustManager(tls.ca().toFile());
+    }
+    if (certificate != null && key != null) {
+      credentials.keyManager(certificate.toFile(), key.toFile());
+    } else if (certificate != null || key != null) {
+      throw new IllegalStateException("Set both cairn.tls.certificate and cairn.tls.key, or none.");
+    }
+    return credentials.build();
+  }
+
+  /** The client's own bean closes the client, after all beans that use it. */
+  @Bean(destroyMethod = "")
+  @ConditionalOnMissingBean
+  DistributedKVStore cairnStore(CairnClient client) {
+    return DistributedKVStore.over(client);
+  }
+
+  /** A program that sets {@code spring.cache.type} has chosen another cache. */
+  @Bean
+  @ConditionalOnBean(CacheAspectSupport.class)
+  @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
+  @ConditionalOnProperty(name = "spring.cache.type", havingValue = "cairn", matchIfMissing = true)
+  CairnCacheManager cacheManager(CairnClient client, CairnProperties properties) {
+    CairnProperties.Caches caches = properties.cache();
+    Map<String, Duration> own = Objects.requireNonNullElse(caches.timesToLive(), Map.of());
+    return new CairnCacheManager(
+        client, caches.prefix(), name -> own.getOrDefault(name, caches.timeToLive()));
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(CairnMember.class)
+  @Conditional(HasMemberSettings.class)
+  static class Member {
+
+    @Bean
+    @ConditionalOnMissingBean(EmbeddedNode.class)
+    CairnMember cairnMember(CairnProperties properties) {
+      CairnMember.Builder builder = CairnMember.builder();
+      Objects.requireNonNull(properties.member()).forEach(builder::set);
+      return builder.start();
+    }
+  }
+
+  static final class HasMemberSettings implements Condition {
+
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return Binder.get(context.getEnvironment())
+          .bind("cairn.member", Bindable.mapOf(String.class, String.class))
+          .isBound();
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(LockProvider.class)
+  static class Shedlock {
+
+    @Bean
+    @ConditionalOnMissingBean(LockProvider.class)
+    CairnLockProvider cairnLockProvider(CairnClient client, CairnProperties properties) {
+      return new CairnLockProvider(client, properties.shedlock().prefix());
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package io.cairn.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.client.CairnClient;
+import io.cairn.client.Codec;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.core.serializer.support.DeserializingConverter;
+import org.springframework.core.serializer.support.SerializingConverter;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Spring's caches in Cairn, shared by all instances of a program. An entry has the key {@code
+ * PREFIX NAME/KEY}, with the text of its key. All calls are STRONG, so no instance sees an entry
+ * after its eviction. Cairn never drops entries to make room: give them a time to live.
+ */
+public final class CairnCacheManager implements CacheManager {
+
+  private final CairnClient client;
+  private final String prefix;
+  private final Function<String, Duration> timeToLive;
+  private final Codec<Object> values;
+  private final Map<String, Cache> caches = new ConcurrentHashMap<>();
+
+  /**
+   * Stores the values by Java's serialization. Whoever can write these keys must be trusted then.
+   *
+   * @param timeToLive for the name of a cache; zero for no expiry
+   */
+  public CairnCacheManager(
+      CairnClient client, String prefix, Function<String, Duration> timeToLive) {
+    this(client, prefix, timeToLive, serialization());
+  }
+
+  /**
+   * Stores the values in another form.
+   *
+   * @param values must not give an empty array, which stands for a cached null
+   */
+  public CairnCacheManager(
+      CairnClient client,
+      String prefix,
+      Function<String, Duration> timeToLive,
+      Codec<Object> values) {
+    this.client = client;
+    this.prefix = prefix;
+    this.timeToLive = timeToLive;
+    this.values = values;
+  }
+
+  private static Codec<Object> serialization() {
+    return Codec.of(
+        new SerializingConverter()::convert,
+        new DeserializingConverter(ClassUtils.getDefaultClassLoader())::convert);
+  }
+
+  @Override
+  public Cache getCache(String name) {
+    return caches.computeIfAbsent(name, this::newCache);
+  }
+
+  private Cache newCache(String name) {
+    String own = prefix + URLEncoder.encode(name, UTF_8) + "/"; // no name is a prefix of another
+    return new CairnCache(name, client, own, timeToLive.apply(name), values);
+  }
+
+  @Override
+  public Collection<String> getCacheNames() {
+    return Set.copyOf(caches.keySet());
+  }
+}

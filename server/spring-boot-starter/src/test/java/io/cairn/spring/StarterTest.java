@@ -1,0 +1,223 @@
+package io.cairn.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.client.CairnClient;
+import io.cairn.client.DistributedKVStore;
+import io.cairn.node.CairnMember;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.ShardDescription;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
+
+/** Two real applications: one with a member, and one that is a client of it. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("NullAway.Init")
+class StarterTest {
+
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final AtomicInteger LOADS = new AtomicInteger();
+
+  private ConfigurableApplicationContext member;
+  private ConfigurableApplicationContext caller;
+
+  @EnableAutoConfiguration
+  @EnableCaching
+  @Import(Prices.class)
+  static class Application {}
+
+  static class Prices {
+
+    @Cacheable("prices")
+    public @Nullable String of(String item) {
+      int load = LOADS.incrementAndGet();
+      return item.isEmpty() ? null : item + load;
+    }
+
+    @Cacheable("prices")
+    public CompletableFuture<String> later(String item) {
+      return CompletableFuture.completedFuture(item + LOADS.incrementAndGet());
+    }
+
+    @Cacheable(value = "prices", sync = true)
+    public CompletableFuture<String> laterOnce(String item) {
+      return later(item);
+    }
+
+    @Cacheable(value = "prices", sync = true)
+    public String once(String item) {
+      return item + LOADS.incrementAndGet();
+    }
+
+    @CacheEvict("prices")
+    public void forget(String item) {}
+  }
+
+  private static ConfigurableApplicationContext start(String... properties) {
+    SpringApplication application = new SpringApplication(Application.class);
+    application.setRegisterShutdownHook(false);
+    return application.run(Stream.of(properties).map(each -> "--" + each).toArray(String[]::new));
+  }
+
+  @BeforeAll
+  void startBoth(@TempDir Path directory) {
+    member =
+        start(
+            "cairn.member.data-dir=" + directory,
+            "cairn.member.listen=127.0.0.1:0",
+            "cairn.member.split-keys=cache/prices/m",
+            "cairn.member.log.disk-reserve=64MiB",
+            "cairn.member.log.segment-size=8MiB",
+            "cairn.member.log.max-record=1280KiB",
+            "cairn.member.limits.max-unapplied=4MiB");
+    caller =
+        start(
+            "cairn.endpoints=127.0.0.1:" + member.getBean(CairnMember.class).port(),
+            "cairn.consistency=eventual",
+            "cairn.cache.time-to-live=5h",
+            "cairn.cache.times-to-live.brief=1ms",
+            "cairn.cache.times-to-live.lasting=0");
+  }
+
+  @AfterAll
+  void stopBoth() {
+    CairnClient client = caller.getBean(CairnClient.class);
+    caller.close();
+    member.close();
+    assertThat(client.isClosed()).isTrue();
+  }
+
+  private long ttlMillis(String key) {
+    return requireNonNull(member.getBean(CairnClient.class).get(key.getBytes(UTF_8))).ttlMillis();
+  }
+
+  private Cache cache(String name) {
+    return requireNonNull(caller.getBean(CacheManager.class).getCache(name));
+  }
+
+  @Test
+  void bothUseTheSameStore() {
+    member.getBean(DistributedKVStore.class).put("greeting", "hello");
+    assertThat(caller.getBean(DistributedKVStore.class).get("greeting")).isEqualTo("hello");
+    assertThat(caller.getBeanNamesForType(CairnMember.class)).isEmpty();
+  }
+
+  @Test
+  void oneProgramFindsWhatTheOtherHasCached() {
+    Prices here = member.getBean(Prices.class);
+    Prices there = caller.getBean(Prices.class);
+    String tea = there.of("tea");
+    assertThat(here.of("tea")).isEqualTo(tea);
+    assertThat(here.later("tea").join()).isEqualTo(tea);
+    assertThat(ttlMillis("cache/prices/tea")).isGreaterThan(HOUR.toMillis());
+    here.forget("tea");
+    assertThat(there.of("tea")).isNotEqualTo(tea);
+
+    assertThat(here.once("ale")).isEqualTo(there.once("ale"));
+    assertThat(here.laterOnce("gin").join()).isEqualTo(there.laterOnce("gin").join());
+    assertThat(here.later("rum").join()).isEqualTo(there.of("rum"));
+
+    assertThat(here.of("")).isNull();
+    int loads = LOADS.get();
+    assertThat(there.of("")).isNull();
+    assertThat(LOADS).as("a null is cached too").hasValue(loads);
+  }
+
+  @Test
+  void eachCacheHasItsOwnKeysAndExpiry() {
+    cache("lasting").put("x", 1);
+    cache("lasting/x").put("y", 2);
+    cache("brief").put("x", 3);
+    assertThat(ttlMillis("cache/lasting/x")).isZero();
+    await().atMost(Duration.ofMinutes(1)).until(() -> cache("brief").get("x") == null);
+    assertThat(requireNonNull(cache("lasting").putIfAbsent("x", 4)).get()).isEqualTo(1);
+    cache("lasting").clear();
+    assertThat(cache("lasting").putIfAbsent("x", 4)).isNull();
+    assertThat(cache("lasting/x").get("y", Integer.class)).isEqualTo(2);
+    assertThatThrownBy(() -> cache("lasting").get(new int[1])).hasMessageContaining("toString()");
+  }
+
+  private static Optional<SimpleLock> lock(
+      ConfigurableApplicationContext program, String name, Duration atMost, Duration atLeast) {
+    return program
+        .getBean(LockProvider.class)
+        .lock(new LockConfiguration(Instant.now(), name, atMost, atLeast));
+  }
+
+  @Test
+  void oneProgramAtATimeHasAShedLock() {
+    SimpleLock first = lock(member, "job", HOUR, Duration.ZERO).orElseThrow();
+    assertThat(lock(caller, "job", HOUR, Duration.ZERO)).isEmpty();
+    SimpleLock longer = first.extend(HOUR.multipliedBy(3), Duration.ZERO).orElseThrow();
+    assertThat(ttlMillis("shedlock/job")).isGreaterThan(HOUR.toMillis());
+    longer.unlock();
+
+    lock(caller, "job", HOUR.multipliedBy(3), HOUR).orElseThrow().unlock();
+    assertThat(ttlMillis("shedlock/job")).isBetween(1L, HOUR.toMillis() + 1);
+  }
+
+  @Test
+  void aLateHolderLeavesTheNextOneAlone() {
+    SimpleLock late = lock(member, "late", Duration.ofMillis(1), Duration.ZERO).orElseThrow();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> lock(caller, "late", HOUR, Duration.ZERO).isPresent());
+    late.unlock();
+    assertThat(lock(member, "late", HOUR, Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void healthFollowsTheStore() {
+    HealthIndicator health = caller.getBean("cairnHealthIndicator", HealthIndicator.class);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> requireNonNull(health.health()).getStatus().equals(Status.UP));
+
+    CairnClient closed =
+        CairnClient.connect("127.0.0.1:" + member.getBean(CairnMember.class).port());
+    closed.close();
+    assertThat(CairnHealth.of(closed).status()).isEqualTo("DOWN");
+    ShardDescription.Builder alone =
+        ShardDescription.newBuilder().setLeader(1).addInSyncReplicas(1).setNeededInSync(2);
+    assertThat(CairnHealth.of(DescribeResponse.newBuilder().addShards(alone).build()).status())
+        .isEqualTo("DOWN");
+  }
+
+  @Test
+  void badPropertiesStopTheStartWithTheirName() {
+    assertThatThrownBy(() -> start("cairn.tls.key=key.pem"))
+        .hasRootCauseMessage("Set both cairn.tls.certificate and cairn.tls.key, or none.");
+    assertThatThrownBy(() -> start("cairn.member.dta-dir=x"))
+        .rootCause()
+        .hasMessageContaining("dta-dir");
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.spring;
+
+import org.jspecify.annotations.NullMarked;
