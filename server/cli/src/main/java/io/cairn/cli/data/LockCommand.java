@@ -81,7 +81,7 @@ public final class LockCommand extends ClientCommand {
     Thread main = Thread.currentThread();
     Interruption interruption = new Interruption(main::interrupt, RELEASE_PATIENCE);
     try (client) { // closing waits until the lock and the place in its queue are given up
-      client.describe(); // a wrong address fails now, and connecting does not use up the wait
+      client.exists(key); // a wrong address fails now, and connecting does not use up the wait
       try (Lock lock = client.tryLock(key, ttl, wait == null ? FOREVER : wait)) {
         if (lock == null) {
           throw CliException.failed("Somebody else has the lock " + name + ".");
