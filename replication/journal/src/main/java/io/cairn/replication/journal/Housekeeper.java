@@ -354,9 +354,10 @@ final class Housekeeper implements AutoCloseable {
 
   /**
    * Returns how many bytes to preallocate after the last record; fewer for a log with few records.
+   * While puts are refused, it is the least: else deletes would take more space than they free.
    */
   private long aheadBytes(ActiveSegment segment) {
-    long appended = appendedBytes + segment.position();
+    long appended = usableBytes < options.reserveBytes() ? 0 : appendedBytes + segment.position();
     return Math.max(LEAST_AHEAD_BYTES, Math.min(appended, options.inFlightBytes()))
         + ActiveSegment.OWN_BYTES;
   }

@@ -267,6 +267,21 @@ final class FailureTest {
   }
 
   @Test
+  void littleIsFilledAheadWhilePutsAreRefused() {
+    JournalOptions options = new JournalOptions(32 << 20, 1 << 20, 0, 64 << 20, 16 << 20, 0);
+    disk.usableBytes(options.reserveBytes() - 1);
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, disk)) {
+      for (int i = 0; i < 60; i++) {
+        TestLogs.append(log, 100_000);
+      }
+      int asked = disk.spaceAsked();
+      await().until(() -> disk.spaceAsked() >= asked + 6);
+
+      assertThat(log.sizeBytes()).isLessThan(10 << 20);
+    }
+  }
+
+  @Test
   void whenNobodyCanTellTheSpaceTheLastAnswerStays() {
     try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
       disk.usableBytes(TestLogs.SMALL.reserveBytes() - 1);

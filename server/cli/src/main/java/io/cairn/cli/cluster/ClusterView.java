@@ -182,7 +182,9 @@ public record ClusterView(
   /** True if a shard's leader reports that it does not serve the shard yet. */
   boolean isOpening(ShardDescription shard) {
     ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
-    return leader != null && !leader.getRole().isEmpty() && !leader.getRole().equals("LEADER");
+    return leader == null
+        ? statuses.containsKey(shard.getLeader())
+        : !leader.getRole().isEmpty() && !leader.getRole().equals("LEADER");
   }
 
   /** True if a node reports that it must rebuild its replica by copying the whole shard. */

@@ -112,6 +112,13 @@ class LargeClusterTest {
   }
 
   @Test
+  void aShardThatItsLeaderCannotOpenIsNotServed() {
+    running.computeIfPresent(1, (nodeId, status) -> status.removeShards(0));
+
+    assertThat(screen(false)).startsWith("Unavailable: 1 problem. Not served: 1 of 500 shards.");
+  }
+
+  @Test
   void anOlderNodeWithAProblemForEachShardFitsTheScreen() {
     for (int shard = 0; shard < SHARDS; shard++) {
       for (StatusResponse.Builder status : running.values()) {
