@@ -42,6 +42,7 @@ final class ClusterProblems {
 
   private final ClusterView view;
   private final DescribeResponse agreed;
+  private final boolean hasController;
   private final List<Cause> causes = new ArrayList<>();
   private final Map<Integer, Cause> ofNode = new HashMap<>();
   private final Set<Integer> unserved = new TreeSet<>();
@@ -50,6 +51,7 @@ final class ClusterProblems {
   private ClusterProblems(ClusterView view) {
     this.view = view;
     agreed = view.agreed();
+    hasController = view.controllerOrNone() != 0;
   }
 
   static Diagnosis of(ClusterView view) {
@@ -201,7 +203,7 @@ final class ClusterProblems {
 
   private void lookAtController() {
     List<Integer> members = agreed.getMetadataMembersList();
-    if (agreed.getController() == 0) {
+    if (!hasController) {
       report(
           suspect(members),
           "There is no controller, so nobody replaces a leader that fails. A majority of the nodes %s must run and reach each other."
@@ -259,7 +261,7 @@ final class ClusterProblems {
                   "STRONG writes are refused. They need %d in-sync replicas, not %d.",
                   shard.getNeededInSync(),
                   inSync.size())));
-    } else if (agreed.getController() == 0 && !silent.isEmpty()) {
+    } else if (!hasController && !silent.isEmpty()) {
       findings.add(new Finding(suspect(silent), "STRONG writes wait for a replica that is gone."));
     }
     StatusResponse leader = view.statuses().get(shard.getLeader());

@@ -147,6 +147,20 @@ public record ClusterView(
     return leader == null ? 0 : leader.getDataBytes();
   }
 
+  /** A controller notices only after a while that it has lost its majority. */
+  int controllerOrNone() {
+    List<Integer> members = agreed.getMetadataMembersList();
+    long gone = members.stream().filter(this::isGone).count();
+    return gone > 0 && gone * 2 >= members.size() ? 0 : agreed.getController();
+  }
+
+  /** True if neither this command nor another node reaches the node. */
+  private boolean isGone(int nodeId) {
+    return silent.containsKey(nodeId)
+        && statuses.values().stream()
+            .anyMatch(status -> status.getUnreachableMap().containsValue(nodeId));
+  }
+
   /** Returns of how many shards a node is a replica. */
   long held(int nodeId) {
     return agreed.getShardsList().stream()

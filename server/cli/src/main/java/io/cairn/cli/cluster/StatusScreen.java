@@ -151,7 +151,7 @@ final class StatusScreen {
       table.row(
           node.getNodeId(),
           view.state(node)
-              + (view.agreed().getController() == node.getNodeId() ? ", controller" : "")
+              + (view.controllerOrNone() == node.getNodeId() ? ", controller" : "")
               + (node.getLeaving() ? ", draining" : ""),
           node.getZone().isEmpty() ? "-" : node.getZone(),
           view.agreed().getShardsList().stream()

@@ -94,12 +94,13 @@ class LargeClusterTest {
         .hasSizeLessThan(SCREEN_LINES);
   }
 
-  /** Without a majority the metadata cannot change, so it still calls the nodes alive. */
+  /**
+   * Without a majority the metadata cannot change, so it still names live nodes and a controller.
+   */
   @Test
   void aDeadMajorityIsNotAlive() {
     kill(2);
     kill(3);
-    agreed.setController(0);
 
     assertThat(screen(false))
         .startsWith(
