@@ -26,6 +26,9 @@ final class ClusterAdvice {
     view.statuses()
         .forEach(
             (nodeId, status) -> {
+              status
+                  .getRepairsList()
+                  .forEach(repair -> advice.add("Node " + nodeId + ": " + repair));
               List<Integer> configured = status.getConfiguredMembersList();
               if (!configured.isEmpty()
                   && !members.isEmpty()

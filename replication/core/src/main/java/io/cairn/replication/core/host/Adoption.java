@@ -223,7 +223,8 @@ public final class Adoption {
       if ((before != null && before.version() == routed.version()) || leaving.containsKey(shard)) {
         continue;
       }
-      if (isBusy(shard) || (before == null && waitsForParent(agreed))) {
+      boolean isStopping = suspended.contains(shard) && host.statusOrNull(shard) != null;
+      if (isStopping || isBusy(shard) || (before == null && waitsForParent(agreed))) {
         areAllTold = false;
       } else {
         told.put(shard, routed);

@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replaces a node's damaged replicas. It works beside the node's {@link Adoption}, on its thread.
  *
- * <p>A damaged replica stops if another in-sync replica runs, and leaves the in-sync replicas. Then
- * a verified copy from the leader replaces its log and store in one step. That copy has the
- * leader's whole log, and so all that the replica has ever acknowledged. So a replica is never
- * empty, and loses nothing even if a late proposal of the leader counts it as in sync again (I16).
+ * <p>If another in-sync replica runs, a damaged one hands over the lead, stops, and leaves the
+ * in-sync replicas. Then a verified copy from the leader replaces its log and store in one step.
+ * That copy has the leader's whole log, and so all that the replica has ever acknowledged. So a
+ * replica is never empty, and loses nothing even if a late proposal of the leader counts it as in
+ * sync again (I16).
  *
  * <p>While no other replica is known to be better, the damaged one runs and serves what it can.
  */
@@ -69,6 +70,9 @@ public final class Repairs {
   /** By shard and node, the time at which that node's replica was found damaged too. */
   private final Map<Integer, Map<Integer, Long>> alsoDamaged = new TreeMap<>();
 
+  /** By shard, when its damaged leader last asked for a successor. */
+  private final Map<Integer, Long> handedOverNanos = new TreeMap<>();
+
   private boolean keepsDamage;
 
   public Repairs(ProcessId self, Adoption adoption, RepairHost host) {
@@ -86,6 +90,7 @@ public final class Repairs {
     boolean isRegistered = adoption.isRegisteredIn(metadata);
     List<Integer> damaged = host.damaged();
     alsoDamaged.keySet().retainAll(damaged);
+    handedOverNanos.keySet().retainAll(damaged);
     keepsDamage = false;
     for (int shard : damaged) {
       ReplicaStatus status = host.statusOrNull(shard);
@@ -93,8 +98,11 @@ public final class Repairs {
       if (status == null) {
         adoption.maybeSuspend(shard);
       } else if (isRegistered && agreed != null && !status.role().isOver()) {
-        if (betterOnes(metadata, agreed, nowNanos).isEmpty()) {
+        List<Integer> better = betterOnes(metadata, agreed, nowNanos);
+        if (better.isEmpty()) {
           keepsDamage = true;
+        } else if (agreed.leader() == self.nodeId()) {
+          maybeHandOver(metadata, agreed, better, nowNanos);
         } else {
           adoption.maybeSuspend(shard);
         }
@@ -104,6 +112,25 @@ public final class Repairs {
       for (int shard : adoption.suspended()) {
         Repair repair = repairs.computeIfAbsent(shard, unused -> new Repair(nowNanos));
         maybeStep(shard, repair, metadata, nowNanos);
+      }
+    }
+  }
+
+  /**
+   * A leader stops only in a newer epoch, because it could not resume its own after a reopening.
+   */
+  private void maybeHandOver(
+      ClusterMetadata metadata, ShardMetadata agreed, List<Integer> better, long nowNanos) {
+    Long last = handedOverNanos.get(agreed.shard());
+    if (last != null && nowNanos - last < AGAIN_NANOS) {
+      return;
+    }
+    for (int node : better) {
+      IsrChange transfer = new IsrChange.Transfer(agreed.shard(), agreed.epoch(), node);
+      if (transfer.applyTo(metadata) instanceof ChangeResult.Applied) {
+        handedOverNanos.put(agreed.shard(), nowNanos);
+        host.propose(transfer);
+        return;
       }
     }
   }
@@ -163,7 +190,7 @@ public final class Repairs {
       if (change.applyTo(metadata) instanceof ChangeResult.Applied) {
         host.propose(change);
       }
-    } else if (agreed.hasLeader()) {
+    } else if (agreed.hasLeader() && agreed.leader() != self.nodeId()) {
       repair.job = Job.COPY;
       repair.source = agreed.leader();
       host.copy(agreed);
@@ -176,7 +203,10 @@ public final class Repairs {
       return null;
     }
     if (agreed.leader() == self.nodeId()) {
-      return new IsrChange.Resign(agreed.shard(), self.nodeId(), agreed.epoch());
+      // The other members may be on lost disks, which leaves this one as the last copy.
+      return better.isEmpty()
+          ? null
+          : new IsrChange.Resign(agreed.shard(), self.nodeId(), agreed.epoch());
     }
     if (agreed.memberOrNull(self.nodeId()) != null) {
       // The leader would propose the same, but its writes would wait for the lag timeout first.
