@@ -9,6 +9,7 @@ import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.world.SimulatedDisk;
 import io.cairn.replication.simulator.world.SimulatedLog;
 import io.cairn.replication.simulator.world.SimulatedStore;
+import io.cairn.replication.simulator.world.Trait;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -109,6 +110,30 @@ final class DiskBug {
                       List.of(Operation.noOp()));
               disk.records.add(foreign.bytes());
               return new SimulatedLog(disk);
+            }
+          });
+
+  /** Trap 20: a copy of a store is used without verifying its blocks. */
+  static final PlantedBug DAMAGED_COPY_USED =
+      new PlantedBug(
+          "the store holds ",
+          PLAIN.with(Trait.BIT_ROT),
+          new Parts() {
+            @Override
+            public boolean verifiesCopies() {
+              return false;
+            }
+          });
+
+  /** A damaged replica is emptied while it may still be elected. */
+  static final PlantedBug DAMAGED_REPLICA_EMPTIED =
+      new PlantedBug(
+          "I4: node",
+          PLAIN.with(Trait.BIT_ROT),
+          new Parts() {
+            @Override
+            public boolean keepsDamagedFiles() {
+              return false;
             }
           });
 

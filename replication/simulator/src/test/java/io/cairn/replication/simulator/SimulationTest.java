@@ -72,13 +72,32 @@ class SimulationTest {
           FRESH_READS,
           LOCKS_TAKEN ->
           100;
+
       case OFFERS_PLACED -> 71;
       case OUTAGES, UNMOUNTS, MISSING_FOLDERS -> 50;
       case MERGES, KEYS_COPIED -> 40;
       case MERGES_GIVEN_UP -> 25;
       case OLD_COPIES, TAKEOVERS, FORCED_LEADERS, FEEDS_TRIMMED -> 10;
-      case DELETED_SHARDS_REOPENED, UNDECIDED -> 0;
+      case DELETED_SHARDS_REOPENED, BIT_ROT, REPAIRS, SPLITS_OF_DAMAGED_SHARDS, UNDECIDED -> 0;
     };
+  }
+
+  @Test
+  void everyPromiseHoldsUnderBitRot() {
+    int seeds = SEEDS / 25;
+    Bias rot = Bias.NONE.with(Trait.BIT_ROT);
+    long repairs = 0;
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+      try {
+        repairs +=
+            new Simulation(seed, rot, new Parts(), Transcript.none())
+                .run()
+                .getOrDefault(Event.REPAIRS, 0);
+      } catch (RuntimeException | AssertionError failure) {
+        throw new AssertionError("seed " + seed + " with " + rot, failure);
+      }
+    }
+    assertThat(repairs).isGreaterThanOrEqualTo(seeds);
   }
 
   @Test

@@ -93,11 +93,14 @@ public final class Cluster {
     return true;
   }
 
-  /** True if the member's node still has that disk, and the disk is not an old copy. */
+  /**
+   * True if the member's node still has that disk, and the disk is neither an old copy nor damaged.
+   */
   public boolean holds(IsrMember member, int shard) {
     NodeDisk disk = node(member.nodeId()).disk();
     return member.storeId().equals(disk.storeId)
         && !disk.isOld(shard)
+        && disk.isSound(shard)
         && (disk.accepted || !disk.isCopy);
   }
 

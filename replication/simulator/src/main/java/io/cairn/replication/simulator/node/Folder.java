@@ -9,6 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The log and the store of one replica. They outlive a process. */
 public final class Folder {
+  /** What bit rot has done to a folder. Checksums reveal it, so it never changes what is read. */
+  enum Rot {
+    NONE,
+    /** In data that the replica can run without. */
+    COLD,
+    /** In data that is needed to open the replica. */
+    VITAL
+  }
+
+  Rot rot = Rot.NONE;
   final SimulatedDisk log;
   public final SimulatedStore store;
   public final FolderTruth truth;
@@ -33,6 +43,11 @@ public final class Folder {
   void replaceStore(Snapshot snapshot) {
     store.install(snapshot.entries(), snapshot.offset(), snapshot.clock());
     staged = null;
+    rot = Rot.NONE;
+  }
+
+  boolean opens() {
+    return rot != Rot.VITAL || staged != null;
   }
 
   /** Replaces log and store, which must not be open. */

@@ -30,6 +30,7 @@ final class HeldShard {
     this.folder = folder;
     if (folder.staged != null) {
       folder.install(folder.staged);
+      process.disk().damaged.remove(number);
     }
     log = process.cluster.parts.log(folder.log);
     folder.truth.onOpened(log);
@@ -55,11 +56,20 @@ final class HeldShard {
         && agreed.isr().contains(process.self().member());
   }
 
-  /** Returns a copy of the store for another replica, or null if this replica does not run. */
+  /**
+   * Returns a copy of the store for another replica, or null if this replica does not run or is
+   * damaged.
+   */
   @Nullable Snapshot snapshotOrNull() {
-    return replica != null && replica.isRecovered()
-        ? process.cluster.parts.snapshot(folder.store, log)
-        : null;
+    if (replica == null || !replica.isRecovered()) {
+      return null;
+    }
+    Snapshot copy = process.cluster.parts.snapshot(folder.store, log);
+    if (folder.rot == Folder.Rot.NONE) {
+      return copy;
+    }
+    process.disk().damaged.add(number);
+    return process.cluster.parts.verifiesCopies() ? null : copy.rotten();
   }
 
   void close() {

@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.SimulatedDisk;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /** The disk of a node, with all that outlives a process. */
@@ -21,6 +23,9 @@ public final class NodeDisk {
 
   /** By shard. */
   public final SortedMap<Integer, Folder> folders = new TreeMap<>();
+
+  /** The shards whose damage a process has noted. Some have no folder. */
+  final Set<Integer> damaged = new TreeSet<>();
 
   /** The incarnations of all processes that ran on it. */
   final Set<Long> starts = new HashSet<>();
@@ -76,7 +81,23 @@ public final class NodeDisk {
   void delete(int shard, long version) {
     folders.remove(shard);
     truths.remove(shard);
+    damaged.remove(shard);
     deleted.put(shard, version);
+  }
+
+  /** Flips a bit in a folder. Nobody knows until a checksum is verified. */
+  public void rot(int shard, boolean isVital) {
+    Invariant.checkPresent(folders.get(shard), "a folder").rot =
+        isVital ? Folder.Rot.VITAL : Folder.Rot.COLD;
+  }
+
+  public boolean isSound() {
+    return damaged.isEmpty() && folders.keySet().stream().allMatch(this::isSound);
+  }
+
+  boolean isSound(int shard) {
+    Folder folder = folders.get(shard);
+    return !damaged.contains(shard) && (folder == null || folder.rot == Folder.Rot.NONE);
   }
 
   /** Replaces each folder by an empty one, which nobody expects. */

@@ -73,6 +73,16 @@ public class Parts {
     return Snapshot.of(store, log);
   }
 
+  /** True if a damaged copy of a store is refused. */
+  public boolean verifiesCopies() {
+    return true;
+  }
+
+  /** True if the files of a damaged replica stay until a copy replaces them. */
+  public boolean keepsDamagedFiles() {
+    return true;
+  }
+
   /** Called when a node gets metadata, before its {@link Adoption} does. */
   public void beforeAdoption(Host host, ClusterMetadata metadata) {}
 

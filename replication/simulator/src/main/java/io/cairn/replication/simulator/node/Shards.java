@@ -25,6 +25,7 @@ public final class Shards implements Host {
   private final Cluster cluster;
   private final World world;
   private final Adoption adoption;
+  private final SimulatedRepairs repairs;
   private final SortedMap<Integer, HeldShard> held = new TreeMap<>();
 
   /**
@@ -44,6 +45,7 @@ public final class Shards implements Host {
     cluster = process.cluster;
     world = process.world;
     adoption = new Adoption(process.self(), this);
+    repairs = new SimulatedRepairs(process, this, adoption);
     opensEarly = world.chance.coin();
   }
 
@@ -51,7 +53,36 @@ public final class Shards implements Host {
     process
         .disk()
         .folders
-        .forEach((shard, folder) -> held.put(shard, new HeldShard(process, shard, folder)));
+        .forEach(
+            (shard, folder) -> {
+              if (folder.opens()) {
+                hold(shard, folder);
+              } else {
+                process.disk().damaged.add(shard);
+              }
+            });
+  }
+
+  HeldShard hold(int shard, Folder folder) {
+    HeldShard made = new HeldShard(process, shard, folder);
+    held.put(shard, made);
+    return made;
+  }
+
+  /** Closes a damaged shard. */
+  void close(int shard) {
+    Invariant.checkPresent(held.remove(shard), "a held shard").close();
+  }
+
+  void onTick() {
+    if (!process.disk().isSound()) {
+      repairs.scrub();
+      advanceSoon();
+    }
+  }
+
+  void advanceSoon() {
+    advanceIn(1);
   }
 
   /** Closes all logs and stores, with everything on disk. */
@@ -125,6 +156,7 @@ public final class Shards implements Host {
           micros,
           () -> {
             advanceIsDue = false;
+            repairs.advance();
             if (!adoption.advance(process.nanos())) {
               advanceIn(world.chance.between(200, 20_000));
             }
@@ -185,39 +217,43 @@ public final class Shards implements Host {
         shard,
         true,
         () -> {
+          if (parent.status().role() == ReplicaStatus.Role.DAMAGED) {
+            return; // its store is closed
+          }
           RunningReplica made =
               create(shard, cluster.parts.fork(parent.folder().store, parent.held.log));
           made.step(parent.machine().replica.inheritance());
           made.checks().onSplitFrom(parent.checks());
+          made.folder().rot = parent.folder().rot; // they share their files
+          if (process.disk().damaged.contains(origin.shard())) {
+            process.disk().damaged.add(shard);
+          }
         });
   }
 
   private RunningReplica create(int shard, Snapshot content) {
     process.log(() -> "makes shard " + shard + " at " + content.offset());
-    HeldShard made = new HeldShard(process, shard, process.disk().create(shard, content));
-    held.put(shard, made);
-    return made.open();
+    return hold(shard, process.disk().create(shard, content)).open();
   }
 
   @Override
   public void delete(int shard) {
-    job(
-        shard,
-        false,
-        () -> {
-          process.log(() -> "deletes shard " + shard);
-          ShardMetadata newest = cluster.metadata().shards().get(shard);
-          Failure.require(
-              newest == null
-                  || !newest.isr().contains(process.self().member())
-                  || cluster.node(process.nodeId()) != process.node(),
-              "I4: node {} deletes shard {} while it is in sync",
-              process.nodeId(),
-              shard);
-          world.countIf(newest != null, Event.MOVES);
-          held.remove(shard);
-          process.disk().delete(shard, table.version());
-        });
+    job(shard, false, () -> deleteNow(shard));
+  }
+
+  void deleteNow(int shard) {
+    process.log(() -> "deletes shard " + shard);
+    ShardMetadata newest = cluster.metadata().shards().get(shard);
+    Failure.require(
+        newest == null
+            || !newest.isr().contains(process.self().member())
+            || cluster.node(process.nodeId()) != process.node(),
+        "I4: node {} deletes shard {} while it is in sync",
+        process.nodeId(),
+        shard);
+    world.countIf(newest != null, Event.MOVES);
+    held.remove(shard);
+    process.disk().delete(shard, table.version());
   }
 
   private void job(int shard, boolean needsSpace, Runnable work) {

@@ -180,6 +180,7 @@ public final class SimulatedProcess {
     if (isListening()) {
       cluster.connections.dial(this);
       shards.replicas().forEach(RunningReplica::tick);
+      shards.onTick();
     }
   }
 

@@ -131,6 +131,7 @@ final class SnapshotTransfer {
 
   private void replaceStore(Snapshot installed) {
     held.folder.replaceStore(installed);
+    process.disk().damaged.remove(held.number);
     held.open();
   }
 }

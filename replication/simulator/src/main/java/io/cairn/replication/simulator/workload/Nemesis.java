@@ -38,6 +38,9 @@ public final class Nemesis {
 
   public void start() {
     world.repeat(world.shape.nemesisMicros(), this::strike);
+    if (world.shape.has(Trait.BIT_ROT)) {
+      world.repeat(1_000_000, this::rot);
+    }
     if (world.shape.has(Trait.WALL_CLOCK_JUMPS)) {
       world.repeat(2_000_000, this::setWallClocks);
     }
@@ -59,6 +62,23 @@ public final class Nemesis {
     } else if ((leader != NodeMetadata.NONE || change instanceof MergeChange)
         && chance.perMille(300)) {
       world.schedule(chance.maybe(1, chance.coin() ? 3_000 : 150_000), this::strike);
+    }
+  }
+
+  /** Damages a folder. With one shard that may hit all replicas, else one node at a time. */
+  private void rot() {
+    SimulatedNode node = chance.coin() ? leader() : anyNode();
+    boolean isAlone =
+        cluster.nodes().stream().allMatch(other -> other == node || other.disk().isSound());
+    boolean isAllowed =
+        world.shape.has(Trait.ONE_SHARD)
+            ? isAlone || chance.coin()
+            : isAlone && cluster.mayLose(node);
+    if (isAllowed && !world.isLiveness() && !node.disk().folders.isEmpty()) {
+      int shard = chance.pick(List.copyOf(node.disk().folders.keySet()));
+      world.log(() -> "nemesis: bit rot in shard " + shard + " of node " + node.id());
+      world.count(Event.BIT_ROT);
+      node.disk().rot(shard, chance.perMille(300));
     }
   }
 

@@ -40,6 +40,11 @@ public enum Event {
   UNMOUNTS,
   MISSING_FOLDERS,
   REBUILDS,
+  BIT_ROT,
+  /** Damaged replicas that a copy has replaced. */
+  REPAIRS,
+  /** New shards that a node could not make, because their parent was damaged. */
+  SPLITS_OF_DAMAGED_SHARDS,
   CUTS,
   /** Writes that were cut off and written again by another leader. */
   OFFERS_PLACED,

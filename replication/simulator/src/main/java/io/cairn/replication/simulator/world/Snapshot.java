@@ -4,6 +4,7 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A copy of a store, and the place where the log continues.
@@ -32,5 +33,12 @@ public record Snapshot(
     }
     LogRecord last = log.endingAtOrAfter(offset);
     return new Snapshot(store.copy(), store.clock(), offset, last.crc(), last.epoch());
+  }
+
+  /** Returns this copy as it is with a damaged block: a key is gone. */
+  public Snapshot rotten() {
+    TreeMap<String, Versioned> left = new TreeMap<>(entries);
+    left.pollFirstEntry();
+    return new Snapshot(left, clock, offset, previousCrc, previousEpoch);
   }
 }

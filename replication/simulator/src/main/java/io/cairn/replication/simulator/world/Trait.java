@@ -66,14 +66,18 @@ public enum Trait {
   /** Disks are replaced by old copies of themselves. */
   OLD_COPIES(220),
   /** Data directories run twice or are not mounted. Limits and addresses of nodes change. */
-  OPERATOR_FAULTS(270);
+  OPERATOR_FAULTS(270),
+  /** Files of replicas get damaged. Never drawn: these runs have a batch of their own. */
+  BIT_ROT(0);
 
   /** Of each of these sets a run has one trait at most. */
   private static final List<Set<Trait>> EXCLUSIVE =
       List.of(
           EnumSet.of(ONE_SHARD, RESHAPING),
           EnumSet.of(ONE_REPLICA, FIVE_REPLICAS),
-          EnumSet.of(ONE_REPLICA, FORCED_LEADERS, OLD_COPIES),
+          EnumSet.of(ONE_REPLICA, FORCED_LEADERS, OLD_COPIES, BIT_ROT),
+          EnumSet.of(OPERATOR_FAULTS, BIT_ROT),
+          EnumSet.of(CALM, BIT_ROT),
           EnumSet.of(FORCED_LEADERS, OPERATOR_FAULTS),
           EnumSet.of(FORCED_LEADERS, SESSIONS),
           EnumSet.of(FORCED_LEADERS, LOCKS),
@@ -93,7 +97,8 @@ public enum Trait {
     Set<Trait> traits = EnumSet.noneOf(Trait.class);
     traits.addAll(bias.with());
     for (Trait trait : values()) {
-      if (chance.perMille(trait.perMille)
+      if (trait.perMille > 0
+          && chance.perMille(trait.perMille)
           && !bias.without().contains(trait)
           && trait.fits(traits)) {
         traits.add(trait);

@@ -1,0 +1,223 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.core.commit.Outcome;
+import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.Repairs;
+import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.simulator.world.Chance;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Snapshot;
+import io.cairn.replication.simulator.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Does the IO for the product's {@link Repairs}, and scrubs the folders of a process. */
+final class SimulatedRepairs implements RepairHost {
+  private static final int COPY_LIMIT_MICROS = 600_000;
+
+  private final SimulatedProcess process;
+  private final Shards shards;
+  private final World world;
+  private final Chance chance;
+  private final NodeDisk disk;
+  private final Repairs repairs;
+
+  /** The copies for shards that have no folder yet. */
+  private final Map<Integer, Snapshot> firstCopies = new TreeMap<>();
+
+  SimulatedRepairs(SimulatedProcess process, Shards shards, Adoption adoption) {
+    this.process = process;
+    this.shards = shards;
+    world = process.world;
+    chance = world.chance;
+    disk = process.disk();
+    repairs = new Repairs(process.self(), adoption, this);
+  }
+
+  void advance() {
+    repairs.advance(process.nanos());
+  }
+
+  /** Now and then finds the rot in a folder. */
+  void scrub() {
+    disk.folders.forEach(
+        (shard, folder) -> {
+          if (folder.rot != Folder.Rot.NONE && chance.perMille(150)) {
+            disk.damaged.add(shard);
+          }
+          if (world.isLiveness() && disk.damaged.contains(shard) && isLastResort(shard)) {
+            folder.rot = Folder.Rot.NONE; // the operator puts sound files back
+            if (shards.replicaOrNull(shard) != null) {
+              disk.damaged.remove(shard);
+            }
+          }
+        });
+  }
+
+  private boolean isLastResort(int shard) {
+    ShardMetadata agreed = process.cluster.metadata().shards().get(shard);
+    return agreed != null
+        && agreed.isr().contains(process.self().member())
+        && (agreed.isr().stream().noneMatch(member -> process.cluster.holds(member, shard))
+            || (repairs.keepsDamage() && agreed.isr().size() > 1 && chance.perMille(20)));
+  }
+
+  @Override
+  public List<Integer> damaged() {
+    return List.copyOf(disk.damaged);
+  }
+
+  @Override
+  public @Nullable ReplicaStatus statusOrNull(int shard) {
+    return shards.statusOrNull(shard);
+  }
+
+  @Override
+  public void stop(int shard, ShardKeys.@Nullable Origin origin) {
+    RunningReplica replica = shards.replicaOrNull(shard);
+    if (replica != null && !replica.status().role().isOver()) {
+      replica.post(() -> replica.step(new Input.Damaged()));
+      process.schedule(chance.between(100, 20_000), () -> stop(shard, origin));
+      return;
+    }
+    job(
+        shard,
+        () -> {
+          if (replica != null && replica.status().role() != ReplicaStatus.Role.DAMAGED) {
+            return Outcome.FAILED;
+          }
+          world.countIf(!disk.folders.containsKey(shard), Event.SPLITS_OF_DAMAGED_SHARDS);
+          disk.damaged.add(shard);
+          if (replica != null) {
+            shards.close(shard);
+            if (!process.cluster.parts.keepsDamagedFiles()) {
+              replica.folder().install(Snapshot.EMPTY);
+            }
+          }
+          return Outcome.DONE;
+        });
+  }
+
+  @Override
+  public void copy(ShardMetadata agreed) {
+    new Copy(agreed).ask();
+  }
+
+  /** One attempt to get a copy. Request and answer may get lost. */
+  private final class Copy {
+    private final ShardMetadata agreed;
+    private boolean hasEnded;
+
+    Copy(ShardMetadata agreed) {
+      this.agreed = agreed;
+    }
+
+    void ask() {
+      process.schedule(COPY_LIMIT_MICROS, () -> onAnswer(Outcome.FAILED, null));
+      SimulatedProcess source = process.cluster.node(agreed.leader()).processOrNull();
+      if (source != null) {
+        world.network.deliver(
+            process.node().place(),
+            source.node().place(),
+            () -> source.schedule(0, () -> onAsked(source)));
+      }
+    }
+
+    private void onAsked(SimulatedProcess source) {
+      RunningReplica leader = source.shards().replicaOrNull(agreed.shard());
+      if (leader != null && leader.status().role() == ReplicaStatus.Role.LEADER) {
+        answerOnceApplied(source, leader, leader.status().epoch(), leader.status().logEndOffset());
+      }
+    }
+
+    private void answerOnceApplied(
+        SimulatedProcess source, RunningReplica leader, long epoch, long end) {
+      if (hasEnded || leader.status().epoch() != epoch || leader.status().role().isOver()) {
+        return;
+      }
+      if (leader.status().appliedOffset() < end) {
+        leader.schedule(10_000, () -> answerOnceApplied(source, leader, epoch, end));
+        return;
+      }
+      Snapshot made = leader.held.snapshotOrNull();
+      Outcome outcome =
+          made == null
+              ? Outcome.DAMAGED
+              : made.previousEpoch() < agreed.epoch() ? Outcome.FAILED : Outcome.DONE;
+      world.network.deliver(
+          source.node().place(),
+          process.node().place(),
+          () -> process.schedule(0, () -> onAnswer(outcome, made)));
+    }
+
+    private void onAnswer(Outcome outcome, @Nullable Snapshot made) {
+      if (hasEnded) {
+        return;
+      }
+      hasEnded = true;
+      Folder folder = disk.folders.get(agreed.shard());
+      if (outcome == Outcome.DONE && folder != null) {
+        folder.staged = made;
+      } else if (outcome == Outcome.DONE && made != null) {
+        firstCopies.put(agreed.shard(), made);
+      }
+      end(agreed.shard(), outcome);
+    }
+  }
+
+  @Override
+  public void reopen(int shard) {
+    job(
+        shard,
+        () -> {
+          Snapshot first = firstCopies.remove(shard);
+          Folder folder = first == null ? disk.folders.get(shard) : disk.create(shard, first);
+          if (folder == null || !folder.opens()) {
+            return Outcome.DAMAGED;
+          }
+          if (first != null || folder.staged != null) {
+            world.count(Event.REPAIRS);
+            disk.damaged.remove(shard);
+          }
+          shards.hold(shard, folder).open();
+          return Outcome.DONE;
+        });
+  }
+
+  @Override
+  public void discard(int shard) {
+    job(
+        shard,
+        () -> {
+          shards.deleteNow(shard);
+          return Outcome.DONE;
+        });
+  }
+
+  @Override
+  public void propose(IsrChange change) {
+    if (change instanceof IsrChange.AlterIsr leaving) {
+      process.cluster.truth.shard(change.shard()).onProposal(leaving);
+    }
+    process.agent().propose(change);
+  }
+
+  private void job(int shard, Supplier<Outcome> work) {
+    int micros = process.stalls() ? chance.between(2_000, 900_000) : chance.between(100, 20_000);
+    process.schedule(micros, () -> end(shard, work.get()));
+  }
+
+  private void end(int shard, Outcome outcome) {
+    process.log(() -> "a repair job of shard " + shard + " ends: " + outcome);
+    repairs.onJobEnded(shard, outcome, process.nanos());
+    shards.advanceSoon();
+  }
+}
