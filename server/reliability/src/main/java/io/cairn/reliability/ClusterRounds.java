@@ -97,14 +97,24 @@ final class ClusterRounds implements AutoCloseable {
     cold.write();
   }
 
-  /** Stops all nodes, and checks that their logs contain each write once. */
+  /**
+   * Compares the replicas. Then stops all nodes, and checks that their logs have each write once.
+   */
   private void finish() throws Exception {
+    List<String> complaints = new ArrayList<>();
+    if (report.good()) {
+      try {
+        cluster.awaitSound(WHOLE_AGAIN_SECONDS, false);
+        out.println("all replicas are sound and equal");
+      } catch (FaultyCluster.NotInTimeException unsound) {
+        complaints.add(String.valueOf(unsound.getMessage()));
+      }
+    }
     for (ClusterMember member : cluster.members()) {
       if (member.isRunning() && !member.hasEndedByItself()) {
         member.stop();
       }
     }
-    List<String> complaints = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       member.checkLog();
       complaints.addAll(member.takeComplaints());

@@ -144,13 +144,22 @@ final class FaultyCluster implements AutoCloseable {
   /** Returns settings for several nodes on a small machine. */
   private static Map<String, String> small(Path hosts) {
     return Map.of(
-        "CAIRN_HEAP", "256m",
-        "CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + hosts,
-        "CAIRN_LOG_DISK_RESERVE", "8MiB",
-        "CAIRN_STORAGE_BLOCK_CACHE", "8MiB",
-        "CAIRN_STORAGE_WRITE_BUFFER", "2MiB",
-        "CAIRN_STORAGE_WRITE_MEMORY", "8MiB",
-        "CAIRN_RETRY_WINDOW_BYTES", "2MiB");
+        "CAIRN_HEAP",
+        "256m",
+        "CAIRN_JAVA_OPTS",
+        "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + hosts,
+        "CAIRN_LOG_DISK_RESERVE",
+        "8MiB",
+        "CAIRN_STORAGE_BLOCK_CACHE",
+        "8MiB",
+        "CAIRN_STORAGE_WRITE_BUFFER",
+        "2MiB",
+        "CAIRN_STORAGE_SCRUB_EVERY",
+        "20s",
+        "CAIRN_STORAGE_WRITE_MEMORY",
+        "8MiB",
+        "CAIRN_RETRY_WINDOW_BYTES",
+        "2MiB");
   }
 
   /**
@@ -286,6 +295,34 @@ final class FaultyCluster implements AutoCloseable {
   void yieldToStartingNode() {
     if (awaitsStart) {
       RunningNode.pauseMillis(YIELD_MILLIS);
+    }
+  }
+
+  /** Runs {@code cairn cluster verify}, and returns what it has printed. */
+  String verify() {
+    try {
+      return Shell.run(cairn.toString(), "cluster", "verify", "--endpoints", endpoints());
+    } catch (IOException failed) {
+      return String.valueOf(failed.getMessage());
+    }
+  }
+
+  /**
+   * Waits until all replicas were verified at once, and are sound and equal.
+   *
+   * @param mayHeal false if damage is a violation, even if it heals
+   */
+  void awaitSound(int limitSeconds, boolean mayHeal) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(limitSeconds);
+    for (String found = verify();
+        !found.endsWith("All replicas are sound and equal.");
+        found = verify()) {
+      if (found.contains("DIFFER")
+          || (!mayHeal && found.contains("DAMAGED"))
+          || System.nanoTime() - deadline > 0) {
+        throw new NotInTimeException("the replicas are not sound and equal: " + found);
+      }
+      RunningNode.pauseMillis(1_000);
     }
   }
 

@@ -25,6 +25,7 @@ final class Nemeses {
     ALL.put("slow-disk", DiskNemeses.Slow::new);
     ALL.put("full-disk", DiskNemeses.Full::new);
     ALL.put("power-cut", DiskNemeses.PowerCut::new);
+    ALL.put("bit-rot", BitRot::new);
     ALL.put("wiped-directory", KillNemeses.WipedDirectory::new);
     ALL.put("old-copy", DirectoryNemeses.OldCopy::new);
     ALL.put("clone", DirectoryNemeses.Clone::new);
