@@ -60,7 +60,9 @@ final class Failures {
       case UNIMPLEMENTED ->
           FailureStatus.ofRead(
               Failure.UNIMPLEMENTED,
-              node + " does not know the call: is it a Cairn node of this version?");
+              "The call needs a newer node: "
+                  + node
+                  + " runs an older release, or another program.");
       // A reason that was added in a newer Cairn version. Its outcome and its retry delay still
       // apply.
       case UNRECOGNISED -> failure.withMessage(node + " answered " + failure.message());
