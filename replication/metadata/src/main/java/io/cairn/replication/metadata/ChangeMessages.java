@@ -374,7 +374,9 @@ final class ChangeMessages {
               message.getRemoveReplica().getShard(), message.getRemoveReplica().getRemoving());
       case SET_MIN_INSYNC_REPLICAS ->
           new ChangeSetting(
-              ClusterSetting.MIN_INSYNC_REPLICAS, message.getSetMinInsyncReplicas().getReplicas());
+              ClusterSetting.MIN_INSYNC_REPLICAS,
+              MetadataMessages.firstMinInsyncReplicas(
+                  message.getSetMinInsyncReplicas().getReplicas()));
       case SET_READ_LEASE ->
           new ChangeSetting(ClusterSetting.READ_LEASE, message.getSetReadLease().getMillis());
       case CHANGE_SETTING ->

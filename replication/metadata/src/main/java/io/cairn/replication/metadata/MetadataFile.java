@@ -23,6 +23,15 @@ final class MetadataFile {
   private MetadataFile() {}
 
   static ClusterMetadata read(Path file) throws IOException {
+    try {
+      return MetadataCodec.decodeMetadata(content(file));
+    } catch (MetadataFormatException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns the encoded metadata, after checking it. */
+  static byte[] content(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     if (bytes.length < HEADER_BYTES
         || !Arrays.equals(MAGIC, 0, MAGIC.length, bytes, 0, MAGIC.length)) {
@@ -32,11 +41,7 @@ final class MetadataFile {
     if (ByteBuffer.wrap(bytes).getInt(MAGIC.length) != crc(content)) {
       throw unreadable(file, "it is damaged, its checksum does not match");
     }
-    try {
-      return MetadataCodec.decodeMetadata(content);
-    } catch (MetadataFormatException e) {
-      throw new IOException(file + ": " + e.getMessage(), e);
-    }
+    return content;
   }
 
   private static IOException unreadable(Path file, String why) {

@@ -59,10 +59,7 @@ final class MetadataMessages {
     SortedMap<Integer, ShardMetadata> shards = new TreeMap<>();
     message.getShardsList().forEach(shard -> shards.put(shard.getShard(), shard(shard)));
     if (shards.values().stream().filter(shard -> shard.start().equals(Key.EMPTY)).count() > 1) {
-      throw new MetadataFormatException(
-          "an early build of Cairn has divided these keys by their hashes: export them with that"
-              + " build, and import them into a new directory",
-          null);
+      throw hashedShards();
     }
     return new ClusterMetadata(
         message.getVersion(),
@@ -76,6 +73,18 @@ final class MetadataMessages {
             message.getMergedShardsList().stream().map(MetadataMessages::merged).toList()));
   }
 
+  static MetadataFormatException hashedShards() {
+    return new MetadataFormatException(
+        "an earlier release has spread these keys over shards by their hashes: stop all nodes, and"
+            + " copy the keys into a new directory with cairn migrate",
+        null);
+  }
+
+  /** Release 149962e accepted any number. Today's largest one also means all replicas. */
+  static int firstMinInsyncReplicas(int replicas) {
+    return Math.min(replicas, ClusterSetting.MIN_INSYNC_REPLICAS.max());
+  }
+
   private static ClusterSettings settings(Metadata message) {
     // The settings remember the longest read lease ever set. So set that first, then the current
     // one.
@@ -83,7 +92,9 @@ final class MetadataMessages {
         ClusterSettings.DEFAULTS
             .with(ClusterSetting.READ_LEASE, message.getLongestReadLeaseMillis())
             .with(ClusterSetting.READ_LEASE, message.getReadLeaseMillis())
-            .with(ClusterSetting.MIN_INSYNC_REPLICAS, message.getMinInsyncReplicas());
+            .with(
+                ClusterSetting.MIN_INSYNC_REPLICAS,
+                firstMinInsyncReplicas(message.getMinInsyncReplicas()));
     for (Setting each : message.getSettingsList()) {
       settings = settings.with(setting(each), each.getValue());
     }

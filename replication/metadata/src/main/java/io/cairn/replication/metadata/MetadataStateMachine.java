@@ -54,6 +54,9 @@ final class MetadataStateMachine extends BaseStateMachine {
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private volatile @Nullable SingleFileSnapshotInfo latestSnapshot;
 
+  /** See {@link FirstRules#wereOverruled}. */
+  private boolean firstRulesOverruled;
+
   MetadataStateMachine(Owner owner) {
     this.owner = owner;
   }
@@ -70,6 +73,12 @@ final class MetadataStateMachine extends BaseStateMachine {
             () -> {
               storage.init(raftStorage);
               load(storage.getLatestSnapshot());
+              firstRulesOverruled =
+                  FirstRules.mayHold(metadata)
+                      && FirstRules.wereOverruled(
+                          QuorumFiles.changes(
+                              raftStorage.getStorageDir().getCurrentDir().toPath(),
+                              getLastAppliedTermIndex().getIndex()));
             },
             IOException.class);
   }
@@ -137,7 +146,8 @@ final class MetadataStateMachine extends BaseStateMachine {
       LogEntryProto entry = transaction.getLogEntry();
       MetadataChange change =
           MetadataCodec.decodeChange(entry.getStateMachineLogEntry().getLogData().toByteArray());
-      ChangeResult result = metadata.apply(change);
+      ChangeResult result =
+          firstRulesOverruled ? metadata.apply(change) : FirstRules.apply(metadata, change);
       if (result instanceof ChangeResult.Applied applied) {
         metadata = applied.metadata();
         owner.onMetadata(metadata);

@@ -20,7 +20,7 @@ final class Changes {
         1,
         List.of("n" + nodeId + ":7401"),
         seen.version(),
-        Release.UNKNOWN);
+        new Release("test", 1, 1));
   }
 
   static MetadataChange minInsyncReplicas(int replicas) {

@@ -11,6 +11,7 @@ import java.security.SecureRandom;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /**
  * The process starts on a data directory, each with a random number (its incarnation). They
@@ -31,7 +32,8 @@ record Starts(long current, Set<Long> earlier) {
   static Starts next(Path directory) throws IOException {
     Path file = directory.resolve(FILE);
     boolean isNew = !Files.exists(file);
-    Set<Long> earlier = isNew ? ofOlderVersion(directory) : read(file);
+    Set<Long> earlier = isNew ? new HashSet<>() : read(file);
+    LongStream.rangeClosed(1, countedStarts(directory)).forEach(earlier::add);
     long current = new SecureRandom().nextLong() >>> 1 | 1;
     append(file, current);
     if (isNew) {
@@ -60,10 +62,18 @@ record Starts(long current, Set<Long> earlier) {
     return starts;
   }
 
-  /** Reads the file in which an older Cairn version counted the starts. */
-  private static Set<Long> ofOlderVersion(Path directory) throws IOException {
+  /**
+   * Returns the number of starts under release 149962e, which counted them from 1. The metadata may
+   * name any of them while its log is replayed, and the last one until this node has registered.
+   */
+  private static int countedStarts(Path directory) throws IOException {
     Path file = directory.resolve("incarnation");
-    return Files.exists(file) ? Set.of(Long.valueOf(Files.readString(file).trim())) : Set.of();
+    try {
+      return Files.exists(file) ? Integer.parseInt(Files.readString(file).trim()) : 0;
+    } catch (NumberFormatException malformed) {
+      throw new NodeStartException(
+          file + " cannot be read: it holds no number. " + Advice.KEEP, malformed);
+    }
   }
 
   private static void append(Path file, long start) throws IOException {

@@ -84,6 +84,19 @@ class DataDirectoryTest {
         .hasMessageContaining(" knows levels 1 to 2: start a newer version.");
   }
 
+  /** Otherwise the metadata's log would name a start that the directory does not know. */
+  @Test
+  void theStartsThatTheFirstReleaseCountedStayKnown() throws IOException {
+    open().close();
+    Files.delete(temporary.resolve("data/starts"));
+    Files.writeString(temporary.resolve("data/incarnation"), "3\n");
+    for (int start = 0; start < 2; start++) {
+      try (DataDirectory directory = open()) {
+        assertThat(directory.earlierStarts()).contains(1L, 2L, 3L).hasSize(3 + start);
+      }
+    }
+  }
+
   @Test
   void damagedIdentityIsRefused() throws IOException {
     open().close();
