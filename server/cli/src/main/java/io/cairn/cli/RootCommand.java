@@ -19,6 +19,7 @@ import io.cairn.cli.data.WatchCommand;
 import io.cairn.cli.demo.DemoCommand;
 import io.cairn.cli.log.LogCommand;
 import io.cairn.cli.node.ConfigCommand;
+import io.cairn.cli.node.MigrateCommand;
 import io.cairn.cli.node.StartCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.HelpedCommand;
@@ -72,6 +73,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("cluster", ClusterCommand.class);
     COMMANDS.put("config", ConfigCommand.class);
     COMMANDS.put("log", LogCommand.class);
+    COMMANDS.put("migrate", MigrateCommand.class);
     COMMANDS.put("bench", BenchCommand.class);
     COMMANDS.put("demo", DemoCommand.class);
     COMMANDS.put("version", VersionCommand.class);

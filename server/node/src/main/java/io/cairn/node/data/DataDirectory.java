@@ -36,7 +36,10 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
-  private static final Set<String> NOT_OURS_BUT_HARMLESS = Set.of("LOCK", "lost+found");
+  /** The file that the process locks which uses the directory. */
+  public static final String LOCK = "LOCK";
+
+  private static final Set<String> NOT_OURS_BUT_HARMLESS = Set.of(LOCK, "lost+found");
 
   /**
    * The directories in use by this process. A second node here must not even open the lock file:
@@ -44,13 +47,14 @@ public final class DataDirectory implements AutoCloseable {
    */
   private static final HeldDirectories HELD = new HeldDirectories();
 
-  private static final String IDENTITY = "node.properties";
-  private static final String SOLE_METADATA = "metadata";
+  /** The file of {@link #soleMetadata()}. */
+  public static final String SOLE_METADATA = "metadata";
 
   /** The directory of {@link #journal()}. */
   public static final String JOURNAL = "journal";
 
-  private static final String CLUSTER_METADATA = "metadata-quorum";
+  /** The directory of {@link #clusterMetadata()}. */
+  public static final String CLUSTER_METADATA = "metadata-quorum";
 
   private final Path path;
   private final Path realPath;
@@ -111,6 +115,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static DataDirectory lockAndRead(Path path, Path realPath, NodeConfig config)
       throws IOException {
+    DirectoryFormat.check(path); // before the lock, which writes
     FileChannel lockChannel = lock(path);
     try {
       NodeIdentity identity = readOrCreate(path, config);
@@ -145,7 +150,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static FileChannel lock(Path path) throws IOException {
-    Path file = path.resolve("LOCK");
+    Path file = path.resolve(LOCK);
     FileChannel channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -170,9 +175,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static NodeIdentity readOrCreate(Path path, NodeConfig config) throws IOException {
-    Path file = path.resolve(IDENTITY);
+    Path file = path.resolve(DirectoryFormat.IDENTITY);
     if (Files.exists(file)) {
-      NodeIdentity identity = NodeIdentity.parse(Files.readString(file), file);
+      NodeIdentity identity = DirectoryFormat.identity(path);
       check(path, config, identity);
       return joined(file, config, identity);
     }
@@ -258,7 +263,7 @@ public final class DataDirectory implements AutoCloseable {
   public synchronized void raiseLevel(int level) throws IOException {
     if (level > identity.level()) {
       NodeIdentity raised = identity.atLevel(level);
-      DurableFiles.write(path.resolve(IDENTITY), raised.toText());
+      DurableFiles.write(path.resolve(DirectoryFormat.IDENTITY), raised.toText());
       identity = raised;
     }
   }
@@ -267,7 +272,7 @@ public final class DataDirectory implements AutoCloseable {
   public synchronized void noteRandomId(String randomId) throws IOException {
     if (!randomId.isEmpty() && identity.randomId().isEmpty()) {
       NodeIdentity noted = identity.withRandomId(randomId);
-      DurableFiles.write(path.resolve(IDENTITY), noted.toText());
+      DurableFiles.write(path.resolve(DirectoryFormat.IDENTITY), noted.toText());
       identity = noted;
     }
   }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * <p>While the store is full or busy, it tries again, because the log has the data. Any other error
  * is thrown.
  */
-final class StoreWriter implements AutoCloseable {
+public final class StoreWriter implements AutoCloseable {
   /** Approximate size at which a batch is applied. */
   static final long BATCH_BYTES = 4 << 20;
 
@@ -35,7 +35,7 @@ final class StoreWriter implements AutoCloseable {
   private long endOffset;
   private volatile @Nullable String problem;
 
-  StoreWriter(int shard, KeyValueStore store) {
+  public StoreWriter(int shard, KeyValueStore store) {
     this.shard = shard;
     this.store = store;
     batch = store.newBatch();
@@ -43,7 +43,7 @@ final class StoreWriter implements AutoCloseable {
   }
 
   /** Adds the next record. Skips operations that the store already has. */
-  void add(LogRecord record) {
+  public void add(LogRecord record) {
     Invariant.check(
         record.baseOffset() <= endOffset,
         "I2: records reach the store without a gap; base offset, end so far",
@@ -111,12 +111,12 @@ final class StoreWriter implements AutoCloseable {
     }
   }
 
-  boolean isFull() {
+  public boolean isFull() {
     return batch.sizeBytes() >= BATCH_BYTES;
   }
 
   /** The applied offset of the store after {@link #apply}. */
-  long endOffset() {
+  public long endOffset() {
     return endOffset;
   }
 
@@ -126,7 +126,7 @@ final class StoreWriter implements AutoCloseable {
    *
    * @return false if it gave up. The store then has none of the records, and no more may be added.
    */
-  boolean apply(BooleanSupplier givesUp) {
+  public boolean apply(BooleanSupplier givesUp) {
     long began = System.nanoTime();
     while (true) {
       try {
@@ -172,7 +172,7 @@ final class StoreWriter implements AutoCloseable {
   }
 
   /** The reason why the store accepts no writes, or null. Any thread. */
-  @Nullable String problemOrNull() {
+  public @Nullable String problemOrNull() {
     return problem;
   }
 

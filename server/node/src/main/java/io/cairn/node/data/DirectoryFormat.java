@@ -1,0 +1,67 @@
+package io.cairn.node.data;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads what kind of data a directory has, without opening or changing it. */
+public final class DirectoryFormat {
+  /** The file with the {@link NodeIdentity}. */
+  public static final String IDENTITY = "node.properties";
+
+  /** The folder that exists in a migration's new directory until that is complete. */
+  public static final String UNFINISHED = "unfinished-migration";
+
+  private static final Pattern SHARDS = Pattern.compile("(?m)^shards=(\\d{1,3})$");
+
+  private DirectoryFormat() {}
+
+  /**
+   * @throws NodeStartException if it is damaged, or of a newer release
+   */
+  public static NodeIdentity identity(Path directory) throws IOException {
+    Path file = directory.resolve(IDENTITY);
+    return NodeIdentity.parse(Files.readString(file), file);
+  }
+
+  /**
+   * Returns the number of shards over which release 149962e has spread the keys by their hashes; 0
+   * if the shards are ranges, as a single one always is.
+   */
+  public static int hashedShards(Path directory) throws IOException {
+    Path file = directory.resolve(IDENTITY);
+    Matcher shards = SHARDS.matcher(Files.exists(file) ? Files.readString(file) : "");
+    int count = shards.find() ? Integer.parseInt(shards.group(1)) : 0;
+    return count > 1 ? count : 0;
+  }
+
+  /** Refuses a directory of which a node would serve only some keys. */
+  static void check(Path directory) throws IOException {
+    if (Files.exists(directory.resolve(UNFINISHED))) {
+      throw new NodeStartException(
+          "The migration into "
+              + directory
+              + " has not finished: run the same cairn migrate command again.");
+    }
+    int shards = hashedShards(directory);
+    if (shards > 0) {
+      throw new NodeStartException(
+          "An earlier release has spread the keys in "
+              + directory
+              + " over "
+              + shards
+              + " shards by their hashes. Nothing was changed. "
+              + (identity(directory).clusterName().isEmpty()
+                  ? "Copy them"
+                  : "Stop all nodes, bring their directories to one machine, and give each as a"
+                      + " --data-dir. Copy the keys")
+              + " into a new directory, and start on that one: cairn migrate --data-dir "
+              + directory
+              + " --to "
+              + directory
+              + "-new");
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package io.cairn.node.migration;
+
+import com.google.common.hash.Hashing;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.ScanRange;
+import io.cairn.storage.StoreBatch;
+import io.cairn.storage.StoreCursor;
+import io.cairn.storage.StoreException;
+import io.cairn.storage.StoredRecord;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+
+/**
+ * Copies the keys of several stores into one, with their versions and times, and verifies the
+ * result. It keeps a sum of hashes, which does not depend on the order of the keys.
+ */
+final class KeyCopy {
+  private static final long BATCH_BYTES = 4 << 20;
+  private static final long RETRY_NANOS = 20_000_000;
+
+  private final long appliedOffset;
+  private long keys;
+  private long hashes;
+
+  /**
+   * @param appliedOffset of the new store; above all versions
+   */
+  KeyCopy(long appliedOffset) {
+    this.appliedOffset = appliedOffset;
+  }
+
+  long keys() {
+    return keys;
+  }
+
+  /**
+   * @param mayReplace true if a key may have been copied from another store before
+   * @param onKey receives the number of keys that this call has copied
+   */
+  void copy(KeyValueStore from, KeyValueStore to, boolean mayReplace, LongConsumer onKey) {
+    try (StoreCursor cursor = from.scan(ScanRange.all());
+        StoreBatch batch = to.newBatch()) {
+      for (long copied = 1; cursor.next(); copied++) {
+        byte[] key = cursor.key();
+        StoredRecord record = cursor.record();
+        StoredRecord replaced = mayReplace ? to.get(key) : null;
+        if (replaced != null) {
+          keys--;
+          hashes -= hash(key, replaced);
+          long version = Math.max(record.version(), replaced.version() + 1);
+          record =
+              new StoredRecord(
+                  record.value(), version, record.modifiedMillis(), record.expiryMillis());
+        }
+        put(batch, key, record);
+        if (batch.sizeBytes() >= BATCH_BYTES) {
+          apply(batch, to);
+        }
+        onKey.accept(copied);
+      }
+      apply(batch, to);
+    }
+  }
+
+  private void put(StoreBatch batch, byte[] key, StoredRecord record) {
+    byte[] value = record.value();
+    byte[] both = Arrays.copyOf(key, key.length + value.length);
+    System.arraycopy(value, 0, both, key.length, value.length);
+    batch.put(
+        both,
+        0,
+        key.length,
+        key.length,
+        value.length,
+        record.version(),
+        record.modifiedMillis(),
+        record.expiryMillis());
+    keys++;
+    hashes += hash(key, record);
+  }
+
+  /** A store is busy until its compactions have caught up. */
+  private void apply(StoreBatch batch, KeyValueStore store) {
+    while (true) {
+      try {
+        store.apply(batch, appliedOffset);
+        batch.clear();
+        return;
+      } catch (StoreException refused) {
+        if (refused.category() != StoreException.Category.BUSY) {
+          throw refused;
+        }
+        LockSupport.parkNanos(RETRY_NANOS);
+      }
+    }
+  }
+
+  /**
+   * Reads the whole store, and compares it with all that was copied.
+   *
+   * @param onKey receives the number of keys that were read
+   */
+  void verify(KeyValueStore store, LongConsumer onKey) throws IOException {
+    long found = 0;
+    long foundHashes = 0;
+    try (StoreCursor cursor = store.scan(ScanRange.all())) {
+      while (cursor.next()) {
+        foundHashes += hash(cursor.key(), cursor.record());
+        onKey.accept(++found);
+      }
+    }
+    if (found != keys || foundHashes != hashes || store.appliedOffset() != appliedOffset) {
+      throw new IOException(
+          "The new store differs from the old ones; it has " + found + " keys of " + keys);
+    }
+  }
+
+  private static long hash(byte[] key, StoredRecord record) {
+    return Hashing.murmur3_128()
+        .newHasher()
+        .putInt(key.length)
+        .putBytes(key)
+        .putBytes(record.value())
+        .putLong(record.version())
+        .putLong(record.modifiedMillis())
+        .hash()
+        .asLong();
+  }
+}

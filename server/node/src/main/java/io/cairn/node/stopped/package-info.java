@@ -1,0 +1,5 @@
+/** Internal: reads the data directories of stopped nodes, and changes nothing in them. */
+@NullMarked
+package io.cairn.node.stopped;
+
+import org.jspecify.annotations.NullMarked;

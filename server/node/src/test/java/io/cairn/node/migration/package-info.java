@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.migration;
+
+import org.jspecify.annotations.NullMarked;
