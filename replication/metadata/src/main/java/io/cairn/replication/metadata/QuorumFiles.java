@@ -91,7 +91,12 @@ public final class QuorumFiles {
             }
           });
     }
-    return () -> entries.stream().filter(LogEntryProto::hasStateMachineLogEntry).map(entry -> entry.getStateMachineLogEntry().getLogData().toByteArray()).map(MetadataCodec::decodeChange).iterator();
+    return () ->
+        entries.stream()
+            .filter(LogEntryProto::hasStateMachineLogEntry)
+            .map(entry -> entry.getStateMachineLogEntry().getLogData().toByteArray())
+            .map(MetadataCodec::decodeChange)
+            .iterator();
   }
 
   private static ClusterMetadata readHashed(Path snapshot) throws IOException {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
       "  cairn migrate --data-dir cairn-data --to cairn-data-new",
       "  cairn migrate --data-dir node1 --data-dir node2 --data-dir node3 --to node1-new"
     })
-public final class MigrateCommand extends BaseCommand implements Migration.Listener {
+public final class MigrateCommand extends BaseCommand {
 
   @Option(
       names = "--data-dir",
@@ -52,16 +52,11 @@ public final class MigrateCommand extends BaseCommand implements Migration.Liste
       description = "A node whose directory is lost or damaged. Writes that only it had are lost.")
   List<Integer> lost = new ArrayList<>();
 
-  private Progress progress;
-
   @Override
   public Integer call() throws IOException {
-    progress = new Progress(shell(), "migrate");
     Migration.Result result;
-    try {
-      result = Migration.run(from, Set.copyOf(lost), to, this);
-    } finally {
-      progress.close();
+    try (Steps steps = new Steps()) {
+      result = Migration.run(from, Set.copyOf(lost), to, steps);
     }
     shell().out().println("Migrated and verified " + Units.count(result.keys()) + " keys.");
     shell()
@@ -86,15 +81,25 @@ public final class MigrateCommand extends BaseCommand implements Migration.Liste
     return ExitCode.OK;
   }
 
-  @Override
-  public void onStep(String sentence) {
-    progress.close();
-    shell().err().println(sentence);
-    progress = new Progress(shell(), "migrate");
-  }
+  /** Prints a line for each step, and on a terminal a bar below it. */
+  private final class Steps implements Migration.Listener, AutoCloseable {
+    private Progress progress = new Progress(shell(), "migrate");
 
-  @Override
-  public void onKeys(long keys, long total) {
-    progress.update(keys, keys, total);
+    @Override
+    public void onStep(String sentence) {
+      progress.close();
+      shell().err().println(sentence);
+      progress = new Progress(shell(), "migrate");
+    }
+
+    @Override
+    public void onKeys(long keys, long total) {
+      progress.update(keys, keys, total);
+    }
+
+    @Override
+    public void close() {
+      progress.close();
+    }
   }
 }

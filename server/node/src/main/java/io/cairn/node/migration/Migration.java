@@ -228,7 +228,10 @@ public final class Migration {
       }
       directory.raiseLevel(metadata.current().level());
     } catch (CompletionException failed) {
-      throw new IOException("The migration has failed: " + Objects.requireNonNullElse(failed.getCause(), failed).getMessage(), failed);
+      throw new IOException(
+          "The migration has failed: "
+              + Objects.requireNonNullElse(failed.getCause(), failed).getMessage(),
+          failed);
     }
   }
 }

@@ -1,0 +1,41 @@
+package io.cairn.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.cli.TestShell.Result;
+import io.cairn.cli.shell.ExitCode;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MigrateCommandTest {
+  private static final Path RECORDING =
+      Path.of("../node/src/test/resources/releases/149962e/hashed.zip");
+
+  @TempDir Path folder;
+
+  @Test
+  void itReportsEachStepAndWhatToDoNext() throws IOException {
+    try (FileSystem zip = FileSystems.newFileSystem(RECORDING);
+        Stream<Path> files = Files.walk(zip.getPath("node-1"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, folder.resolve(file.toString()));
+      }
+    }
+    String[] command = {"migrate", "--data-dir", folder + "/node-1", "--to", folder + "/new"};
+
+    Result result = new TestShell().run(command);
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    assertThat(result.err()).contains("Copying shard 0 from node 1 (4 of 4).", "Verifying");
+    assertThat(result.out()).contains("verified 159 keys", "--data-dir " + folder + "/new");
+
+    Result again = new TestShell().run(command);
+    assertThat(again.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(again.err()).contains("it has a finished migration");
+  }
+}
