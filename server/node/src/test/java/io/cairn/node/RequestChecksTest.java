@@ -305,6 +305,7 @@ class RequestChecksTest {
                 .setMaxKeysPerRequest(5)
                 .setMaxMessageBytes(4096)
                 .setMaxInFlightBytes(64 << 20)
+                .setMaxCallsPerConnection(4096)
                 .build());
     assertThat(status.getShardsCount()).isEqualTo(2);
     assertThat(status.getShards(1).getShard()).isEqualTo(1);
