@@ -8,9 +8,11 @@ import io.cairn.replication.metadata.RatisOptions.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Tag;
@@ -72,21 +74,24 @@ class RatisAddressesTest {
               .usePlaintext()
               .build();
       try {
-        RaftRpcRequestProto forNode2 =
-            RaftRpcRequestProto.newBuilder()
-                .setReplyId(RatisSettings.peerId(2).toByteString())
-                .build();
-        assertThatThrownBy(
-                () ->
-                    RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-                        .requestVote(
-                            RequestVoteRequestProto.newBuilder()
-                                .setServerRequest(forNode2)
-                                .build()))
+        RatisOptions own = RatisOptions.of(cluster.peers.get(0), cluster.peers, "test", directory);
+        RaftGroupId group = RatisSettings.group(own).getGroupId();
+        assertThatThrownBy(() -> askForVote(channel, group, 2))
             .hasMessageContaining("node 1 is here, not node 2");
+        assertThatThrownBy(() -> askForVote(channel, RaftGroupId.randomId(), 1))
+            .hasMessageContaining("node 1 belongs to another cluster");
       } finally {
         channel.shutdownNow();
       }
     }
+  }
+
+  private static void askForVote(ManagedChannel channel, RaftGroupId group, int nodeId) {
+    RaftRpcRequestProto.Builder request =
+        RaftRpcRequestProto.newBuilder()
+            .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString()))
+            .setReplyId(RatisSettings.peerId(nodeId).toByteString());
+    RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+        .requestVote(RequestVoteRequestProto.newBuilder().setServerRequest(request).build());
   }
 }
