@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -89,11 +90,16 @@ class LockTurnsTest extends SharedNodeTest {
     DistributedKVStore store = connect(line.to(node));
     Task<Lock> waiter = new Task<>(() -> store.lock("job", LONG));
     awaitWaiters(1);
-    int before = line.puts.get();
+    AtomicInteger turn = new AtomicInteger(1);
 
-    other.put("job", "old 2", expireAfter(LONG)); // it has released the lock, and taken it again
+    await()
+        .until(
+            () -> {
+              // It has released the lock, and taken it again.
+              other.put("job", "old " + turn.incrementAndGet(), expireAfter(LONG));
+              return line.puts.get() > 20; // the queue's renewals alone would take too long
+            });
 
-    await().until(() -> line.puts.get() > before + 30); // renewals of the queue would take minutes
     other.delete("job");
     assertThat(waiter.get().isHeld()).isTrue();
   }
