@@ -57,7 +57,7 @@ class SavedFilesTest {
         arguments("csv", "\"brot\";\"1\";\n;;\n \n\"käse\";2;\n"),
         arguments("csv", "sep=:\rbrot:1\rkäse:2\r"),
         arguments("csv", ROWS),
-        arguments("jsonl", BROT + "\r\n \r\n" + KAESE),
+        arguments("jsonl", BROT + "\r\n \r\n" + KAESE.replace("}", ", \"ttl_millis\": null}")),
         arguments("jsonl", "\n[" + BROT + ",\n" + KAESE + "]\n"),
         arguments("jsonl", (BROT + "\n" + KAESE).replace("{", "{\n  ")),
         arguments("lines", "\uFEFFbrot\r\nkäse\r\n\r\n"));
@@ -97,6 +97,15 @@ class SavedFilesTest {
 
     assertThat(importing(file, format + " " + options).exitCode()).isZero();
     assertThat(scan()).isEqualTo(ROWS);
+  }
+
+  @Test
+  void whatIsOddButValidIsImportedWithARemark() {
+    assertThat(importing("Report,\n,\na,1\n", "csv").err()).contains("Line 1 looks like a title");
+    assertThat(importing("Obst,Zahl\nb,2\nc,3\n", "csv").err()).contains("give --header");
+    assertThat(importing("d \n", "lines").err()).contains("part of their keys");
+
+    assertThat(scan()).isEqualTo("Obst\tZahl\nReport\t\na\t1\nb\t2\nc\t3\nd \t1\n");
   }
 
   @Test

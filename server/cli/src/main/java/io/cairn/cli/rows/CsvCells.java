@@ -84,10 +84,11 @@ final class CsvCells implements CellReader {
           "has both %s and %s in its rows; name the one between key and value with --delimiter."
               .formatted(shown(best), shown(rival)));
     }
+    // Export quotes a value that begins with a space.
     Pattern spaced = Pattern.compile("[^%s]*+%<s ".formatted(Pattern.quote(best)));
-    if (most > 0 && rows.stream().filter(row -> spaced.matcher(row).lookingAt()).count() == most) {
+    if (2 * rows.stream().filter(row -> spaced.matcher(row).lookingAt()).count() > most) {
       throw new WrongFileException(
-          ("has a space after each %s; give --delimiter '%s ' to ignore it, or --delimiter '%<s' if"
+          ("has a space after the %s of its rows; give --delimiter '%s ' to ignore it, or --delimiter '%<s' if"
                   + " it is part of the value.")
               .formatted(shown(best), best));
     }

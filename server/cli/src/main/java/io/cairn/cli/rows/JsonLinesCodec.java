@@ -79,6 +79,10 @@ public final class JsonLinesCodec {
   }
 
   private static long readTtl(JsonReader json) throws IOException, BadRowException {
+    if (json.peek() == JsonToken.NULL) {
+      json.nextNull();
+      return 0;
+    }
     try {
       long millis = json.nextLong();
       if (millis > 0) {

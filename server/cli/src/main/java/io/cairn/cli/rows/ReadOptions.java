@@ -1,4 +1,5 @@
 package io.cairn.cli.rows;
+import java.util.regex.Pattern;
 
 import java.io.IOException;
 import java.util.List;
@@ -24,6 +25,8 @@ public record ReadOptions(
     List<String> columns,
     int maxRowBytes) {
 
+  private static final Pattern SPACE_AT_AN_END = Pattern.compile("(^|[\r\n]) | [\r\n]");
+
   /**
    * @param notes receives remarks about the file that do not stop the import
    * @throws WrongFileException if the file's start shows that it needs other options
@@ -35,7 +38,12 @@ public record ReadOptions(
           JsonDocumentRows.isDocument(text)
               ? new JsonDocumentRows(text, maxRowBytes)
               : new LineRows(new LineReader(text, maxRowBytes), this);
-      case LINES -> new LineRows(new LineReader(text, maxRowBytes), this);
+      case LINES -> {
+        if (SPACE_AT_AN_END.matcher(text.start()).find()) {
+          notes.accept("Some lines begin or end with a space, which is part of their keys.");
+        }
+        yield new LineRows(new LineReader(text, maxRowBytes), this);
+      }
     };
   }
 

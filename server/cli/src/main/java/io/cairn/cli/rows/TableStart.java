@@ -106,12 +106,16 @@ final class TableStart {
     if (rows.size() < 2 || first == rows.size()) {
       return; // a header without rows is more likely a row
     }
+    boolean hasTitle = first > 0 && lines.get(first) > lines.get(first - 1) + 1;
     List<String> row = rows.get(first);
     if (isHeader(row)) {
       throw new WrongFileException(
           ("seems to have a header in line %s ('%s', '%s'); give --header to skip it, or"
                   + " --no-header if it is a row.")
               .formatted(lines.get(first), row.get(0), row.get(1)));
+    }
+    if (hasTitle && rows.get(0).size() > 1) {
+      notes.accept("Line " + lines.get(0) + " looks like a title, but is taken as a key with an empty value.");
     }
     List<List<String>> others = rows.subList(first + 1, Math.min(rows.size(), HEADER_ROWS));
     if (row.size() > 1

@@ -46,8 +46,10 @@ final class ConfigFile {
     this.file = file;
     this.problems = problems;
     this.warnings = warnings;
+    String text = "";
     try {
-      for (Node document : yaml().composeAll(new StringReader(decode(Files.readAllBytes(file))))) {
+      text = decode(Files.readAllBytes(file));
+      for (Node document : yaml().composeAll(new StringReader(text))) {
         add("", document, 0);
       }
     } catch (NoSuchFileException absent) {
@@ -57,6 +59,9 @@ final class ConfigFile {
           "The configuration file " + file + " cannot be read: " + unreadable.getMessage());
     } catch (YAMLException malformed) {
       String why = String.valueOf(malformed.getMessage()).replace("in 'reader', ", "in ");
+      if (text.contains("\u00a0")) {
+        why += " The file has no-break spaces, as web pages do; replace them by plain ones.";
+      }
       problems.add(
           "The configuration file "
               + file

@@ -341,6 +341,7 @@ class NodeConfigLoaderTest {
   @ParameterizedTest
   @CsvSource({
     "node-id=7, 'line 1: expected `name: value`'",
+    "'listen:\u00a0a\nnode-id: 1', no-break spaces",
     "'listen: [a, b]', listen takes one value",
     "'split-keys: [\"a,b\"]', without a comma",
     "'&a {a: *a}', Unknown setting a.a",
