@@ -29,8 +29,6 @@ import org.slf4j.LoggerFactory;
 public final class RocksDbStore implements KeyValueStore {
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbStore.class);
 
-  private static final ThreadLocal<ReadScratch> SCRATCH = ThreadLocal.withInitial(ReadScratch::new);
-
   /**
    * After a cache miss, this many reads first check whether their block is cached. RocksDB
    * otherwise reports a miss by an exception, which costs at least three times as much. The check
@@ -146,7 +144,7 @@ public final class RocksDbStore implements KeyValueStore {
    * get, because this check reports a damaged key as absent.
    */
   private boolean isOnDiskOnly(byte[] key) {
-    ReadScratch scratch = SCRATCH.get();
+    ReadScratch scratch = ReadScratch.ofThread();
     KeyMayExist found =
         handles.db.keyMayExist(
             handles.cachedReadOptions, scratch.directStoredKey(key), scratch.firstByte.clear());
@@ -181,7 +179,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
   private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
-    ReadScratch scratch = SCRATCH.get();
+    ReadScratch scratch = ReadScratch.ofThread();
     byte[] storedKey = scratch.storedKey(key);
     int keyLength = key.length + 1;
     byte[] stored = scratch.value;
@@ -510,32 +508,5 @@ public final class RocksDbStore implements KeyValueStore {
   /** Makes a checkpoint as on a file system without hard links; for tests. */
   void copyTo(Path directory) throws RocksDBException, IOException {
     StoreCheckpoint.copy(handles, path, directory);
-  }
-
-  /** One thread's buffers for RocksDB's keys and values. */
-  private static final class ReadScratch {
-    /** Larger values need a second call of RocksDB. */
-    private static final int VALUE_BYTES = 16 << 10;
-
-    final byte[] value = new byte[VALUE_BYTES];
-    final ByteBuffer firstByte = ByteBuffer.allocateDirect(1);
-    private byte[] storedKey = new byte[256];
-    private ByteBuffer directKey = ByteBuffer.allocateDirect(256);
-
-    byte[] storedKey(byte[] key) {
-      if (key.length + 1 > storedKey.length) {
-        storedKey = Arrays.copyOf(storedKey, Math.max(key.length + 1, 2 * storedKey.length));
-      }
-      storedKey[0] = StoreFormat.KEY_SPACE;
-      System.arraycopy(key, 0, storedKey, 1, key.length);
-      return storedKey;
-    }
-
-    ByteBuffer directStoredKey(byte[] key) {
-      if (key.length + 1 > directKey.capacity()) {
-        directKey = ByteBuffer.allocateDirect(Math.max(key.length + 1, 2 * directKey.capacity()));
-      }
-      return directKey.clear().put(StoreFormat.KEY_SPACE).put(key).flip();
-    }
   }
 }

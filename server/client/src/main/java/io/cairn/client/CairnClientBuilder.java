@@ -8,7 +8,6 @@ import io.grpc.ManagedChannel;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -226,7 +225,7 @@ public final class CairnClientBuilder {
     Timer timer = new SystemTimer();
     // Preloads the classes for failures. Delayed, because a program that makes a single call does
     // not need them.
-    CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(FailureStatus::load);
+    Deadlines.runLater(FailureStatus::load, TimeUnit.SECONDS.toNanos(1));
     ClientState state =
         new ClientState(
             nodes(timer),

@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -16,6 +15,12 @@ final class Deadlines {
 
   /** The shortest pause between two checks for timeouts. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /**
+   * Its thread ends when nothing is planned. The JVM's own timer thread never ends, and keeps the
+   * classes of the program that started it.
+   */
+  private static final Timer TIMER = new SystemTimer();
 
   private final Supplier<? extends Iterable<? extends Exchange>> exchanges;
 
@@ -41,17 +46,20 @@ final class Deadlines {
     while (deadlineNanos < planned) {
       if (nextNanos.compareAndSet(planned, deadlineNanos)) {
         long pause = Math.max(PAUSE_NANOS, deadlineNanos - System.nanoTime());
-        CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Deadlines::runAlone)
-            .execute(this::endLate);
+        runLater(this::endLate, pause);
         return;
       }
       planned = nextNanos.get();
     }
   }
 
+  static void runLater(Runnable task, long delayNanos) {
+    TIMER.schedule(() -> runAlone(task), delayNanos);
+  }
+
   /**
-   * A timeout may run code of the user, so it must leave the timer thread of the JVM. The common
-   * pool will not do, because the program may keep it busy.
+   * A timeout may run code of the user, so it must leave the shared timer thread. The common pool
+   * will not do, because the program may keep it busy.
    */
   private static void runAlone(Runnable task) {
     Thread thread = new Thread(task, "cairn-client-deadlines");

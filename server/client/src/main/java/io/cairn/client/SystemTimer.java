@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -13,10 +12,18 @@ final class SystemTimer implements Timer {
     executor =
         new ScheduledThreadPoolExecutor(
             1,
-            new ThreadFactoryBuilder().setNameFormat("cairn-client-retry").setDaemon(true).build(),
+            SystemTimer::newThread,
             (task, closed) -> {}); // after close, ClientState fails the calls that wait
     executor.setKeepAliveTime(1, TimeUnit.SECONDS);
     executor.allowCoreThreadTimeOut(true);
+  }
+
+  /** Any caller may be the one that starts it, and must not lend it its class loader. */
+  private static Thread newThread(Runnable work) {
+    Thread thread = new Thread(work, "cairn-client-retry");
+    thread.setDaemon(true);
+    thread.setContextClassLoader(SystemTimer.class.getClassLoader());
+    return thread;
   }
 
   @Override

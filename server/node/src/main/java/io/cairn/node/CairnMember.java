@@ -1,5 +1,7 @@
 package io.cairn.node;
 
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.spi.EmbeddedNode;
@@ -15,8 +17,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -158,19 +163,24 @@ public final class CairnMember implements EmbeddedNode {
   }
 
   /**
-   * Starts a node with Cairn's class loader instead of the calling thread's. The node's threads
-   * keep the class loader, and libraries look for their services in it.
+   * Starts a node on a thread of its own, because libraries leave values in a thread that keep
+   * their classes loaded. It has Cairn's class loader instead of the caller's: the node's threads
+   * inherit it, and libraries look for their services in it.
    */
   private static <T> T inProgram(Supplier<T> start) {
-    Thread thread = Thread.currentThread();
-    ClassLoader callers = thread.getContextClassLoader();
+    FutureTask<T> task = new FutureTask<>(start::get);
+    Thread thread = new Thread(task, "cairn-start");
     thread.setContextClassLoader(CairnMember.class.getClassLoader());
+    thread.start();
     try {
-      return start.get();
-    } catch (LinkageError mismatch) {
-      throw Libraries.explain(mismatch);
-    } finally {
-      thread.setContextClassLoader(callers);
+      return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(task));
+    } catch (ExecutionException failed) {
+      Throwable cause = Objects.requireNonNull(failed.getCause());
+      if (cause instanceof LinkageError mismatch) {
+        throw Libraries.explain(mismatch);
+      }
+      Throwables.throwIfUnchecked(cause);
+      throw new IllegalStateException(cause);
     }
   }
 
@@ -245,5 +255,6 @@ public final class CairnMember implements EmbeddedNode {
       clients.clear();
     }
     open.forEach(CairnClient::close);
+    Unloading.prepare();
   }
 }

@@ -4,7 +4,9 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import net.openhft.chronicle.core.Jvm;
+import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import net.openhft.chronicle.core.onoes.ExceptionHandler;
+import net.openhft.chronicle.core.shutdown.PriorityHook;
 import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueue;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Configures Chronicle Queue for this process: it must not use the network, monitor the disk or
  * hide an error that affects a log.
  */
-final class ChronicleSetup {
+public final class ChronicleSetup {
   /** The logs that are open in this process. */
   private static final Set<Failable> OPEN = ConcurrentHashMap.newKeySet();
 
@@ -50,6 +52,21 @@ final class ChronicleSetup {
           }
         });
     done = true;
+  }
+
+  /**
+   * Ends Chronicle's thread and removes its shutdown hook, unless a log is open. They would keep a
+   * program's classes loaded. Later logs work too: Chronicle then unmaps on the calling thread.
+   */
+  public static synchronized void endThreadsIfUnused() {
+    if (done && OPEN.isEmpty()) {
+      BackgroundResourceReleaser.stop();
+      try {
+        PriorityHook.clear();
+      } catch (IllegalStateException exiting) {
+        // The hook is already running.
+      }
+    }
   }
 
   /**

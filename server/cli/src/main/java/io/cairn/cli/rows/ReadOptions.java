@@ -1,9 +1,9 @@
 package io.cairn.cli.rows;
-import java.util.regex.Pattern;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**

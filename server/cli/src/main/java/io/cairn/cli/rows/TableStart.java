@@ -115,7 +115,10 @@ final class TableStart {
               .formatted(lines.get(first), row.get(0), row.get(1)));
     }
     if (hasTitle && rows.get(0).size() > 1) {
-      notes.accept("Line " + lines.get(0) + " looks like a title, but is taken as a key with an empty value.");
+      notes.accept(
+          "Line "
+              + lines.get(0)
+              + " looks like a title, but is taken as a key with an empty value.");
     }
     List<List<String>> others = rows.subList(first + 1, Math.min(rows.size(), HEADER_ROWS));
     if (row.size() > 1

@@ -4,8 +4,10 @@ import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplyLane;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -20,7 +22,10 @@ public final class Lanes implements AutoCloseable {
   private final List<EventExecutor> loops = new ArrayList<>();
   private final List<ReplyLane> lanes = new ArrayList<>();
   private final ExecutorService replies;
-  private final ThreadLocal<ReplyLane> current = ThreadLocal.withInitial(this::find);
+
+  /** Weak, because a program's thread would otherwise keep a closed node and its classes. */
+  private final ThreadLocal<WeakReference<ReplyLane>> current =
+      ThreadLocal.withInitial(() -> new WeakReference<>(find()));
 
   /**
    * @param loops none if the node is called only from this process
@@ -42,7 +47,7 @@ public final class Lanes implements AutoCloseable {
   }
 
   public ReplyLane current() {
-    return current.get();
+    return Objects.requireNonNull(current.get().get());
   }
 
   private ReplyLane find() {

@@ -1,0 +1,128 @@
+package io.cairn.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.client.DistributedKVStore;
+import java.io.File;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.ref.WeakReference;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A program that is packed into one jar, and loaded and unloaded as an application server does. */
+class PackedProgramTest {
+
+  @Test
+  void itRunsAndLeavesNoClassLoaderBehind(@TempDir Path folder) throws Exception {
+    Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost cairn_node_1\n");
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(argument -> !argument.startsWith("-javaagent"))
+        .forEach(command::add);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    command.addAll(
+        List.of("-Djdk.net.hosts.file=" + hosts, Host.class.getName(), folder.toString()));
+    Path output = folder.resolve("output");
+    Process process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      assertThat(process.waitFor(240, TimeUnit.SECONDS)).isTrue();
+      assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  /** The application server. */
+  public static final class Host {
+    private Host() {}
+
+    public static void main(String[] args) throws Exception {
+      WeakReference<ClassLoader> loader = run(Embedded.class, Path.of(args[0], "embedded"));
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () -> {
+                System.gc();
+                return loader.refersTo(null);
+              });
+      run(Connected.class, Path.of(args[0], "member"));
+    }
+
+    @SuppressWarnings("unchecked")
+    private static WeakReference<ClassLoader> run(Class<?> program, Path folder) throws Exception {
+      List<URL> jars = new ArrayList<>();
+      for (String jar : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+        jars.add(Path.of(jar).toUri().toURL());
+      }
+      ClassLoader loader = new OneJar(jars);
+      Thread.currentThread().setContextClassLoader(loader);
+      ((Consumer<Path>) loader.loadClass(program.getName()).getConstructor().newInstance())
+          .accept(folder);
+      Thread.currentThread().setContextClassLoader(null);
+      return new WeakReference<>(loader);
+    }
+  }
+
+  /** Has lost grpc-core's lists of services to other jars' files of the same names. */
+  private static final class OneJar extends URLClassLoader {
+    OneJar(List<URL> jars) {
+      super(jars.toArray(URL[]::new), getPlatformClassLoader());
+    }
+
+    @Override
+    public Enumeration<URL> getResources(String name) throws IOException {
+      List<URL> found = Collections.list(super.getResources(name));
+      found.removeIf(url -> url.toString().contains("/grpc-core-"));
+      return Collections.enumeration(found);
+    }
+  }
+
+  /** Opens its store twice, because the second one must do without what the loader has ended. */
+  public static final class Embedded implements Consumer<Path> {
+    @Override
+    public void accept(Path folder) {
+      for (int i = 1; i <= 2; i++) {
+        try (DistributedKVStore store = DistributedKVStore.open(folder)) {
+          store.put("key" + i, "value");
+          assertThat(store.get("key1")).isEqualTo("value");
+          assertThat(store.keys()).hasSize(i);
+        }
+      }
+    }
+  }
+
+  /** Calls a node over the network, by a name as Docker Compose gives them. */
+  public static final class Connected implements Consumer<Path> {
+    @Override
+    public void accept(Path folder) {
+      try (CairnMember member =
+              CairnMember.builder()
+                  .set("data-dir", folder.toString())
+                  .set("listen", "127.0.0.1:0")
+                  .start();
+          DistributedKVStore byName = DistributedKVStore.connect("cairn_node_1:" + member.port());
+          DistributedKVStore byAddress = DistributedKVStore.connect("127.0.0.1:" + member.port())) {
+        byName.put("key", "value");
+        assertThat(byAddress.get("key")).isEqualTo("value");
+      }
+    }
+  }
+}
