@@ -124,8 +124,9 @@ class CairnMemberTest {
       assertThat(Thread.getAllStackTraces().keySet())
           .filteredOn(each -> each.getName().startsWith("cairn-"))
           .isNotEmpty()
-          .extracting(Thread::getContextClassLoader)
-          .containsOnly(CairnMember.class.getClassLoader());
+          .filteredOn(
+              each -> !CairnMember.class.getClassLoader().equals(each.getContextClassLoader()))
+          .isEmpty();
     } finally {
       thread.setContextClassLoader(before);
     }

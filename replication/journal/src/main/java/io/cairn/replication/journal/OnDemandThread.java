@@ -41,6 +41,7 @@ public final class OnDemandThread {
       Thread own = thread;
       if (own == null) {
         own = new Thread(task, name);
+        own.setContextClassLoader(OnDemandThread.class.getClassLoader());
         own.setDaemon(true);
         thread = own;
         own.start();
