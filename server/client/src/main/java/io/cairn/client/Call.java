@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
@@ -205,7 +206,8 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     endAttempt();
     boolean description = rpc.retryRule() == RetryRule.ANY_NODE;
     ResponseHeader header = rpc.header().apply(answer);
-    if (!client.cluster().accepts(header, node, description)) {
+    if (!client.cluster().accepts(header, node, description)
+        || (answer instanceof DescribeResponse map && !client.cluster().accepts(map, node))) {
       maybeApplied |= rpc.retryRule().isWrite();
       retryOrFail(node, client.cluster().foreign(), null);
       return;

@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A client stays with the first cluster that it meets and ignores the answers of nodes of other
  * clusters. There is one exception. If the cluster has a single node and this node describes
  * another cluster, because its data directory was emptied, the client starts again with that one.
+ *
+ * <p>Clusters of the same name differ only in the random id of their descriptions. A stray node of
+ * such a cluster has no controller. So the client commits itself to an id only when it has seen it
+ * with a controller.
  */
 final class Cluster implements AutoCloseable {
 
@@ -43,6 +47,8 @@ final class Cluster implements AutoCloseable {
   private volatile boolean sessionHasGap;
 
   private @Nullable CompletableFuture<ShardMap> fetching; // guarded by this
+  private String randomId = ""; // guarded by this
+  private boolean hasSeenController; // guarded by this
   private long nextFetchNanos; // guarded by this
   private boolean closed; // guarded by this
 
@@ -159,8 +165,15 @@ final class Cluster implements AutoCloseable {
    */
   private synchronized ShardMap adopt(DescribeResponse answer, Node from) {
     ShardMap known = map;
-    if (known != null && !known.clusterId().equals(answer.getHeader().getClusterId())) {
+    if (known != null
+        && (!known.clusterId().equals(answer.getHeader().getClusterId()) || hasOtherId(answer))) {
       known = null; // the client starts again with another cluster
+      randomId = "";
+      hasSeenController = false;
+    }
+    if (!answer.getRandomId().isEmpty()) {
+      randomId = answer.getRandomId();
+      hasSeenController |= answer.getController() != 0;
     }
     if (known != null) {
       foreigner = null;
@@ -181,6 +194,28 @@ final class Cluster implements AutoCloseable {
     ShardMap adopted = new ShardMap(answer, nodes.adopt(addresses, from, fromId), known);
     map = adopted;
     return adopted;
+  }
+
+  private synchronized boolean hasOtherId(DescribeResponse answer) {
+    return !randomId.isEmpty()
+        && !answer.getRandomId().isEmpty()
+        && !randomId.equals(answer.getRandomId());
+  }
+
+  /** Returns false if the description is that of another cluster with the same name. */
+  synchronized boolean accepts(DescribeResponse answer, Node from) {
+    ShardMap known = map;
+    if (known == null
+        || !hasOtherId(answer)
+        || known.isOnlyNode(from)
+        || (!hasSeenController && answer.getController() != 0)) {
+      return true;
+    }
+    foreigner =
+        from.name()
+            + " belongs to another cluster of the same name: give the client endpoints of one"
+            + " cluster, or make a new client if the cluster was founded anew.";
+    return false;
   }
 
   /**

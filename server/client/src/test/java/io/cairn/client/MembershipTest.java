@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.api.Failure;
+import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -195,6 +196,44 @@ class MembershipTest {
 
     assertThat(node(0).requests).hasSize(2);
     assertThat(node(1).requests).hasSize(1);
+  }
+
+  @Test
+  void theMapOfAStrangerWithTheSameNameIsNotTaken() {
+    fixture.nodes.forEach(node -> node.announced = withId("ours", 1));
+    client.put(KEY, VALUE);
+    node(0).announced = withId("theirs", 0);
+    node(0).staleDescription = strangersMap();
+    cluster.lead(0, 1);
+
+    client.put(KEY, VALUE);
+
+    assertThat(client.describe().getRandomId()).isEqualTo("ours");
+  }
+
+  @Test
+  void aClientThatMetTheStrangerFirstTurnsToTheClusterThatHasAController() {
+    fixture.nodes.forEach(node -> node.announced = withId("ours", 2));
+    node(0).announced = withId("theirs", 0);
+    node(0).staleDescription = strangersMap();
+    assertThat(client.get(KEY)).isNull();
+    node(0).server.shutdownNow();
+    cluster.lead(0, 1);
+
+    client.put(KEY, VALUE);
+
+    assertThat(node(1).applied).isOne();
+  }
+
+  private DescribeResponse withId(String randomId, int controller) {
+    return node(0).announced.toBuilder().setRandomId(randomId).setController(controller).build();
+  }
+
+  /** Returns a description by the first node, which looks newer than any of the others. */
+  private DescribeResponse strangersMap() {
+    DescribeResponse.Builder map = cluster.describe(node(0)).toBuilder().setVersion(1_000);
+    map.getShardsBuilder(0).setEpoch(1_000);
+    return map.build();
   }
 
   @Test
