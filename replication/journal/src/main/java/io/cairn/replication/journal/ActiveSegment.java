@@ -48,6 +48,7 @@ final class ActiveSegment implements AutoCloseable {
   private final FileChannel channel;
   private final ByteBuffer zeros = ZEROS.duplicate();
   private final ByteBuffer zeroPage = ZEROS.duplicate();
+  private final CachedPages cached;
 
   private Path directory;
 
@@ -100,6 +101,7 @@ final class ActiveSegment implements AutoCloseable {
     this.queue = queue;
     this.appender = appender;
     this.channel = channel;
+    cached = new CachedPages(disk, channel, options.segmentBytes(), System.nanoTime());
   }
 
   /**
@@ -319,8 +321,10 @@ final class ActiveSegment implements AutoCloseable {
     }
     long last = Math.min(pageEnd(end + Entry.OVERHEAD_BYTES), options.segmentBytes());
     for (long page = Math.max(first, freshEnd); page < last; page += Disk.PAGE_BYTES) {
-      zeroPage.clear().limit((int) Math.min(Disk.PAGE_BYTES, last - page));
-      disk.write(channel, file, zeroPage, page);
+      if (!cached.has(page, System.nanoTime())) {
+        zeroPage.clear().limit((int) Math.min(Disk.PAGE_BYTES, last - page));
+        disk.write(channel, file, zeroPage, page);
+      }
     }
     freshEnd = Math.max(freshEnd, last);
   }

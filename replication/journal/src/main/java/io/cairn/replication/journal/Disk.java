@@ -1,5 +1,7 @@
 package io.cairn.replication.journal;
 
+import net.openhft.chronicle.core.io.IOTools;
+import java.nio.MappedByteBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -39,6 +41,21 @@ interface Disk {
         at += channel.write(bytes, at);
       }
       bytes.limit(end);
+    }
+  }
+
+  /** True if the kernel has all these bytes of the file in its cache now. */
+  default boolean isCached(FileChannel channel, long start, long end) {
+    MappedByteBuffer window;
+    try {
+      window = channel.map(FileChannel.MapMode.READ_ONLY, start, end - start);
+    } catch (IOException noMapping) {
+      return false;
+    }
+    try {
+      return window.isLoaded();
+    } finally {
+      IOTools.clean(window); // a mapping would keep the file's space after its deletion
     }
   }
 

@@ -128,6 +128,12 @@ final class CrashDisk implements Disk, AutoCloseable {
     Disk.super.write(channel, file, bytes, position);
   }
 
+  /** Makes the number of writes independent of the time. */
+  @Override
+  public boolean isCached(FileChannel channel, long start, long end) {
+    return false;
+  }
+
   /** Makes everything fail after the log has used the disk this many more times. */
   synchronized void dieAfter(int uses) {
     usesLeft = uses;

@@ -169,6 +169,12 @@ final class FaultyDisk implements Disk {
     Disk.super.write(channel, file, bytes, position);
   }
 
+  /** Makes the number of writes independent of the time. */
+  @Override
+  public boolean isCached(FileChannel channel, long start, long end) {
+    return false;
+  }
+
   @Override
   public FreeSpace freeSpace(Path directory) {
     return () -> {

@@ -1,0 +1,51 @@
+package io.cairn.replication.journal;
+
+import java.io.IOException;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import net.openhft.chronicle.core.io.IOTools;
+
+/**
+ * Finds out if the kernel still caches the zeros that a busy log is about to use. One question
+ * then saves rewriting many pages. A wrong answer costs only time. For the thread that appends.
+ */
+final class CachedPages {
+
+  private static final int WINDOW_BYTES = 256 << 10;
+
+  /** An answer is trusted this long, because the kernel may evict the pages at any time. */
+  private static final long TRUSTED_NANOS = 100_000_000;
+
+  /** A slower log would not use up a window in that time, and asks nothing. */
+  private static final long BUSY_NANOS = TRUSTED_NANOS / (WINDOW_BYTES / Disk.PAGE_BYTES);
+
+  private final Disk disk;
+  private final FileChannel channel;
+  private final long fileBytes;
+  private long lastPageNanos;
+  private long askedNanos;
+  private long windowEnd;
+  private boolean isWindowCached;
+
+  CachedPages(Disk disk, FileChannel channel, long fileBytes, long nowNanos) {
+ this.disk = disk;
+    this.channel = channel;
+    this.fileBytes = fileBytes;
+    lastPageNanos = nowNanos - BUSY_NANOS;
+  }
+
+  /** True if the page at this position is known to be cached. Positions must ascend. */
+  boolean has(long page, long nowNanos) {
+    boolean isBusy = nowNanos - lastPageNanos < BUSY_NANOS;
+    lastPageNanos = nowNanos;
+    if (page >= windowEnd || nowNanos - askedNanos > TRUSTED_NANOS) {
+      if (!isBusy) {
+        return false;
+      }
+      askedNanos = nowNanos;
+      windowEnd = Math.min(fileBytes, page + WINDOW_BYTES);
+      isWindowCached = disk.isCached(channel, page, windowEnd);
+    }
+    return isWindowCached;
+  }
+}
