@@ -1,13 +1,10 @@
 package io.cairn.replication.journal;
 
-import java.io.IOException;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
-import net.openhft.chronicle.core.io.IOTools;
 
 /**
- * Finds out if the kernel still caches the zeros that a busy log is about to use. One question
- * then saves rewriting many pages. A wrong answer costs only time. For the thread that appends.
+ * Finds out if the kernel still caches the zeros that a busy log is about to use. One question then
+ * saves rewriting many pages. A wrong answer costs only time. For the thread that appends.
  */
 final class CachedPages {
 
@@ -28,7 +25,7 @@ final class CachedPages {
   private boolean isWindowCached;
 
   CachedPages(Disk disk, FileChannel channel, long fileBytes, long nowNanos) {
- this.disk = disk;
+    this.disk = disk;
     this.channel = channel;
     this.fileBytes = fileBytes;
     lastPageNanos = nowNanos - BUSY_NANOS;

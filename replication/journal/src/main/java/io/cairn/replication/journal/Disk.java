@@ -1,14 +1,14 @@
 package io.cairn.replication.journal;
 
-import net.openhft.chronicle.core.io.IOTools;
-import java.nio.MappedByteBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import net.openhft.chronicle.core.io.IOTools;
 
 /** The log's disk operations that can fail, so that tests can make them fail. */
 interface Disk {
