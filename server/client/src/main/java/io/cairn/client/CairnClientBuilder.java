@@ -205,7 +205,7 @@ public final class CairnClientBuilder {
   }
 
   /**
-   * Who learns the latencies, retries and errors of the calls. Default: Micrometer's global
+   * The listener for the calls' latencies, retries and errors. Default: Micrometer's global
    * registry, if the program has Micrometer.
    *
    * @see MicrometerListener

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What becomes of locks, elections, watches and kept keys when their store is closed. */
+/** Locks, elections, watches and kept keys when their store is closed. */
 class ClientCloseTest extends SharedNodeTest {
   private static final WatchOptions CARTS = WatchOptions.prefix("cart/").cursorIn("place");
 

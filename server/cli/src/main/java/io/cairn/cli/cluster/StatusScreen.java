@@ -169,7 +169,7 @@ final class StatusScreen {
     printRest("  ", nodes, MOST_NODES);
   }
 
-  /** Of many shards, returns a few that are not served. The problems sum up the others. */
+  /** Returns a few unserved shards if there are many shards. The problems sum up the others. */
   private List<ShardDescription> chosen(
       DescribeResponse agreed, Diagnosis diagnosis, List<Integer> named) {
     if (!named.isEmpty()) {

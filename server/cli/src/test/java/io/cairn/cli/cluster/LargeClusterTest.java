@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What the commands make of three nodes with 500 shards. */
+/** The output of the commands for three nodes with 500 shards. */
 class LargeClusterTest {
   private static final int SHARDS = 500;
   private static final int SCREEN_LINES = 24;

@@ -38,7 +38,7 @@ public record Recording(Path folder) {
       Pattern.compile(
           "\\{\"key\":\"(.*?)\",\"value\":\"(.*?)\",\"version\":(\\d+),.*\"modified\":\"(.*?)\".*");
 
-  /** What a key has. */
+  /** The stored state of a key. */
   public record Row(String value, long version, Instant modified) {}
 
   /** The releases that have a recording of this name. */

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The log and the store of one replica. They outlive a process. */
 public final class Folder {
-  /** What bit rot has done to a folder. Checksums reveal it, so it never changes what is read. */
+  /** The damage of a folder by bit rot. Checksums reveal it, so no read returns wrong data. */
   enum Rot {
     NONE,
     /** In data that the replica can run without. */
