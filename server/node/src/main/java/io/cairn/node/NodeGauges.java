@@ -30,6 +30,18 @@ final class NodeGauges {
         "Number of problems that cairn status reports for the node",
         node,
         n -> n.problems().size());
+    metrics.gauge(
+        "cairn.disk.free",
+        "bytes",
+        "Free space on the disk of the data directory",
+        shards,
+        all -> all.usage().disk().freeBytes());
+    metrics.gauge(
+        "cairn.disk.size",
+        "bytes",
+        "Size of the disk of the data directory",
+        shards,
+        all -> all.usage().disk().totalBytes());
     shards.whenHeld(
         shard -> {
           offsets(shard);

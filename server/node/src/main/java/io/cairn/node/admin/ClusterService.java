@@ -4,6 +4,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
 import io.cairn.node.shard.NodeThread;
@@ -46,12 +47,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final NodeView node;
   private final Shards shards;
+  private final NodeMetrics metrics;
   private final ExecutorService statusThread;
   private final Digests digests;
 
-  public ClusterService(NodeView node, Shards shards) {
+  public ClusterService(NodeView node, Shards shards, NodeMetrics metrics) {
     this.node = node;
     this.shards = shards;
+    this.metrics = metrics;
     digests = new Digests(shards, node.config().replication().snapshotBytesPerSecond());
     statusThread =
         new ThreadPoolExecutor(
@@ -104,6 +107,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setDataDirectory(node.dataDirectory().toString())
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.placementObstacles())
+            .setCalls(metrics.callCounts())
             .setDisk(disk());
     NodeConfig.Cluster cluster = node.config().cluster();
     if (cluster != null) {
@@ -211,6 +215,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .setLogBytes(shard.log().sizeBytes())
         .setStoreBytes(store.diskBytes())
         .setDataBytes(shards.usage().shard(shard.number()).bytes())
+        .setOperationsPerSecond(shards.usage().shard(shard.number()).load())
         .setEstimatedKeys(shards.estimatedKeys(shard.number()))
         .setLogSpace(shard.log().space().name())
         .setLeader(status.leader())

@@ -1,6 +1,7 @@
 package io.cairn.node.metrics;
 
 import io.cairn.api.Failure;
+import io.cairn.v1.CallCounts;
 import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -13,11 +14,13 @@ import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.distribution.CountAtBucket;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -123,6 +127,32 @@ public final class NodeMetrics implements AutoCloseable {
     if (counter != null) {
       counter.increment();
     }
+  }
+
+  /** Returns the counts for the status. Scans and feeds are left out: clients set their pace. */
+  public CallCounts callCounts() {
+    return CallCounts.newBuilder()
+        .addAllBucketMicros(Arrays.stream(LATENCIES).map(TimeUnit.MICROSECONDS::convert).toList())
+        .addAllReads(buckets(Call.GET, Call.MULTI_GET, Call.EXISTS))
+        .addAllWrites(buckets(Call.PUT, Call.DELETE, Call.INCREMENT, Call.TXN, Call.CLEAR))
+        .setRefused((long) refused.values().stream().mapToDouble(Counter::count).sum())
+        .build();
+  }
+
+  private List<Long> buckets(Call... kinds) {
+    long[] sums = new long[LATENCIES.length + 1];
+    for (Call kind : kinds) {
+      // Read before the buckets, so that a call that ends meanwhile is not taken for a slow one.
+      long all = call(kind).count();
+      CountAtBucket[] upTo = call(kind).takeSnapshot().histogramCounts();
+      long counted = 0;
+      for (int i = 0; i < sums.length; i++) {
+        long next = Math.max(counted, i < LATENCIES.length ? (long) upTo[i].count() : all);
+        sums[i] += next - counted;
+        counted = next;
+      }
+    }
+    return Arrays.stream(sums).boxed().toList();
   }
 
   /** Registers a counter of the node. */

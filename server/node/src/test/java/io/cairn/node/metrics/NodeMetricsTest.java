@@ -2,6 +2,8 @@ package io.cairn.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.api.Failure;
+import io.cairn.v1.CallCounts;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,26 @@ class NodeMetricsTest {
     }
 
     assertThat(longestGet()).isEqualTo(1);
+    metrics.close();
+  }
+
+  @Test
+  void theStatusCountsEachCallInOneBucketAndForgetsNone() {
+    metrics.call(NodeMetrics.Call.GET).record(50, TimeUnit.MICROSECONDS);
+    metrics.call(NodeMetrics.Call.EXISTS).record(60, TimeUnit.MICROSECONDS);
+    metrics.call(NodeMetrics.Call.PUT).record(200, TimeUnit.MICROSECONDS);
+    metrics.call(NodeMetrics.Call.TXN).record(1, TimeUnit.MINUTES);
+    metrics.call(NodeMetrics.Call.SCAN).record(1, TimeUnit.MINUTES);
+    metrics.refused(Failure.OVERLOADED);
+    wallMillis.addAndGet(TimeUnit.DAYS.toMillis(1));
+    metrics.tick();
+
+    CallCounts counts = metrics.callCounts();
+
+    assertThat(counts.getBucketMicrosList()).startsWith(100L, 250L).hasSize(12);
+    assertThat(counts.getReadsList()).startsWith(2L).containsOnlyOnce(2L).containsOnly(0L, 2L);
+    assertThat(counts.getWritesList()).startsWith(0L, 1L, 0L).endsWith(0L, 1L).hasSize(13);
+    assertThat(counts.getRefused()).isEqualTo(1);
     metrics.close();
   }
 
