@@ -22,7 +22,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,11 +117,22 @@ class RepairTest {
     awaitRepairs(1);
   }
 
-  /** The replicas give way to each other in turn, and then serve what they can. */
+  /**
+   * The replicas give way to each other in turn, and then serve what they can. All are stopped for
+   * the damage: a running one may have the block in its cache, or be repaired before the next is
+   * damaged.
+   */
   private void theLastCopiesAreKept() throws IOException {
     for (int node = 1; node <= 3; node++) {
-      damageStore(node, 1);
+      flushStore(node, 1);
     }
+    for (int node = 1; node <= 3; node++) {
+      cluster.stop(node);
+    }
+    for (int node = 1; node <= 3; node++) {
+      damageTables(node, 1);
+    }
+    cluster.startAll();
     List<byte[]> all = IntStream.range(0, KEYS).mapToObj(RepairTest::otherKey).toList();
     try (CairnClient client = client(1, 2, 3)) {
       await()
@@ -172,19 +182,27 @@ class RepairTest {
     }
   }
 
-  /** Flips a bit in the middle of the table file that has the keys, which no cache has yet. */
   private void damageStore(int node, int number) throws IOException {
+    flushStore(node, number);
+    damageTables(node, number);
+  }
+
+  private void flushStore(int node, int number) {
     await().atMost(PATIENCE).until(() -> cluster.node(node).shards().size() == 2);
     KeyValueStore store = cluster.node(node).shards().get(number).store();
     await().atMost(PATIENCE).until(() -> store.appliedOffset() > KEYS);
     store.flush();
+  }
+
+  /** Flips a bit in each table file that has the keys. A compaction may have left a second one. */
+  private void damageTables(int node, int number) throws IOException {
     try (Stream<Path> files =
         Files.list(cluster.dataDirectory(node).resolve("shards/" + number + "/store"))) {
-      flip(
-          files
-              .filter(file -> file.toString().endsWith(".sst"))
-              .max(Comparator.comparingLong(file -> file.toFile().length()))
-              .orElseThrow());
+      for (Path file : files.toList()) {
+        if (file.toString().endsWith(".sst") && file.toFile().length() > 100L * KEYS) {
+          flip(file);
+        }
+      }
     }
   }
 
