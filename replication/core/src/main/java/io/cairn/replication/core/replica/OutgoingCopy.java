@@ -36,6 +36,7 @@ final class OutgoingCopy {
   /** The slice that was sent and is not acknowledged yet; null while the next one is read. */
   private PeerMessage.@Nullable Slice sent;
 
+  private boolean hasKeys;
   private long slices;
   private int attempts;
   private int ticksUntilAttempt;
@@ -90,14 +91,22 @@ final class OutgoingCopy {
     if (sent != null || !keys.read().plan().equals(plan) || !keys.read().range().equals(rest)) {
       return; // the read was repeated, or is for an earlier plan
     }
-    if (keys.operations().isEmpty()) {
+    List<byte[]> operations = keys.operations();
+    if (operations.isEmpty() && slices > 0) {
       rest = null;
-    } else {
-      sent =
-          new PeerMessage.Slice(
-              plan.intoEpoch(), context.shard(), plan.epoch(), ++slices, keys.operations());
-      maybeAttempt(effects);
+      return;
     }
+    // Without keys, a NO_OP must be committed instead. Only that proves that the first record of the
+    // neighbour's epoch is committed too, which drops what it still has of these keys.
+    hasKeys = !operations.isEmpty();
+    sent =
+        new PeerMessage.Slice(
+            plan.intoEpoch(),
+            context.shard(),
+            plan.epoch(),
+            ++slices,
+            hasKeys ? operations : List.of(Operation.noOp()));
+    maybeAttempt(effects);
   }
 
   void onAck(PeerMessage.SliceAck ack, Consumer<Effect> effects) {
@@ -107,7 +116,7 @@ final class OutgoingCopy {
     }
     byte[] last = Operation.key(sent.operations().get(sent.operations().size() - 1)).toByteArray();
     Key next = Key.of(Arrays.copyOf(last, last.length + 1));
-    rest = KeySelection.of(List.of(rest)).restFrom(next);
+    rest = hasKeys ? KeySelection.of(List.of(rest)).restFrom(next) : null;
     sent = null;
     attempts = 0;
     maybeAttempt(effects);

@@ -301,7 +301,7 @@ public sealed interface PeerMessage {
    * @param shard the shard that is being merged
    * @param shardEpoch its epoch
    * @param number counts the slices of the copy. A slice that is repeated keeps its number.
-   * @param operations one IMPORT for each key; at least one
+   * @param operations one IMPORT for each key, or one NO_OP if the shard has no keys
    */
   record Slice(long epoch, int shard, long shardEpoch, long number, List<byte[]> operations)
       implements ToLeader {

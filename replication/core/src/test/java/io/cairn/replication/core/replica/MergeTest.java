@@ -39,6 +39,7 @@ class MergeTest {
   private ClusterMetadata metadata = TestMetadata.of(1, 1, 1, List.of(ONE, TWO), List.of(ONE));
   private long nowNanos;
   private List<byte[]> stored = List.of();
+  private boolean neighbourCommits = true;
 
   private void step(Input input) {
     effects.clear();
@@ -97,12 +98,26 @@ class MergeTest {
       for (Effect effect : List.copyOf(effects)) {
         if (effect instanceof Effect.ReadKeys read) {
           step(new Input.KeysRead(read, stored));
+          maybeAnswerSlice();
         } else if (effect instanceof Effect.ProposeKeys propose) {
           return propose.change();
         }
       }
     }
     throw new AssertionError("it proposes nothing");
+  }
+
+  private void maybeAnswerSlice() {
+    for (Effect effect : List.copyOf(effects)) {
+      if (neighbourCommits
+          && effect instanceof Effect.SendToShard send
+          && send.message() instanceof PeerMessage.Slice slice) {
+        PeerMessage ack =
+            new PeerMessage.SliceAck(
+                slice.shardEpoch(), send.shard(), slice.epoch(), slice.number());
+        step(new Input.Received(ONE, ack));
+      }
+    }
   }
 
   private boolean mayRead() {
@@ -266,11 +281,26 @@ class MergeTest {
   void aCopyThatNobodyAnswersIsGivenUp() {
     divide();
     agree();
+    neighbourCommits = false;
     stored = List.of(Operation.imported(new byte[] {'a'}, new byte[1], 1, 0, 0));
     apply(new MergeChange.PlanMerge(0, MergePlan.of(shard(0), shard(1), 1_000)));
     agree();
     assertThat(proposalAfterTicks()).isEqualTo(new MergeChange.PlanMerge(0, null));
     assertThat(mayRead()).isTrue();
+  }
+
+  /**
+   * The neighbour may still have deleted keys of this shard, from an earlier copy or from before
+   * the split. The record that drops them could be lost in a failover, and they would be back.
+   */
+  @Test
+  void anEmptyShardWaitsForACommitOfItsNeighbourToo() {
+    divide();
+    agree();
+    neighbourCommits = false;
+    apply(new MergeChange.PlanMerge(0, MergePlan.of(shard(0), shard(1), 1_000)));
+    agree();
+    assertThat(proposalAfterTicks()).isEqualTo(new MergeChange.PlanMerge(0, null));
   }
 
   /** The shard that was merged into this one may have had a newer value, and have deleted it. */
