@@ -96,7 +96,8 @@ final class OutgoingCopy {
       rest = null;
       return;
     }
-    // Without keys, a NO_OP must be committed instead. Only that proves that the first record of the
+    // Without keys, a NO_OP must be committed instead. Only that proves that the first record of
+    // the
     // neighbour's epoch is committed too, which drops what it still has of these keys.
     hasKeys = !operations.isEmpty();
     sent =

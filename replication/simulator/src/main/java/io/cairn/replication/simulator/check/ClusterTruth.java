@@ -127,6 +127,16 @@ public final class ClusterTruth {
         && shard(owner.shard()).committed().endOffset() > origin.endOffset();
   }
 
+  /**
+   * A client has heard that the condition of its write was not met. A leader that still runs after
+   * another was forced promises nothing: its log was given up.
+   */
+  public void onNotMet(long client, long sequence, long epoch) {
+    if (shards.values().stream().allMatch(shard -> epoch >= shard.forcedEpoch())) {
+      ledger.onNotMet(client, sequence);
+    }
+  }
+
   /** See {@link CutOffTruth#requireNothingIsLost}. */
   public void requireNothingIsLost() {
     List<Records> logs = new ArrayList<>();

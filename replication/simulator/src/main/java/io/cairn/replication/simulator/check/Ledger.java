@@ -144,7 +144,7 @@ public final class Ledger {
   }
 
   /** A client has heard that the condition of its write was not met. */
-  public void onNotMet(long client, long sequence) {
+  void onNotMet(long client, long sequence) {
     denied.add(new Id(client, sequence));
   }
 

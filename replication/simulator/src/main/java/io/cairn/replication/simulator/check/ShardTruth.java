@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class ShardTruth {
   private record Place(long epoch, long offset) {}
 
+  /** Ten ticks: multiplied by the ticks of a failure timeout, ten failure timeouts. */
+  private static final long PATIENCE_MICROS = 10 * 50_000;
+
   private final ClusterTruth cluster;
   private final int number;
   private final Records committed = new Records();
@@ -44,6 +47,7 @@ public final class ShardTruth {
   private ShardKeys.@Nullable Origin lastSplit;
 
   private boolean isrChecked = true;
+  private long leaderlessSinceMicros = Long.MAX_VALUE;
 
   /** The folder of the replica that was forced to lead, until it has begun to. */
   private @Nullable FolderTruth forced;
@@ -73,6 +77,29 @@ public final class ShardTruth {
   void onMetadata() {
     proposals.removeIf(proposal -> !mayBeAccepted(proposal));
     onDiskChange();
+    ShardMetadata shard = agreedOrNull();
+    long now = cluster.world.nowMicros();
+    if (shard == null || !shard.hasLeader()) {
+      leaderlessSinceMicros = Math.min(leaderlessSinceMicros, now);
+      return;
+    }
+    if (now - leaderlessSinceMicros >= PATIENCE_MICROS * cluster.world.shape.timeoutTicks()) {
+      endIfAnOldCopyLeads(shard);
+    }
+    leaderlessSinceMicros = Long.MAX_VALUE;
+  }
+
+  /**
+   * After ten failure timeouts the controller elects any in-sync replica that runs. Nothing tells
+   * an old copy from a restarted replica then, and Cairn promises nothing.
+   */
+  private void endIfAnOldCopyLeads(ShardMetadata shard) {
+    IsrMember leader = shard.memberOrNull(shard.leader());
+    FolderTruth disk = leader == null ? null : cluster.folderOrNull(leader.storeId(), number);
+    Integer crc = committed.crcBeforeOrNull(committed.endOffset());
+    if (disk != null && crc != null && disk.isOld() && !disk.holds(committed.endOffset(), crc)) {
+      throw new Undecidable();
+    }
   }
 
   /**

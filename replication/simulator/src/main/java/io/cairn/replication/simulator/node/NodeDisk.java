@@ -36,6 +36,9 @@ public final class NodeDisk {
   /** True if this disk is a copy that has taken the place of the original. */
   final boolean isCopy;
 
+  /** True if a copy has taken the place of this disk, which is the older one from then on. */
+  boolean isOvertaken;
+
   /** True if a process on this disk has registered with the cluster. */
   boolean accepted;
 
@@ -128,6 +131,7 @@ public final class NodeDisk {
 
   /** From now on the cluster counts on this copy. A process may still run on the original. */
   void takePlaceOf(NodeDisk original) {
+    original.isOvertaken = true;
     truths.forEach(
         (shard, truth) -> {
           truth.mayBeOld();

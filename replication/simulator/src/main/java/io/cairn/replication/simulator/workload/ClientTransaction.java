@@ -127,7 +127,7 @@ final class ClientTransaction {
           if (response != null && answer != null) {
             onAnswer(command, response, answer);
             if (!answer.done()) {
-              ledger.onNotMet(writer, sequence);
+              client.cluster.truth.onNotMet(writer, sequence, response.epoch());
             }
           } else if (response != null) {
             ledger.expect(values, Ledger.Fate.APPLIED); // below its level

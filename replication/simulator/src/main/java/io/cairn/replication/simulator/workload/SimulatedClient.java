@@ -315,7 +315,7 @@ public final class SimulatedClient {
             history.onWritten(response, key, answer.versions(command).get(0));
           } else {
             world.count(Event.CONDITIONS_NOT_MET);
-            cluster.truth.ledger.onNotMet(client, sequence);
+            cluster.truth.onNotMet(client, sequence, response.epoch());
             answer
                 .checked()
                 .forEach(found -> history.see(key, found == null ? null : Keys.text(found.data())));
