@@ -1,5 +1,6 @@
 package io.cairn.cli;
 
+import io.cairn.cli.backup.BackupCommand;
 import io.cairn.cli.bench.BenchCommand;
 import io.cairn.cli.cluster.ClusterCommand;
 import io.cairn.cli.cluster.StatusCommand;
@@ -69,6 +70,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("clear", ClearCommand.class);
     COMMANDS.put("import", ImportCommand.class);
     COMMANDS.put("export", ExportCommand.class);
+    COMMANDS.put("backup", BackupCommand.class);
     COMMANDS.put("status", StatusCommand.class);
     COMMANDS.put("cluster", ClusterCommand.class);
     COMMANDS.put("config", ConfigCommand.class);

@@ -41,19 +41,33 @@ public final class Progress implements AutoCloseable {
    * @param total 0 if it is not known
    */
   public void update(long rows, long done, long total) {
+    if (isDue()) {
+      long nanos = lastNanos - startNanos;
+      shell.redraw(line(Units.count(rows) + " rows  " + Units.rate(rows, nanos), done, total));
+    }
+  }
+
+  /** As {@link #update}, for work that has no rows. */
+  public void updateBytes(long doneBytes, long totalBytes) {
+    if (isDue()) {
+      shell.redraw(line(Units.bytes(doneBytes), doneBytes, totalBytes));
+    }
+  }
+
+  private boolean isDue() {
     if (!shell.errorsAreTerminal()) {
-      return;
+      return false;
     }
     long now = nanoTime.getAsLong();
     if (now - lastNanos < INTERVAL_NANOS) {
-      return;
+      return false;
     }
     lastNanos = now;
-    shell.redraw(line(rows, done, total, now - startNanos));
+    return true;
   }
 
-  private String line(long rows, long done, long total, long nanos) {
-    String counted = Units.count(rows) + " rows  " + Units.rate(rows, nanos);
+  private String line(String counted, long done, long total) {
+    long nanos = lastNanos - startNanos;
     if (total <= 0) {
       return verb + "  " + counted;
     }

@@ -1,0 +1,27 @@
+package io.cairn.cli.backup;
+
+import io.cairn.cli.shell.BaseCommand;
+import io.cairn.cli.shell.ExitCode;
+import picocli.CommandLine.Command;
+
+/** {@code cairn backup}: the group of its subcommands. */
+@Command(
+    name = "backup",
+    description = "Make and check backups: each is one moment of the whole cluster.",
+    subcommands = {
+      ListCommand.class,
+    },
+    footer = {
+      "  cairn backup create /backups --keep 14d     one backup, while the cluster serves",
+      "  cairn backup follow /backups --keep 14d     a backup each minute, as a service",
+      "  cairn backup list /backups --verify",
+      "  cairn restore /backups"
+    })
+public final class BackupCommand extends BaseCommand {
+
+  @Override
+  public Integer call() {
+    spec.commandLine().usage(shell().err());
+    return ExitCode.USAGE;
+  }
+}

@@ -1,0 +1,11 @@
+/**
+ * Internal: {@code cairn backup} and {@code cairn restore}.
+ *
+ * <p>A <b>run</b> is a stored change feed: one copy of all keys, and the changes after it. A
+ * <b>cut</b> is one moment of the whole cluster, written as a version bound for each key range. A
+ * restore writes those changes of a run that are below the bounds of one cut.
+ */
+@NullMarked
+package io.cairn.cli.backup;
+
+import org.jspecify.annotations.NullMarked;
