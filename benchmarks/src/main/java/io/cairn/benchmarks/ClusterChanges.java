@@ -10,6 +10,7 @@ import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.SplitShard;
+import io.cairn.v1.TransferLeadership;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -35,9 +36,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures what programs notice while their cluster changes: while a shard is divided, a node
- * joins, another one leaves, and all are restarted one after the other. The rate of calls is
- * constant, and half of them are puts. The client has its default settings.
+ * Measures what programs notice while their cluster changes: while a shard is divided, a leader
+ * moves, a node joins, another one leaves, and all are restarted one after the other. The rate of
+ * calls is constant, and half of them are puts. The client has its default settings.
  */
 final class ClusterChanges {
   private static final int VALUE_BYTES = 1_000;
@@ -98,6 +99,7 @@ final class ClusterChanges {
       measure("the nodes warm up", async, () -> TimeUnit.SECONDS.sleep(REST_SECONDS));
       measure("nothing changes", async, () -> TimeUnit.SECONDS.sleep(REST_SECONDS));
       measure("the large shard is divided", async, () -> divide(cluster));
+      measure("a leader is moved", async, () -> moveLeader(cluster));
       measure("a fourth node joins", async, () -> join(cluster));
       measure("it leaves", async, () -> leave(cluster));
       measure("all restart, one by one", async, () -> restart(cluster));
@@ -231,6 +233,17 @@ final class ClusterChanges {
                     shard ->
                         shard.getStart().toStringUtf8().equals(middle) && shard.getLeader() > 0));
     TimeUnit.SECONDS.sleep(5); // covers the new shard's first calls and background work
+  }
+
+  private void moveLeader(LocalCluster cluster) throws InterruptedException {
+    ShardDescription before = cluster.describe().getShards(0);
+    TransferLeadership.Builder move =
+        TransferLeadership.newBuilder()
+            .addShards(before.getShard())
+            .setTo(before.getLeader() % 3 + 1);
+    cluster.change(ChangeRequest.newBuilder().setTransfer(move).build());
+    await(cluster, now -> now.getShards(0).getEpoch() > before.getEpoch());
+    TimeUnit.SECONDS.sleep(5); // covers the new leader's first calls
   }
 
   private void join(LocalCluster cluster) throws IOException, InterruptedException {

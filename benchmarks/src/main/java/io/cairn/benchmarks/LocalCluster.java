@@ -83,7 +83,9 @@ public final class LocalCluster implements AutoCloseable {
   /** Starts a node in its own process, and waits until it accepts calls. */
   private NodeProcess newProcess(Map<String, String> own) {
     Path log = directory.resolve("node-" + own.get("node-id") + ".log");
-    NodeProcess process = new NodeProcess(NodeProcess.java(jvm, directory()), own, log);
+    ProcessBuilder java = NodeProcess.java(jvm, directory());
+    java.environment().putIfAbsent("MALLOC_ARENA_MAX", "2"); // as bin/cairn does
+    NodeProcess process = new NodeProcess(java, own, log);
     process.awaitAddress();
     return process;
   }
@@ -97,6 +99,16 @@ public final class LocalCluster implements AutoCloseable {
   /** The processes of the nodes, if they have their own. */
   List<ProcessHandle> processes() {
     return processes.stream().map(NodeProcess::handle).toList();
+  }
+
+  /** Returns the line with this beginning that the first process printed at its start. */
+  String firstLine(String beginning) {
+    for (int index = 0; ; index++) {
+      String line = processes.get(0).awaitLine(index);
+      if (line.startsWith(beginning)) {
+        return line;
+      }
+    }
   }
 
   /** The addresses at which clients call the nodes, separated by commas. */

@@ -3,7 +3,10 @@ package io.cairn.benchmarks;
 import io.cairn.benchmarks.compare.ComparisonReport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
@@ -27,6 +30,10 @@ public final class Main {
              java -jar benchmarks.jar jmh [OPTION...]  run JMH itself; -h lists its options
              java -jar benchmarks.jar shards [1|3 [N...]]
                                                        measure what N shards cost (1 and 200) on one node or on three
+             java -jar benchmarks.jar spread [N...]    measure puts over N shards (4, 24, 200) on three nodes, relative to
+                                                       one shard; -Dwarm-up=SECONDS (90), -Dturn=SECONDS (10)
+             java -jar benchmarks.jar load [1|3 [VALUES]] [SETTING=VALUE...]
+                                                       load so many values of 1 KiB (7500000), and report each second
              java -jar benchmarks.jar changes [MB [CALLS]]
                                                        measure what programs notice while a shard of so many MB (500) is
                                                        divided, nodes join and leave, and all are restarted, under so
@@ -39,7 +46,7 @@ public final class Main {
   private Main() {}
 
   /**
-   * Exits with 1 if a budget is broken or an operation of YCSB failed, and with 2 if it could not
+   * Exits with 1 if a budget is broken or a measured operation failed, and with 2 if it could not
    * measure.
    */
   @SuppressWarnings("CatchAndPrintStackTrace") // The program ends here.
@@ -86,6 +93,19 @@ public final class Main {
         return 0;
       }
     }
+    if (command.equals("spread") && rest.stream().allMatch(each -> each.matches("[1-9]\\d{0,3}"))) {
+      JvmFlags.setProperties();
+      List<Integer> shards =
+          rest.isEmpty() ? List.of(4, 24, 200) : rest.stream().map(Integer::valueOf).toList();
+      SpreadPuts puts =
+          new SpreadPuts(
+              Integer.getInteger("warm-up", 90), Integer.getInteger("turn", 10), System.out);
+      return puts.run(shards) ? 0 : 1;
+    }
+    if (command.equals("load")
+        && (String.join(" ", rest) + " ").matches("([13] ([1-9]\\d{0,9} )?)?(\\S+=\\S* )* ?")) {
+      return runLoad(rest);
+    }
     if (command.equals("changes")
         && rest.size() <= 2
         && rest.stream().allMatch(each -> each.matches("[1-9]\\d{0,4}"))) {
@@ -119,6 +139,23 @@ public final class Main {
 
   private static List<Path> paths(List<String> names) {
     return names.stream().map(Path::of).toList();
+  }
+
+  private static int runLoad(List<String> args) throws IOException, InterruptedException {
+    JvmFlags.setProperties();
+    List<Long> numbers = new ArrayList<>();
+    Map<String, String> settings = new HashMap<>();
+    for (String arg : args) {
+      int equals = arg.indexOf('=');
+      if (equals < 0) {
+        numbers.add(Long.valueOf(arg));
+      } else {
+        settings.put(arg.substring(0, equals), arg.substring(equals + 1));
+      }
+    }
+    int nodes = numbers.isEmpty() ? 1 : numbers.get(0).intValue();
+    long values = numbers.size() < 2 ? 7_500_000 : numbers.get(1);
+    return new BulkLoad(System.out).run(nodes, values, settings) ? 0 : 1;
   }
 
   private static int runYcsb(List<String> args) throws Exception {

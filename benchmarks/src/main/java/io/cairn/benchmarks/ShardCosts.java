@@ -5,8 +5,6 @@ import io.cairn.client.CairnClient;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -51,7 +49,7 @@ final class ShardCosts {
     out.printf(
         Locale.ROOT,
         "%d node(s); for each node: processor at rest in %% of one, threads, memory and disk%n"
-            + "%6s %10s %8s %10s %8s %14s %15s %11s %14s%n",
+            + "%6s %10s %8s %10s %8s %14s %15s %11s %14s %13s%n",
         nodes,
         "shards",
         "at rest",
@@ -61,7 +59,8 @@ final class ShardCosts {
         "puts/s in all",
         "puts/s in one",
         "failover s",
-        "start again s");
+        "start again s",
+        "threads then");
     for (int shards : shardCounts) {
       measure(shards);
     }
@@ -102,7 +101,11 @@ final class ShardCosts {
       long began = System.nanoTime();
       cluster.killAndStartAgain();
       cluster.leaderPort();
-      out.printf(Locale.ROOT, " %14.1f%n", (System.nanoTime() - began) / 1e9);
+      out.printf(
+          Locale.ROOT,
+          " %14.1f %13d%n",
+          (System.nanoTime() - began) / 1e9,
+          status(cluster, "Threads"));
     }
   }
 
@@ -165,16 +168,9 @@ final class ShardCosts {
   }
 
   /** Returns a field of Linux's {@code /proc/PID/status}, averaged over the nodes. */
-  private long status(LocalCluster cluster, String name) throws IOException {
-    long sum = 0;
-    for (ProcessHandle process : cluster.processes()) {
-      for (String line : Files.readAllLines(Path.of("/proc/" + process.pid() + "/status"))) {
-        if (line.startsWith(name + ":")) {
-          sum += Long.parseLong(line.replaceAll("\\D", ""));
-        }
-      }
-    }
-    return sum / nodes;
+  private long status(LocalCluster cluster, String name) {
+    return cluster.processes().stream().mapToLong(node -> NodeUsage.status(node, name)).sum()
+        / nodes;
   }
 
   private long megabytesOnDisk(LocalCluster cluster) throws IOException {

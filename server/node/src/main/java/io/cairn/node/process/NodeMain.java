@@ -31,7 +31,7 @@ final class NodeMain {
       NodeConfig config = NodeConfigLoader.load(settings, Map.of(), null).config();
       CairnNode node = CairnNode.start(config);
       Runtime.getRuntime().addShutdownHook(new Thread(node::close));
-      out.println("clients " + config.network().listen().host() + ":" + node.ports().client());
+      node.firstLines().forEach(out::println);
       out.flush();
       node.awaitTermination();
     } catch (RuntimeException | Error refused) {
