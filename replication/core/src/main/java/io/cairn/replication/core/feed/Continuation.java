@@ -217,12 +217,15 @@ public final class Continuation {
     return obstacle == null ? null : FeedRefusal.of(obstacle, at);
   }
 
-  /** True if this log lacks the bound, although a leader has all that is committed in its epoch. */
+  /**
+   * True if this log lacks the bound, although a leader has all records of its own epoch. Those of
+   * an earlier epoch may be committed by a later leader, of which this node has not heard.
+   */
   private boolean isBeyondLeader(Bound at, FeedSource source) {
     ShardMetadata agreed = metadata.shards().get(at.shard());
     if (agreed == null
         || agreed.leader() != nodeId
-        || (at.epoch() > agreed.epoch() && !isAlone())) {
+        || (at.epoch() != agreed.epoch() && !isAlone())) {
       return false;
     }
     try {
