@@ -154,6 +154,9 @@ final class LogRecovery {
     try (FileWindow window = FileWindow.open(file);
         FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       SegmentCursor cursor = new SegmentCursor(window, segment, window.fileBytes());
+      if (marked > 0) {
+        cursor.searchBriefly();
+      }
       int records = 0;
       for (LogRecord record = cursor.nextOrNull(); record != null; record = cursor.nextOrNull()) {
         records++;

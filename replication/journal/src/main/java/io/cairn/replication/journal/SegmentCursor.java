@@ -27,9 +27,13 @@ final class SegmentCursor {
    */
   private static final int MOST_ZEROS = LogRecord.MAX_BYTES + Entry.OVERHEAD_BYTES;
 
+  /** Enough to get past any lost pages of Chronicle Queue. See {@link #searchBriefly}. */
+  private static final int FEW_ZEROS = 1 << 20;
+
   private final FileWindow window;
   private final SegmentInfo segment;
   private long limit;
+  private int mostZeros = MOST_ZEROS;
 
   private long position;
   private long nextOffset;
@@ -69,6 +73,14 @@ final class SegmentCursor {
 
   void limit(long newLimit) {
     limit = newLimit;
+  }
+
+  /**
+   * Ends each search much sooner. That misses no record of the chain, only the durable marks after
+   * a long stretch of zeros. So the caller must know from elsewhere how far the segment was forced.
+   */
+  void searchBriefly() {
+    mostZeros = FEW_ZEROS;
   }
 
   /** Offset after the last record returned. */
@@ -152,7 +164,7 @@ final class SegmentCursor {
   private @Nullable LogRecord searchOrNull() throws IOException {
     long last = limit - Entry.OVERHEAD_BYTES - LogRecord.HEADER_BYTES;
     long zerosFrom = endPosition;
-    for (long at = endPosition; at <= last && at - zerosFrom <= MOST_ZEROS; at += 4) {
+    for (long at = endPosition; at <= last && at - zerosFrom <= mostZeros; at += 4) {
       if (window.longAt(at + Entry.OVERHEAD_BYTES) == 0) {
         // Preallocated files are mostly zeros, and no record begins with a zero. Subtract
         // the 4 that the loop adds.

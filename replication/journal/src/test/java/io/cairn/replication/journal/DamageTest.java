@@ -18,6 +18,8 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Damage to the files of a log whose node was killed. Either every acknowledged record is still
@@ -167,8 +169,9 @@ final class DamageTest {
   }
 
   /** A long value of zeros looks like the unwritten end of the file. */
-  @Test
-  void aLostStartOfALongValueOfZerosIsCorruption() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLostStartOfALongValueOfZerosIsCorruption(boolean markFileKept) throws IOException {
     Path directory = root.resolve("zeros");
     JournalOptions options = new JournalOptions(32 << 20, 64 << 20, 0, 8 << 20, 1 << 20, 0);
     ChronicleLog log = ChronicleLog.open(directory, options, TestLogs.UNSAFE);
@@ -177,7 +180,9 @@ final class DamageTest {
     log.force();
     TestLogs.append(log, 100);
     log.abandon();
-    Files.delete(directory.resolve(DurableMark.NAME));
+    if (!markFileKept) {
+      Files.delete(directory.resolve(DurableMark.NAME));
+    }
     Segment segment = log.segments().get(0);
     List<Long> starts = new ArrayList<>();
     LogInspector.inspect(

@@ -2,6 +2,7 @@ package io.cairn.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.record.LogRecord;
@@ -81,6 +82,26 @@ final class RecoveryTest {
     Files.delete(killed.resolve(DurableMark.NAME));
     new LogRecovery(killed, disk).recover();
     assertThat(records).allMatch(this::isWrittenBeforeAnyForce);
+  }
+
+  @Test
+  void theUnwrittenRestOfALargeSegmentIsNotRead() throws IOException {
+    Path ownIo = Path.of("/proc/thread-self/io");
+    assumeTrue(Files.isReadable(ownIo), "only Linux tells");
+    Path directory = root.resolve("large");
+    JournalOptions options = new JournalOptions(64 << 20, 32 << 20, 0, 8 << 20, 1 << 20, 0);
+    ChronicleLog log = ChronicleLog.open(directory, options, TestLogs.UNSAFE);
+    TestLogs.append(log, 100);
+    log.force();
+    log.abandon();
+
+    long before = bytesRead(ownIo);
+    new LogRecovery(directory, disk).recover();
+    assertThat(bytesRead(ownIo) - before).isLessThan(4 << 20);
+  }
+
+  private static long bytesRead(Path ownIo) throws IOException {
+    return Long.parseLong(Files.readAllLines(ownIo).get(0).substring("rchar: ".length()));
   }
 
   @Test
