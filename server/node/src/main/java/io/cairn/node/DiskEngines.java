@@ -60,7 +60,8 @@ final class DiskEngines implements Engines {
     List<Path> logs = directory.shardNumbers().stream().map(directory.shards()::log).toList();
     long fileBytes = Math.min(MOST_JOURNAL_BYTES, config.log().diskReserveBytes() / 8);
     try {
-      return SharedJournal.open(directory.journal(), logs, fileBytes);
+      return SharedJournal.open(
+          directory.journal(), logs, fileBytes, config.log().retentionBytes());
     } catch (IOException failed) {
       throw new NodeStartException(
           "The journal in " + directory.journal() + " cannot be used: " + failed + ".", failed);
@@ -92,7 +93,7 @@ final class DiskEngines implements Engines {
         // Block size, at most the segment size: each file is two blocks longer than its segment,
         // and recovery scans those blocks too.
         (int) Math.min(BLOCK_BYTES, Long.highestOneBit(config.log().segmentBytes())),
-        config.log().retentionBytes() / shards,
+        config.log().retentionBytes(),
         config.log().diskReserveBytes(),
         config.limits().maxUnappliedBytes(),
         RECENT_BYTES / shards);

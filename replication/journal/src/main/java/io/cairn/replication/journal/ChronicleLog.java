@@ -42,6 +42,7 @@ public final class ChronicleLog implements ReplicaLog {
   private final JournalOptions options;
   private final Disk disk;
   private final @Nullable SharedJournal journal;
+  private final Housekeeping housekeeping;
   private final Housekeeper housekeeper;
   private final DurableMark durableMark;
   private final RecentRecords recent;
@@ -78,8 +79,12 @@ public final class ChronicleLog implements ReplicaLog {
     durableEndOffset = contents.endOffset();
     lastEpoch = segments.lastEpoch();
     lastCrc = segments.sealedLastCrc();
+    housekeeping =
+        journal == null
+            ? new Housekeeping(directory, options.retentionBytes(), disk)
+            : journal.housekeeping();
     durableMark = DurableMark.create(directory, disk);
-    housekeeper = new Housekeeper(directory, options, disk, failure);
+    housekeeper = new Housekeeper(directory, options, disk, housekeeping, failure);
   }
 
   /**
@@ -105,10 +110,9 @@ public final class ChronicleLog implements ReplicaLog {
     ChronicleSetup.ensure();
     try {
       Manifest manifest = new LogRecovery(directory, disk).recover();
-      Directories.warnOfCopyOnWrite(directory);
       ChronicleLog log = new ChronicleLog(directory, options, journal, disk, manifest);
       ChronicleSetup.add(log.failure);
-      log.housekeeper.start();
+      log.housekeeping.add(log);
       return log;
     } catch (IOException e) {
       throw new LogFailedException("the log in " + directory + " cannot be opened: " + e, e);
@@ -168,7 +172,9 @@ public final class ChronicleLog implements ReplicaLog {
       PositionIndex index = now.segments().last().index();
       index.maybeAdd(record.baseOffset(), position, record.previousCrc());
       index.endPosition(target.position());
-      housekeeper.appended(target.position());
+      if (record.type() == LogRecord.Type.DATA) {
+        housekeeper.appended(target.position());
+      }
     } catch (Invariant.Violation e) {
       failure.fail("append of " + record + ": " + e.getMessage(), e);
       throw e;
@@ -394,10 +400,7 @@ public final class ChronicleLog implements ReplicaLog {
     unlessFull(
         () -> {
           SegmentList before = contents.segments();
-          // Once damaged records are gone, a follower that needs them gets the store instead.
-          boolean keepsLeast = housekeeper.isShortOfSpace() || damageOrNull() != null;
-          long retention = keepsLeast ? 0 : options.retentionBytes();
-          SegmentList kept = before.trim(beforeOffset, retention);
+          SegmentList kept = before.trim(beforeOffset, retentionBytes());
           if (kept.segments().size() < before.segments().size()) {
             reserveManifest();
             deleteOnceWritten(before.without(kept));
@@ -405,6 +408,30 @@ public final class ChronicleLog implements ReplicaLog {
             writeManifest();
           }
         });
+  }
+
+  @Override
+  public boolean canTrim(long beforeOffset) {
+    return contents.segments().trimmable(beforeOffset, retentionBytes()) > 0;
+  }
+
+  private long retentionBytes() {
+    // Once damaged records are gone, a follower that needs them gets the store instead.
+    boolean keepsLeast = housekeeper.isShortOfSpace() || damageOrNull() != null;
+    return keepsLeast ? 0 : Math.min(options.retentionBytes(), housekeeping.shareBytes());
+  }
+
+  /** The part of the node's retention that this log could use now. Any thread. */
+  long retainableBytes() {
+    return Math.min(options.retentionBytes(), contents.segments().bytes());
+  }
+
+  void onTick() {
+    housekeeper.onTick();
+  }
+
+  void failInBackground(Throwable cause) {
+    failure.fail("the background work of the logs failed: " + cause, cause);
   }
 
   @Override
@@ -513,6 +540,10 @@ public final class ChronicleLog implements ReplicaLog {
       segment.close();
     }
     housekeeper.close();
+    housekeeping.remove(this);
+    if (journal == null) {
+      housekeeping.close();
+    }
     ChronicleSetup.remove(failure);
     try {
       durableMark.close();

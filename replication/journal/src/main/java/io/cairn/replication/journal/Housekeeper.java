@@ -7,29 +7,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The log's background thread: it fills (preallocates) segment files, prepares the next one,
- * deletes old ones and watches the free space.
+ * A log's background work: it fills (preallocates) segment files, prepares the next one and deletes
+ * old ones. It takes turns on the threads of the {@link Housekeeping}.
  */
 final class Housekeeper implements AutoCloseable {
-  static final String THREAD_PREFIX = "cairn-log-files-";
-  private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
-  private static final long TURN_NANOS = 200_000_000;
-
-  /** The pause between two calls of {@link #turn} while nothing is written. */
-  private static final long QUIET_TURN_NANOS = 1_000_000_000;
-
-  /**
-   * While the log is {@link #resting}, a caller measures the free space itself if the last
-   * measurement is older than this.
-   */
-  private static final long SPACE_NANOS = 1_000_000_000;
+  /** A tick fills ahead again once the log has grown by this much. */
+  private static final long TOP_UP_BYTES = 64 << 10;
 
   private static final long LEAST_AHEAD_BYTES = 1 << 20;
   private static final long STEP_BYTES = 4 << 20;
@@ -40,35 +27,35 @@ final class Housekeeper implements AutoCloseable {
    */
   private static final long REST_NANOS = 1_000_000_000;
 
-  /**
-   * Limits how many quiet logs of a process fill and prepare segments at the same time. The others
-   * try again in their next turn. After a failover, hundreds of logs would otherwise do so at once
-   * and leave no CPU for the heartbeats.
-   */
-  private static final Semaphore QUIET_AT_WORK = new Semaphore(2);
-
   private final Path directory;
 
   /** The sizes of the next segments. The log thread raises them when a record needs more. */
   private volatile JournalOptions options;
 
   private final Disk disk;
-  private final Disk.FreeSpace freeSpace;
+  private final Housekeeping shared;
   private final ChronicleSetup.Failable log;
-  private final OnDemandThread thread;
   private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
 
+  private final AtomicBoolean isQueued = new AtomicBoolean();
+
+  /** Held during a turn. */
+  private final Object working = new Object();
+
   /** {@link #appendedSoFar} at the last turn. */
-  private long lastAppended;
+  private volatile long lastAppended;
+
+  /** True if the last turn has left work for later. */
+  private volatile boolean isUnfinished;
+
+  /** True if more than the start of an epoch was appended since the log was opened or rested. */
+  private volatile boolean hasWrites;
 
   private volatile boolean closing;
 
   /** True if no segment is open and none is prepared, until the next one is needed. */
   private volatile boolean resting;
 
-  private volatile long usableBytes;
-  private volatile long lookedAtNanos = System.nanoTime();
-  private volatile boolean spaceUnknown;
   private boolean failedWithRoom;
   private volatile @Nullable ActiveSegment active;
   private volatile long activeSinceNanos;
@@ -84,26 +71,17 @@ final class Housekeeper implements AutoCloseable {
    */
   private volatile long appendedBytes;
 
-  Housekeeper(Path directory, JournalOptions options, Disk disk, ChronicleSetup.Failable log)
-      throws IOException {
+  Housekeeper(
+      Path directory,
+      JournalOptions options,
+      Disk disk,
+      Housekeeping shared,
+      ChronicleSetup.Failable log) {
     this.directory = directory;
     this.options = options;
     this.disk = disk;
     this.log = log;
-    freeSpace = disk.freeSpace(directory);
-    usableBytes = freeSpace.usableBytes();
-    thread = new OnDemandThread(threadName(directory), this::run);
-  }
-
-  /** Uses the last two path elements, because the last alone is the same for all shards. */
-  private static String threadName(Path directory) {
-    Path path = directory.toAbsolutePath();
-    int names = path.getNameCount();
-    return THREAD_PREFIX + path.subpath(Math.max(0, names - 2), names);
-  }
-
-  void start() {
-    thread.start();
+    this.shared = shared;
   }
 
   /**
@@ -145,16 +123,16 @@ final class Housekeeper implements AutoCloseable {
   /** Deletes the prepared segment. No segment is active. Log thread. */
   void rest() {
     resting = true;
+    hasWrites = false;
     synchronized (preparing) {
       discardPrepared();
     }
   }
 
-  /**
-   * Wakes the background thread if more space must be preallocated. Log thread, after an append.
-   */
+  /** Asks for a turn if more space must be preallocated. Log thread, after it appended data. */
   void appended(long position) {
-    if (position >= wakeAtPosition) {
+    if (position >= wakeAtPosition || !hasWrites) {
+      hasWrites = true;
       wakeAtPosition = Long.MAX_VALUE;
       wake();
     }
@@ -165,25 +143,27 @@ final class Housekeeper implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /** Runs the chore on the background thread, soon, and before {@link #close} returns. */
+  /** Runs the chore in the background, soon, and before {@link #close} returns. */
   void later(Chore chore) {
     chores.add(chore);
     wake();
   }
 
-  private void wake() {
-    thread.wake();
+  /** Asks for a turn if there is work. A quiet log gets none. */
+  void onTick() {
+    if (isUnfinished || appendedSoFar() - lastAppended >= TOP_UP_BYTES) {
+      wake();
+    }
   }
 
-  private long usableBytes() {
-    if (resting && System.nanoTime() - lookedAtNanos > SPACE_NANOS) {
-      lookAtSpace();
+  private void wake() {
+    if (!closing && isQueued.compareAndSet(false, true)) {
+      shared.execute(this::run);
     }
-    return usableBytes;
   }
 
   LogSpace space() {
-    long usable = usableBytes();
+    long usable = shared.usableBytes();
     if (usable >= options.reserveBytes()) {
       return LogSpace.AVAILABLE;
     }
@@ -206,8 +186,7 @@ final class Housekeeper implements AutoCloseable {
       try {
         return work.run();
       } catch (IOException failed) {
-        lookAtSpace();
-        if (usableBytes < Math.max(LEAST_AHEAD_BYTES, options.reserveBytes())
+        if (shared.measureSpace() < Math.max(LEAST_AHEAD_BYTES, options.reserveBytes())
             || disk.lacksInodes(directory)) {
           throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
         }
@@ -223,7 +202,7 @@ final class Housekeeper implements AutoCloseable {
    * needs, long before puts are refused.
    */
   boolean isShortOfSpace() {
-    return usableBytes() / 2 < options.reserveBytes();
+    return shared.usableBytes() / 2 < options.reserveBytes();
   }
 
   /** Bytes on disk of the active and the prepared segment. */
@@ -234,21 +213,23 @@ final class Housekeeper implements AutoCloseable {
   }
 
   private void run() {
+    synchronized (working) {
+      isQueued.set(false);
+      if (!closing) {
+        orFail(this::turn);
+      }
+    }
+  }
+
+  private void orFail(Chore work) {
     ChronicleSetup.enter(log);
     try {
-      while (!closing) {
-        long before = appendedSoFar();
-        turn();
-        if (resting) {
-          thread.rest(() -> !resting || closing || !chores.isEmpty());
-          return;
-        }
-        LockSupport.parkNanos(this, before == lastAppended ? QUIET_TURN_NANOS : TURN_NANOS);
-        lastAppended = before;
-      }
-      runChores();
+      work.run();
     } catch (Throwable e) {
-      log.fail("the log's background thread failed: " + e, e);
+      closing = true;
+      log.fail("the log's background work failed: " + e, e);
+    } finally {
+      ChronicleSetup.enter(null);
     }
   }
 
@@ -259,9 +240,10 @@ final class Housekeeper implements AutoCloseable {
 
   private void turn() throws IOException {
     runChores();
-    lookAtSpace();
-    boolean isQuiet = appendedSoFar() < LEAST_AHEAD_BYTES;
-    if (isQuiet && !QUIET_AT_WORK.tryAcquire()) {
+    lastAppended = appendedSoFar();
+    isUnfinished = false;
+    // A log without writes needs nothing ahead, unless its next epoch may find the disk full.
+    if (resting || !(hasWrites || isShortOfSpace())) {
       return;
     }
     try {
@@ -270,33 +252,12 @@ final class Housekeeper implements AutoCloseable {
     } catch (IOException e) {
       // A full disk is temporary, and what was filled stays filled. Space may have been freed since
       // the error, so only the second error in a row with free space fails the log.
-      lookAtSpace();
       boolean hasRoom = hasRoomToFill() && !disk.lacksInodes(directory);
       if (hasRoom && failedWithRoom) {
         throw e;
       }
       failedWithRoom = hasRoom;
-    } finally {
-      if (isQuiet) {
-        QUIET_AT_WORK.release();
-      }
-    }
-  }
-
-  /**
-   * Measures the free space. Keeps the last value if the query fails, because that need not mean a
-   * broken disk.
-   */
-  private void lookAtSpace() {
-    lookedAtNanos = System.nanoTime();
-    try {
-      usableBytes = freeSpace.usableBytes();
-      spaceUnknown = false;
-    } catch (IOException e) {
-      if (!spaceUnknown) {
-        LOG.warn("cannot tell how much space is free for {}: {}", directory, e.toString());
-      }
-      spaceUnknown = true;
+      isUnfinished = true;
     }
   }
 
@@ -320,6 +281,8 @@ final class Housekeeper implements AutoCloseable {
     }
     if (wantedEnd > segment.segmentBytes() || System.nanoTime() - activeSinceNanos >= REST_NANOS) {
       fillNext(wantedEnd - segment.segmentBytes());
+    } else {
+      isUnfinished = true;
     }
     if (segment == active) {
       wakeAtPosition = segment.position() + aheadBytes(segment) / 2;
@@ -357,19 +320,25 @@ final class Housekeeper implements AutoCloseable {
    * While puts are refused, it is the least: else deletes would take more space than they free.
    */
   private long aheadBytes(ActiveSegment segment) {
-    long appended = usableBytes < options.reserveBytes() ? 0 : appendedBytes + segment.position();
+    long appended =
+        shared.usableBytes() < options.reserveBytes() ? 0 : appendedBytes + segment.position();
     return Math.max(LEAST_AHEAD_BYTES, Math.min(appended, options.inFlightBytes()))
         + ActiveSegment.OWN_BYTES;
   }
 
   private boolean mayPrepare() {
-    lookAtSpace();
-    return !closing && usableBytes >= LEAST_AHEAD_BYTES;
+    return nowOrLater(shared.measureSpace() >= LEAST_AHEAD_BYTES);
   }
 
   private boolean mayFill() {
-    lookAtSpace();
-    return !closing && hasRoomToFill();
+    return nowOrLater(hasRoomToFill());
+  }
+
+  private boolean nowOrLater(boolean hasRoom) {
+    if (!hasRoom) {
+      isUnfinished = true;
+    }
+    return hasRoom && !closing;
   }
 
   /**
@@ -377,7 +346,7 @@ final class Housekeeper implements AutoCloseable {
    * left to records that have been accepted.
    */
   private boolean hasRoomToFill() {
-    return usableBytes - STEP_BYTES >= options.reserveBytes() / 4;
+    return shared.measureSpace() - STEP_BYTES >= options.reserveBytes() / 4;
   }
 
   /**
@@ -403,12 +372,13 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Stops the thread and deletes the prepared segment. */
+  /** Waits for a running turn, does the chores, and deletes the prepared segment. */
   @Override
   public void close() {
     closing = true;
-    wake();
-    thread.join();
+    synchronized (working) {
+      orFail(this::runChores);
+    }
     discardPrepared();
   }
 

@@ -9,8 +9,9 @@ import io.cairn.replication.core.record.LogRecord;
  * @param segmentBytes size of a segment's file, in which its records must fit
  * @param blockBytes size of the pieces in which a file is mapped; a power of two. A record must fit
  *     into a quarter of it.
- * @param retentionBytes size of the log that is kept even if no longer needed; 0 for none. With
- *     less free space than twice {@code reserveBytes} nothing is kept.
+ * @param retentionBytes the most that is kept of the log even if no longer needed; 0 for none. Logs
+ *     with a {@link SharedJournal} also share its limit. With less free space than twice {@code
+ *     reserveBytes} nothing is kept.
  * @param reserveBytes free space below which puts are refused. Below a quarter of it, deletes are
  *     refused too; that quarter is for records that have been accepted.
  * @param inFlightBytes the most bytes that may be accepted but not yet appended when space runs out

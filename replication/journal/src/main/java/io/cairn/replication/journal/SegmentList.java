@@ -112,7 +112,13 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
    * last segment, and at least {@code retentionBytes}.
    */
   SegmentList trim(long beforeOffset, long retentionBytes) {
-    long bytes = segments.stream().mapToLong(Segment::endPosition).sum();
+    int first = trimmable(beforeOffset, retentionBytes);
+    return first == 0 ? this : startingWith(first);
+  }
+
+  /** Returns the number of segments that {@link #trim} drops. */
+  int trimmable(long beforeOffset, long retentionBytes) {
+    long bytes = bytes();
     int first = 0;
     while (first + 1 < segments.size() && segments.get(first + 1).baseOffset() <= beforeOffset) {
       bytes -= segments.get(first).endPosition();
@@ -121,7 +127,16 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
       }
       first++;
     }
-    return first == 0 ? this : startingWith(first);
+    return first;
+  }
+
+  /** The size of all segments, without the space that is filled ahead. */
+  long bytes() {
+    long bytes = 0;
+    for (Segment segment : segments) {
+      bytes += segment.endPosition();
+    }
+    return bytes;
   }
 
   private SegmentList startingWith(int first) {

@@ -39,6 +39,7 @@ public final class SharedJournal implements AutoCloseable {
   private final Path directory;
   private final Disk disk;
   private final long fileBytes;
+  private final Housekeeping housekeeping;
 
   /**
    * The files of an earlier process. They are kept until the first force of a log, because by then
@@ -61,7 +62,9 @@ public final class SharedJournal implements AutoCloseable {
   /** The segments whose newest bytes are in {@link #current}, and perhaps not in their own file. */
   private Set<ActiveSegment> unsettled = new HashSet<>();
 
-  private SharedJournal(Path directory, long fileBytes, Disk disk, List<Path> old) {
+  private SharedJournal(
+      Path directory, long fileBytes, Disk disk, List<Path> old, Housekeeping housekeeping) {
+    this.housekeeping = housekeeping;
     this.directory = directory;
     this.fileBytes = fileBytes;
     this.disk = disk;
@@ -75,20 +78,28 @@ public final class SharedJournal implements AutoCloseable {
    * @param directory created when it is needed
    * @param logs directories of all logs that use this journal
    * @param fileBytes about the most that each of its two files may take
+   * @param retentionBytes for all logs together
    * @throws IOException if the disk fails; then no log may be opened
    */
-  public static SharedJournal open(Path directory, List<Path> logs, long fileBytes)
-      throws IOException {
-    return open(directory, logs, fileBytes, Disk.SYSTEM);
+  public static SharedJournal open(
+      Path directory, List<Path> logs, long fileBytes, long retentionBytes) throws IOException {
+    return open(directory, logs, fileBytes, retentionBytes, Disk.SYSTEM);
   }
 
-  static SharedJournal open(Path directory, List<Path> logs, long fileBytes, Disk disk)
+  static SharedJournal open(
+      Path directory, List<Path> logs, long fileBytes, long retentionBytes, Disk disk)
       throws IOException {
     List<Path> old = JournalFile.filesIn(directory);
     if (!old.isEmpty()) {
       complete(logs, directory, disk);
     }
-    return new SharedJournal(directory, fileBytes, disk, old);
+    Path parent = directory.toAbsolutePath().resolveSibling("");
+    return new SharedJournal(
+        directory, fileBytes, disk, old, new Housekeeping(parent, retentionBytes, disk));
+  }
+
+  Housekeeping housekeeping() {
+    return housekeeping;
   }
 
   /** Copies the journal's entries for each open segment into that segment's file. */
@@ -302,6 +313,7 @@ public final class SharedJournal implements AutoCloseable {
   /** Closes the journal. Its logs must be closed. If one of them has failed, the files stay. */
   @Override
   public void close() throws IOException {
+    housekeeping.close();
     boolean isNeeded;
     synchronized (this) {
       isNeeded = failed || settling || !unsettled.stream().allMatch(ActiveSegment::isForced);

@@ -144,7 +144,7 @@ final class CrashDisk implements Disk, AutoCloseable {
   }
 
   private void checkAlive() throws IOException {
-    if (!Thread.currentThread().getName().startsWith(Housekeeper.THREAD_PREFIX)) {
+    if (!Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX)) {
       dead |= usesLeft-- == 0;
     }
     if (dead) {

@@ -27,7 +27,7 @@ class FailedForceTest {
         @Override
         public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
           boolean isSegment = file.endsWith(Segment.CYCLE_FILE);
-          boolean isAhead = Thread.currentThread().getName().startsWith(Housekeeper.THREAD_PREFIX);
+          boolean isAhead = Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX);
           if (isSegment && !isAhead && failsOnce.getAndSet(false)) {
             throw new IOException("planted");
           }
@@ -38,7 +38,7 @@ class FailedForceTest {
   @ValueSource(strings = {"log", "journal", "filling"})
   void theJournalKeepsItsRecordsWhoeverMetTheError(String who) throws IOException {
     List<Path> folders = List.of(root.resolve("a"), root.resolve("b"));
-    SharedJournal journal = SharedJournal.open(root.resolve("journal"), folders, 64 << 10, disk);
+    SharedJournal journal = SharedJournal.open(root.resolve("journal"), folders, 64 << 10, 0, disk);
     List<ChronicleLog> logs =
         folders.stream().map(log -> ChronicleLog.open(log, TestLogs.SMALL, journal, disk)).toList();
     logs.forEach(log -> log.append(TestLogs.next(log, 1, 100)));

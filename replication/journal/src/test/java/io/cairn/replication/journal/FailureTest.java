@@ -29,6 +29,17 @@ final class FailureTest {
     return log;
   }
 
+  /** A log does background work only once it has a record. The work may fail at any moment. */
+  private ChronicleLog openWithWorkInTheBackground() {
+    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk);
+    try {
+      TestLogs.append(log, 100);
+    } catch (LogFailedException alreadyFailed) {
+      // The next call throws it again.
+    }
+    return log;
+  }
+
   private void assertFailedForGood(ChronicleLog log, long durableEndOffset) {
     disk.failWith(null);
     synchronized (disk) {
@@ -136,7 +147,7 @@ final class FailureTest {
   @Test
   void aFailureInTheBackgroundIsFinalAndFoundWithoutAnAppend() {
     disk.failBackground("Input/output error");
-    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk);
+    ChronicleLog log = openWithWorkInTheBackground();
     await()
         .untilAsserted(
             () ->
@@ -150,24 +161,15 @@ final class FailureTest {
   @Test
   void aForceInTheBackgroundThatFailedIsFinal() {
     disk.failBackgroundForces("Input/output error");
-    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk);
+    ChronicleLog log = openWithWorkInTheBackground();
     await()
         .untilAsserted(
             () ->
-                assertThatThrownBy(() -> TestLogs.append(log, 10))
+                assertThatThrownBy(log::checkUsable)
                     .isInstanceOf(LogFailedException.class)
                     .hasMessageContaining("ahead of its use")
                     .hasMessageContaining("Input/output error"));
     assertFailedForGood(log, 0);
-  }
-
-  @Test
-  void theThreadInTheBackgroundIsNamedAfterTheShardsDirectory() {
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("7/log"), TestLogs.SMALL, disk)) {
-      assertThat(log.space()).isEqualTo(LogSpace.AVAILABLE);
-      assertThat(Thread.getAllStackTraces().keySet().stream().map(Thread::getName))
-          .contains("cairn-log-files-7/log");
-    }
   }
 
   @Test
@@ -311,13 +313,13 @@ final class FailureTest {
   @Test
   void aDiskThatWasFullForAMomentPasses() {
     disk.failBackgroundOnce("No space left on device");
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = openWithWorkInTheBackground()) {
       await().until(() -> !disk.failsBackground());
       int asked = disk.spaceAsked();
       await().until(() -> disk.spaceAsked() >= asked + 4);
       TestLogs.append(log, 100);
       log.force();
-      assertThat(log.durableEndOffset()).isEqualTo(1);
+      assertThat(log.durableEndOffset()).isEqualTo(2);
     }
   }
 
@@ -325,7 +327,7 @@ final class FailureTest {
   void aDiskThatIsFullWhileFillingAheadPassesInAnyLanguage() {
     disk.failBackground("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
     disk.fullOnceFailed();
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = openWithWorkInTheBackground()) {
       await().until(() -> log.space() == LogSpace.EXHAUSTED);
       disk.failBackground(null);
       disk.usableBytes(Long.MAX_VALUE);
@@ -334,7 +336,7 @@ final class FailureTest {
         TestLogs.append(log, 10_000);
       }
       log.force();
-      assertThat(log.durableEndOffset()).isEqualTo(100);
+      assertThat(log.durableEndOffset()).isEqualTo(101);
     }
   }
 
@@ -343,13 +345,13 @@ final class FailureTest {
   void aDiskThatTakesNoFilesIsFullWhateverItReports() {
     disk.failBackground("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
     disk.noInodes();
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = openWithWorkInTheBackground()) {
       await().until(() -> disk.backgroundFailures() > 2);
       disk.failBackground(null);
 
       TestLogs.append(log, 100);
       log.force();
-      assertThat(log.durableEndOffset()).isEqualTo(1);
+      assertThat(log.durableEndOffset()).isEqualTo(2);
     }
   }
 }

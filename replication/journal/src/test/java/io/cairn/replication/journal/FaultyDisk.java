@@ -115,7 +115,7 @@ final class FaultyDisk implements Disk {
   }
 
   private static boolean isBackground() {
-    return Thread.currentThread().getName().startsWith(Housekeeper.THREAD_PREFIX);
+    return Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX);
   }
 
   private void maybeFail() throws IOException {

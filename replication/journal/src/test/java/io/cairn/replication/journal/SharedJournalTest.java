@@ -141,7 +141,7 @@ class SharedJournalTest {
   }
 
   private static SharedJournal open(Path directory, Disk disk) throws IOException {
-    return SharedJournal.open(directory.resolve("journal"), logs(directory), FILE_BYTES, disk);
+    return SharedJournal.open(directory.resolve("journal"), logs(directory), FILE_BYTES, 0, disk);
   }
 
   private static Writer start(

@@ -60,7 +60,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
   private int cutsReported;
 
   /** This replica no longer needs the records below this offset. */
-  private long neededOffset;
+  private volatile long neededOffset;
 
   /** True if the first pending log operation is being retried after it found the disk full. */
   private boolean isRetry;
@@ -246,6 +246,7 @@ final class LogThread extends Worker<Effect.ForLog> implements Effect.LogHandler
     boolean isDue =
         log.space() != reportedSpace
             || log.isShortOfSpace()
+            || log.canTrim(neededOffset)
             || !pins.isEmpty()
             || mayRest()
             || hasFailed();

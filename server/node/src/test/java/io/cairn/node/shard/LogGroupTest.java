@@ -108,7 +108,7 @@ class LogGroupTest {
     for (int i = 0; i < LOGS; i++) {
       paths.add(directory.resolve("log-" + i));
     }
-    journal = SharedJournal.open(directory.resolve("journal"), paths, 1 << 20);
+    journal = SharedJournal.open(directory.resolve("journal"), paths, 1 << 20, 0);
     group =
         new LogGroup(
             1,

@@ -102,6 +102,14 @@ public interface ReplicaLog extends AutoCloseable {
   void trim(long beforeOffset);
 
   /**
+   * True if {@link #trim} would delete records now. That can change without a write, because the
+   * logs of a node share their retention.
+   */
+  default boolean canTrim(long beforeOffset) {
+    return false;
+  }
+
+  /**
    * Releases the space that was reserved for future records, because the log may stay idle for a
    * long time. The next append takes some milliseconds longer.
    */

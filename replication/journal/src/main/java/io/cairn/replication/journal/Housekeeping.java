@@ -1,0 +1,149 @@
+package io.cairn.replication.journal;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The background work that the logs of a node share: the threads of their {@link Housekeeper}s, the
+ * measurement of free space, and the division of the retention. Any thread may use it.
+ */
+final class Housekeeping implements AutoCloseable {
+  static final String THREAD_PREFIX = "cairn-log-files-";
+  private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
+  private static final long TICK_MILLIS = 200;
+
+  /** Few, because after a failover hundreds of logs have work, and heartbeats need a processor. */
+  private static final int THREADS = 3;
+
+  private final Path directory;
+  private final Disk.FreeSpace freeSpace;
+  private final long retentionBytes;
+  private final ScheduledThreadPoolExecutor threads;
+  private final AtomicInteger threadCount = new AtomicInteger();
+  private final AtomicBoolean isTicking = new AtomicBoolean();
+  private final Set<ChronicleLog> logs = ConcurrentHashMap.newKeySet();
+  private volatile long usableBytes;
+  private boolean spaceUnknown; // guarded by this
+  private volatile long shareBytes;
+
+  /**
+   * Starts no thread until a log is added.
+   *
+   * @param directory an existing one on the disk of the logs
+   * @param retentionBytes for all logs together
+   */
+  Housekeeping(Path directory, long retentionBytes, Disk disk) throws IOException {
+    this.directory = directory;
+    this.retentionBytes = retentionBytes;
+    shareBytes = retentionBytes;
+    Directories.warnOfCopyOnWrite(directory);
+    freeSpace = disk.freeSpace(directory);
+    usableBytes = freeSpace.usableBytes();
+    threads =
+        new ScheduledThreadPoolExecutor(
+            THREADS, this::newThread, new ThreadPoolExecutor.DiscardPolicy());
+  }
+
+  private Thread newThread(Runnable work) {
+    Thread thread = new Thread(work, THREAD_PREFIX + threadCount.getAndIncrement());
+    thread.setContextClassLoader(Housekeeping.class.getClassLoader());
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // a tick reports its failure to the logs
+  void add(ChronicleLog log) {
+    logs.add(log);
+    if (isTicking.compareAndSet(false, true)) {
+      threads.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  void remove(ChronicleLog log) {
+    logs.remove(log);
+  }
+
+  /** Runs the work soon. It must handle its own failures. */
+  void execute(Runnable work) {
+    threads.execute(work);
+  }
+
+  private void tick() {
+    try {
+      measureSpace();
+      logs.forEach(ChronicleLog::onTick);
+      shareBytes =
+          share(retentionBytes, logs.stream().mapToLong(ChronicleLog::retainableBytes).toArray());
+    } catch (Throwable e) {
+      logs.forEach(log -> log.failInBackground(e));
+    }
+  }
+
+  /**
+   * Returns the most that one log may keep. Logs below an equal share keep all they have, and the
+   * others divide the rest equally.
+   */
+  static long share(long totalBytes, long[] sizes) {
+    Arrays.sort(sizes);
+    long left = totalBytes;
+    int small = 0;
+    while (small < sizes.length - 1 && sizes[small] < left / (sizes.length - small)) {
+      left -= sizes[small++];
+    }
+    return left / Math.max(1, sizes.length - small);
+  }
+
+  /** The {@link #share} of the last tick. */
+  long shareBytes() {
+    return shareBytes;
+  }
+
+  /** The free space at the last measurement. Never waits for the disk. */
+  long usableBytes() {
+    return usableBytes;
+  }
+
+  /**
+   * Measures the free space. Keeps the last value if the query fails, because that need not mean a
+   * broken disk.
+   */
+  synchronized long measureSpace() {
+    try {
+      usableBytes = freeSpace.usableBytes();
+      spaceUnknown = false;
+    } catch (IOException e) {
+      if (!spaceUnknown) {
+        LOG.warn("cannot tell how much space is free for {}: {}", directory, e.toString());
+      }
+      spaceUnknown = true;
+    }
+    return usableBytes;
+  }
+
+  /** Waits until the queued work is done, even if the caller is interrupted. */
+  @Override
+  public void close() {
+    threads.shutdown();
+    boolean interrupted = false;
+    while (!threads.isTerminated()) {
+      try {
+        threads.awaitTermination(1, TimeUnit.DAYS);
+      } catch (InterruptedException noted) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

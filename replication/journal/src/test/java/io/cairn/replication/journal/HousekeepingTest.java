@@ -1,0 +1,96 @@
+package io.cairn.replication.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.replication.core.record.LogRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The logs of a node share threads, the measurement of free space, and the retention. */
+final class HousekeepingTest {
+  private static final int LOGS = 12;
+  private static final long RETENTION_BYTES = 2 << 20;
+  private static final JournalOptions OPTIONS =
+      new JournalOptions(256 << 10, 64 << 10, RETENTION_BYTES, 512 << 10, 128 << 10, 0);
+
+  @TempDir Path root;
+  private final FaultyDisk disk = new FaultyDisk();
+  private final List<ChronicleLog> logs = new ArrayList<>();
+  private final Set<Thread> threadsBefore = Thread.getAllStackTraces().keySet();
+  private SharedJournal journal;
+
+  @BeforeEach
+  void open() throws IOException {
+    journal =
+        SharedJournal.open(root.resolve("journal"), List.of(), 64 << 10, RETENTION_BYTES, disk);
+    for (int i = 0; i < LOGS; i++) {
+      logs.add(ChronicleLog.open(root.resolve("log-" + i), OPTIONS, journal, disk));
+    }
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    logs.forEach(ChronicleLog::close);
+    journal.close();
+  }
+
+  @Test
+  void smallLogsKeepAllAndTheOthersDivideTheRest() {
+    assertThat(Housekeeping.share(100, new long[] {})).isEqualTo(100);
+    assertThat(Housekeeping.share(100, new long[] {1})).isEqualTo(100);
+    assertThat(Housekeeping.share(100, new long[] {20, 0, 10})).isEqualTo(90);
+    assertThat(Housekeeping.share(100, new long[] {70, 10, 50})).isEqualTo(45);
+    assertThat(Housekeeping.share(100, new long[] {90, 90, 90, 90})).isEqualTo(25);
+    assertThat(Housekeeping.share(0, new long[] {0, 5})).isZero();
+  }
+
+  @Test
+  void aBusyLogKeepsWhatQuietOnesLeaveUntilTheyNeedIt() {
+    ChronicleLog first = logs.get(0);
+    fill(first);
+    first.trim(first.endOffset());
+    assertThat(first.sizeBytes()).isGreaterThanOrEqualTo(RETENTION_BYTES);
+    assertThat(first.startOffset()).isPositive();
+    assertThat(first.canTrim(first.endOffset())).isFalse();
+
+    fill(logs.get(1));
+    await().until(() -> journal.housekeeping().shareBytes() == RETENTION_BYTES / 2);
+    assertThat(first.canTrim(first.endOffset())).isTrue();
+    first.trim(first.endOffset());
+    assertThat(first.retainableBytes())
+        .isBetween(RETENTION_BYTES / 2, RETENTION_BYTES / 2 + OPTIONS.segmentBytes());
+  }
+
+  private static void fill(ChronicleLog log) {
+    for (int i = 0; i < 300; i++) {
+      TestLogs.append(log, 10_000);
+    }
+  }
+
+  @Test
+  void onlyALogWithWritesPreparesASegmentAndFewThreadsServeAll() {
+    for (ChronicleLog log : logs) {
+      log.append(
+          LogRecord.of(LogRecord.Type.EPOCH_START, 1, 0, 0, 0, List.of(TestLogs.operation(0, 10))));
+    }
+    TestLogs.append(logs.get(0), 100);
+    await().until(() -> logs.get(0).sizeBytes() == 2 * OPTIONS.segmentBytes());
+
+    for (int i = 1; i < LOGS; i++) {
+      assertThat(root.resolve("log-" + i))
+          .isDirectoryNotContaining("glob:**/" + ChronicleLog.PREPARED_PREFIX + "*");
+    }
+    assertThat(Thread.getAllStackTraces().keySet())
+        .filteredOn(thread -> thread.getName().startsWith(Housekeeping.THREAD_PREFIX))
+        .filteredOn(thread -> !threadsBefore.contains(thread))
+        .hasSizeBetween(1, 3);
+  }
+}
