@@ -84,7 +84,13 @@ public final class LockCommand extends ClientCommand {
       client.exists(key); // a wrong address fails now, and connecting does not use up the wait
       try (Lock lock = client.tryLock(key, ttl, wait == null ? FOREVER : wait)) {
         if (lock == null) {
-          throw CliException.failed("Somebody else has the lock " + name + ".");
+          throw CliException.failed(
+              client.exists(key)
+                  ? "Somebody else has the lock " + name + "."
+                  : "The lock "
+                      + name
+                      + " came free too late, or expired before a node confirmed it: try again,"
+                      + " or give a longer --ttl.");
         }
         return runUnder(lock);
       }
