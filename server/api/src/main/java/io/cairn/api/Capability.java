@@ -2,6 +2,7 @@ package io.cairn.api;
 
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
+import io.cairn.v1.CutRequest;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ExistsRequest;
@@ -37,7 +38,8 @@ public enum Capability {
   WATCHES("A watch"),
   /** Settings by name, feature levels, splits and the draining of nodes. */
   CLUSTER_CHANGES("This change of the cluster"),
-  KEPT_EXPIRY("A put that keeps the key's expiry");
+  KEPT_EXPIRY("A put that keeps the key's expiry"),
+  CUTS("A backup");
 
   /** Release 01994544 names no capabilities. It has these, and release 149962e has none. */
   private static final Set<Capability> UNANNOUNCED =
@@ -95,6 +97,8 @@ public enum Capability {
       return keepsExpiry(txn) ? KEPT_EXPIRY : TRANSACTIONS;
     } else if (request instanceof WatchRequest) {
       return WATCHES;
+    } else if (request instanceof CutRequest) {
+      return CUTS;
     }
     return request instanceof ChangeRequest change ? ofChangeOrNull(change) : null;
   }

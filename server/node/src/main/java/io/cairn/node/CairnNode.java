@@ -190,7 +190,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     ChangeFeedService feed =
         new ChangeFeedService(around, opened.identity(), config, metrics, failStop);
     parts.add(Expiry.start(all, transport.lanes(), metrics)::close);
-    ClusterService service = new ClusterService(this, all, metrics);
+    ClusterService service = new ClusterService(this, all, transport.lanes(), metrics);
     parts.add(service::close);
     parts.add(new Scrub(all, opened.shards(), config.storage())::close);
     List<BindableService> services = services(kv, feed, service);

@@ -119,6 +119,7 @@ final class FinalChecks {
   void check() {
     cluster.metadata().shards().values().forEach(this::checkStores);
     if (!world.hasHappened(Event.FORCED_LEADERS)) {
+      cluster.truth.cuts.check();
       new HistoryChecks(cluster.truth).check();
       if (Stream.of(Event.WIPES, Event.RESTORES, Event.TAKEOVERS, Event.UNMOUNTS)
           .noneMatch(world::hasHappened)) {

@@ -4,6 +4,7 @@ import io.cairn.replication.simulator.check.Undecidable;
 import io.cairn.replication.simulator.node.Cluster;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.node.SimulatedNode;
+import io.cairn.replication.simulator.workload.Backups;
 import io.cairn.replication.simulator.workload.LockClient;
 import io.cairn.replication.simulator.workload.Nemesis;
 import io.cairn.replication.simulator.workload.Operator;
@@ -111,6 +112,9 @@ public final class Simulation {
       if (shape.has(Trait.LOCKS)) {
         new LockClient(cluster, 200 + i, holders).takeSoon();
       }
+    }
+    if (shape.has(Trait.BACKUPS)) {
+      new Backups(cluster).start();
     }
     nemesis.start();
     new OperatorFaults(cluster, nemesis).start();

@@ -47,6 +47,7 @@ class PlantedBugTest {
             SplitBug.class,
             MergeBug.class,
             OperatorBug.class,
+            CutBug.class,
             FeedBug.class)) {
       for (Field field : family.getDeclaredFields()) {
         if (field.getType() == PlantedBug.class) {

@@ -7,6 +7,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
+import io.cairn.node.request.Lanes;
 import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
@@ -15,6 +16,8 @@ import io.cairn.storage.StoreStatistics;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.CutRequest;
+import io.cairn.v1.CutResponse;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DigestRequest;
@@ -37,6 +40,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The cluster service. Status requests have a thread of their own: they query the file system, and
@@ -50,10 +54,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final NodeMetrics metrics;
   private final ExecutorService statusThread;
   private final Digests digests;
+  private final Lanes lanes;
+  private final AtomicLong cuts = new AtomicLong();
 
-  public ClusterService(NodeView node, Shards shards, NodeMetrics metrics) {
+  public ClusterService(NodeView node, Shards shards, Lanes lanes, NodeMetrics metrics) {
     this.node = node;
     this.shards = shards;
+    this.lanes = lanes;
     this.metrics = metrics;
     digests = new Digests(shards, node.config().replication().snapshotBytesPerSecond());
     statusThread =
@@ -149,6 +156,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void digest(DigestRequest request, StreamObserver<DigestResponse> observer) {
     digests.begin(request, (ServerCallStreamObserver<DigestResponse>) observer);
+  }
+
+  @Override
+  public StreamObserver<CutRequest> cut(StreamObserver<CutResponse> observer) {
+    return new CutCall(
+        cuts.incrementAndGet(),
+        shards::held,
+        lanes.current(),
+        header(),
+        (ServerCallStreamObserver<CutResponse>) observer);
   }
 
   private ResponseHeader header() {

@@ -173,7 +173,7 @@ public final class Answers {
       case PAUSED ->
           FailureStatus.ofRead(
               Failure.NOT_SERVING,
-              which + " has paused its writes while it is split or merged: try again soon.");
+              which + " has paused its writes for a split, a merge or a backup: try again soon.");
       case MOVED ->
           FailureStatus.ofRead(
               Failure.NOT_LEADER,

@@ -281,6 +281,13 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   @Override
+  public void onPaused(Effect.Paused paused) {
+    PendingPause pause = (PendingPause) paused.barrier().context();
+    pause.settle(paused.bound());
+    answerLater(pause);
+  }
+
+  @Override
   public void onFailRead(Effect.FailRead fail) {
     PendingRead read = (PendingRead) fail.barrier().context();
     read.refuse(fail.reason());

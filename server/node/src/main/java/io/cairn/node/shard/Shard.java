@@ -360,6 +360,16 @@ public final class Shard {
     call.lane().submit(this, ReadBarrier.applied(keys, call));
   }
 
+  /** Begins a cut; see {@link ReadBarrier.Kind#PAUSE}. */
+  public void pause(long cut, PendingPause call) {
+    call.lane().submit(this, ReadBarrier.pause(cut, call));
+  }
+
+  /** Ends a cut; see {@link ReadBarrier.Kind#RESUME}. */
+  public void resume(long cut, PendingRead call) {
+    call.lane().submit(this, ReadBarrier.resume(cut, call));
+  }
+
   /** The current problems, one sentence each. */
   public List<String> problems() {
     RunningReplica own = running;

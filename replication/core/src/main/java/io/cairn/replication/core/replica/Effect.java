@@ -4,6 +4,7 @@ import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import java.util.List;
@@ -43,6 +44,8 @@ public sealed interface Effect {
     void onCompleteWrite(CompleteWrite complete);
 
     void onCompleteRead(CompleteRead complete);
+
+    void onPaused(Paused paused);
 
     void onFailRead(FailRead fail);
 
@@ -253,6 +256,14 @@ public sealed interface Effect {
     @Override
     public void handTo(Handler handler) {
       handler.onCompleteRead(this);
+    }
+  }
+
+  /** The answer to a PAUSE barrier: the shard's keys, and the end of its log. */
+  record Paused(ReadBarrier barrier, Frontier.Span bound) implements Answer {
+    @Override
+    public void handTo(Handler handler) {
+      handler.onPaused(this);
     }
   }
 

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 /**
  * The leader role of a replica, for one epoch. Decides what is committed, and which followers may
  * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
- * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping} and {@link
- * IncomingCopy}. Checks invariant I3 of docs/internals/replica-protocol.md.
+ * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping}, {@link
+ * IncomingCopy} and {@link CutPause}. Checks invariant I3 of docs/internals/replica-protocol.md.
  */
 final class Leader {
   private final ReplicaContext context;
@@ -34,6 +34,7 @@ final class Leader {
   private final LeaderWrites writes;
   private final Reshaping reshaping;
   private final IncomingCopy incomingCopy;
+  private final CutPause cut;
 
   /** The log end when the epoch began. */
   private final long epochStartOffset;
@@ -59,6 +60,7 @@ final class Leader {
         new LeaderWrites(context, metadata, agreed, followers, waiting, incomingOffer, mergedKeys);
     reshaping = new Reshaping(context);
     incomingCopy = new IncomingCopy(context, writes);
+    cut = new CutPause(context, reshaping, metadata.keysOf(agreed).ranges().get(0));
     for (IsrMember member : agreed.isr()) {
       if (member.nodeId() != context.self().nodeId()) {
         followers.progress(member.nodeId());
@@ -118,12 +120,17 @@ final class Leader {
    * new values in the other shard.
    */
   private void pause(Consumer<Effect> effects) {
-    writes.pause(reshaping.isPausing(), reshaping.isSealed(), effects);
+    writes.pause(isPausing(), reshaping.isSealed() || cut.isSealed(), effects);
     reads.seal(reshaping.isSealed() && isr.agreed().keys().mergePlan() != null);
+  }
+
+  private boolean isPausing() {
+    return reshaping.isPausing() || cut.isPausing();
   }
 
   private boolean isAtRest() {
     return status.role() == Role.LEADER
+        && !cut.isPausing()
         && writes.isAtRest()
         && status.highWatermark() == status.logEndOffset()
         && log.transactions.areNone()
@@ -234,6 +241,9 @@ final class Leader {
     maybeRelease(effects); // requests that waited for a locked key go first
     writes.onPropose(propose, effects);
     maybeRelease(effects);
+    if (cut.maybeAnswer(effects)) {
+      pause(effects);
+    }
   }
 
   /** Resumes the requests whose keys were locked by a transaction. */
@@ -245,7 +255,23 @@ final class Leader {
   }
 
   void onRead(List<ReadBarrier> barriers, Consumer<Effect> effects) {
-    reads.onRead(barriers, effects);
+    for (ReadBarrier barrier : barriers) {
+      switch (barrier.kind()) {
+        case COMMITTED, APPLIED -> reads.add(barrier, effects);
+        case PAUSE -> {
+          cut.onPause(barrier, effects);
+          pause(effects);
+        }
+        case RESUME -> {
+          ReadBarrier proof = cut.onResumeOrNull(barrier, effects);
+          if (proof != null) {
+            reads.add(proof, effects);
+          }
+          pause(effects);
+        }
+      }
+    }
+    reads.maybeBeginRound(effects);
   }
 
   // Followers
@@ -367,7 +393,7 @@ final class Leader {
    *     a follower
    */
   void onOffer(ProcessId from, PeerMessage.Offer offer, Consumer<Effect> effects) {
-    if (status.role() == Role.LEADER && !reshaping.isPausing()) {
+    if (status.role() == Role.LEADER && !isPausing()) {
       incomingOffer.maybeTake(from, offer, writes.gathered(), effects);
     }
   }
@@ -418,8 +444,12 @@ final class Leader {
     }
     writes.onTick(nowNanos, effects);
     maybeRelease(effects);
-    incomingOffer.maybePlace(writes, space, effects);
-    if (!reshaping.isPausing()) {
+    cut.onTick(effects);
+    cut.maybeAnswer(effects);
+    if (!cut.isPausing()) {
+      incomingOffer.maybePlace(writes, space, effects);
+    }
+    if (!isPausing()) {
       incomingCopy.onTick(effects);
     }
     followers.onTick(effects);
@@ -442,6 +472,7 @@ final class Leader {
     waiting.stop(unknown, refusal, effects);
     writes.end(refusal, effects);
     reads.end(refusal, effects);
+    cut.end(refusal, effects);
     log.retryWindow.cut(status.logEndOffset());
     log.transactions.cut(status.logEndOffset());
   }

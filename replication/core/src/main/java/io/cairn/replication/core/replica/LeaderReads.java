@@ -70,8 +70,8 @@ final class LeaderReads {
     this.waiting = waiting;
   }
 
-  void onRead(List<ReadBarrier> barriers, Consumer<Effect> effects) {
-    barriers.forEach(barrier -> onRead(barrier, effects));
+  /** Call it after {@link #add}, once for all reads that came together. */
+  void maybeBeginRound(Consumer<Effect> effects) {
     if (waiting.hasUnconfirmedReads() && ackedRound() >= followers.round()) {
       followers.beginRound(effects);
     }
@@ -91,7 +91,7 @@ final class LeaderReads {
     }
   }
 
-  private void onRead(ReadBarrier barrier, Consumer<Effect> effects) {
+  void add(ReadBarrier barrier, Consumer<Effect> effects) {
     if (sealed) {
       effects.accept(new Effect.FailRead(barrier, WriteResult.Refusal.NOT_SERVING));
       return;
@@ -143,7 +143,8 @@ final class LeaderReads {
       }
     }
     if (!free.isEmpty()) {
-      onRead(free, effects);
+      free.forEach(barrier -> add(barrier, effects));
+      maybeBeginRound(effects);
     }
   }
 

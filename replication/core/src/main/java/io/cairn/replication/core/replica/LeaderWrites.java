@@ -189,8 +189,8 @@ final class LeaderWrites {
   }
 
   /**
-   * True if the write has to wait, because the shard is about to give keys away. The operation that
-   * ends a prepared transaction is not paused, because the division or merge waits for it.
+   * True if the write has to wait, because of a cut or because the shard is about to give keys
+   * away. The operation that ends a prepared transaction is not paused, because both wait for it.
    */
   private boolean mustPause(Proposal proposal) {
     return sealed || (paused && !Operation.isSystemDelete(proposal.operation()));
@@ -208,7 +208,7 @@ final class LeaderWrites {
    * @param seal true if nothing may be accepted, not even an operation that ends a transaction
    */
   void pause(boolean wanted, boolean seal, Consumer<Effect> effects) {
-    boolean goesOn = paused && !wanted;
+    boolean goesOn = (paused && !wanted) || (sealed && !seal);
     paused = wanted;
     sealed = seal;
     if (goesOn) {

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *     In a newer epoch, what the read saw may have been cut off, and another operation may have its
  *     offset.
  * @param offset COMMITTED: the newest offset that the read saw in the pending tail, or {@link
- *     #NOTHING_PENDING}. Not used for APPLIED.
+ *     #NOTHING_PENDING}. Not used for APPLIED. PAUSE and RESUME: the number of the cut, which is
+ *     new for each cut in a process.
  * @param keys APPLIED: the keys to be read. The barrier also waits for transactions that are
  *     already prepared when it arrives and may write one of these keys. Null to wait for no
  *     transaction.
@@ -24,7 +25,7 @@ public record ReadBarrier(
   /** The read saw only what was in the store. */
   public static final long NOTHING_PENDING = -1;
 
-  /** The two kinds of barriers. */
+  /** The kinds of barriers. */
   public enum Kind {
     /** For a read that has already looked up its keys. Waits until what it saw is committed. */
     COMMITTED,
@@ -32,7 +33,25 @@ public record ReadBarrier(
      * For a read that has not looked up its keys yet. Waits until the store has all that was in the
      * log when the barrier came.
      */
-    APPLIED
+    APPLIED,
+    /**
+     * The first step of a cut. Holds new writes back, and waits only until no transaction is
+     * prepared. Its answer is {@link Effect.Paused}.
+     */
+    PAUSE,
+    /**
+     * The second step of a cut. Lets the writes continue. It is refused if the log has grown since
+     * the answer to PAUSE; otherwise it becomes a COMMITTED barrier for the whole log.
+     */
+    RESUME
+  }
+
+  public static ReadBarrier pause(long cut, Object context) {
+    return new ReadBarrier(Kind.PAUSE, 0, cut, null, context);
+  }
+
+  public static ReadBarrier resume(long cut, Object context) {
+    return new ReadBarrier(Kind.RESUME, 0, cut, null, context);
   }
 
   public static ReadBarrier committed(long epoch, long offset, Object context) {

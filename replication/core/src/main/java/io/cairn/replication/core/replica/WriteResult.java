@@ -124,7 +124,7 @@ public sealed interface WriteResult {
     SEEN_OFFSET_TOO_OLD,
     /** A transaction over several shards has locked a key and is not decided yet. */
     LOCKED,
-    /** Writes are paused for a split or merge. */
+    /** Writes are paused for a split, a merge or a cut. */
     PAUSED,
     /** The shard was divided, and the key belongs to the other part now. */
     MOVED

@@ -361,6 +361,11 @@ final class ClusterScenario {
     }
 
     @Override
+    public void onPaused(Effect.Paused paused) {
+      throw new AssertionError("no story takes a cut");
+    }
+
+    @Override
     public void onFailRead(Effect.FailRead fail) {
       tell("refuses " + fail.barrier().context());
     }

@@ -67,6 +67,9 @@ final class Answers {
 
   private final Set<Object> reads = Collections.newSetFromMap(new IdentityHashMap<>());
 
+  /** How many of the reads are pauses for a cut. They do not count against the limit for reads. */
+  private int pauses;
+
   /**
    * Attempts that are not in the log yet, in order of arrival. They wait for the next record or for
    * an earlier attempt. Of several equal attempts, the first is appended.
@@ -93,7 +96,10 @@ final class Answers {
         }
       }
     } else if (input instanceof Input.Read read) {
-      read.barriers().forEach(barrier -> reads.add(barrier.context()));
+      for (ReadBarrier barrier : read.barriers()) {
+        reads.add(barrier.context());
+        pauses += barrier.kind() == ReadBarrier.Kind.PAUSE ? 1 : 0;
+      }
     }
   }
 
@@ -193,6 +199,7 @@ final class Answers {
 
   void onReadAnswered(ReadBarrier barrier) {
     Failure.require(reads.remove(barrier.context()), "a read was answered twice");
+    pauses -= barrier.kind() == ReadBarrier.Kind.PAUSE ? 1 : 0;
   }
 
   /** Fails if a request is not answered. */
@@ -211,7 +218,7 @@ final class Answers {
   }
 
   int waitingReads() {
-    return reads.size();
+    return reads.size() - pauses;
   }
 
   /** Returns the number of writes that wait for the next record or for an earlier attempt. */

@@ -33,6 +33,7 @@ public final class ClusterTruth {
 
   public final Ledger ledger;
   public final ExpiryTruth expiries;
+  public final CutTruth cuts = new CutTruth(this);
   final CutOffTruth cutOff = new CutOffTruth();
 
   /** Also has the shards that were merged. */

@@ -183,6 +183,11 @@ public final class Ledger {
     }
   }
 
+  /** Returns the values that each transaction puts. */
+  List<List<String>> transactionValues() {
+    return promises.stream().map(Promise::values).toList();
+  }
+
   /** Returns the changes of a key by their offsets. */
   public NavigableMap<Long, Change> of(String key) {
     return changes.computeIfAbsent(key, unused -> new TreeMap<>());

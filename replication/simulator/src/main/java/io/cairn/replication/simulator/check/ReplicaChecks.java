@@ -165,6 +165,8 @@ public final class ReplicaChecks {
       onWriteAnswered(complete.proposal(), complete.result());
     } else if (effect instanceof Effect.CompleteRead complete) {
       answers.onReadAnswered(complete.barrier());
+    } else if (effect instanceof Effect.Paused paused) {
+      answers.onReadAnswered(paused.barrier());
     } else if (effect instanceof Effect.FailRead fail) {
       answers.onReadAnswered(fail.barrier());
       world.countIf(fail.reason() == WriteResult.Refusal.OVERLOADED, Event.OVERLOADS);

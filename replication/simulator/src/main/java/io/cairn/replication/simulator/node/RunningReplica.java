@@ -316,7 +316,16 @@ public final class RunningReplica implements Effect.Handler {
   }
 
   @Override
+  public void onPaused(Effect.Paused paused) {
+    ((CutStream.Pause) paused.barrier().context()).onPaused().accept(paused.bound());
+  }
+
+  @Override
   public void onFailRead(Effect.FailRead fail) {
+    if (fail.barrier().context() instanceof CutStream.Pause pause) {
+      pause.onRefused().run();
+      return;
+    }
     ((PendingRead) fail.barrier().context()).onRefused().accept(fail.reason());
   }
 

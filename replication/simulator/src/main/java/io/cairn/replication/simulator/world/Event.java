@@ -62,6 +62,8 @@ public enum Event {
   FEED_MESSAGES,
   FEED_RESTARTS,
   FEEDS_TRIMMED,
+  BACKUP_CUTS,
+  BACKUP_CUTS_DROPPED,
   /** Histories that took too long to check, or whose correct outcome cannot be determined. */
   UNDECIDED
 }

@@ -68,7 +68,9 @@ public enum Trait {
   /** Data directories run twice or are not mounted. Limits and addresses of nodes change. */
   OPERATOR_FAULTS(270),
   /** Files of replicas get damaged. Never drawn: these runs have a batch of their own. */
-  BIT_ROT(0);
+  BIT_ROT(0),
+  /** Backups take cuts. Never drawn: these runs have a batch of their own. */
+  BACKUPS(0);
 
   /** Of each of these sets a run has one trait at most. */
   private static final List<Set<Trait>> EXCLUSIVE =
@@ -81,6 +83,7 @@ public enum Trait {
           EnumSet.of(FORCED_LEADERS, OPERATOR_FAULTS),
           EnumSet.of(FORCED_LEADERS, SESSIONS),
           EnumSet.of(FORCED_LEADERS, LOCKS),
+          EnumSet.of(FORCED_LEADERS, BACKUPS),
           EnumSet.of(OLD_COPIES, OPERATOR_FAULTS),
           EnumSet.of(READ_LEASE, LONG_READ_LEASE),
           EnumSet.of(DEPOSED_LEADERS, CRASHES, CALM),

@@ -1,0 +1,116 @@
+package io.cairn.replication.core.replica;
+
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Cut;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.replica.WriteResult.Refusal;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's part in a {@link Cut}. All leaders pause their writes, let the prepared transactions
+ * end, and name the end of their logs: the bound. When all have done so, they resume. If no log has
+ * grown in between, the bounds were the ends of all logs at one moment.
+ *
+ * <p>One cut at a time holds the writes, and never for longer than {@link #PAUSE_TICKS}.
+ */
+final class CutPause {
+  private static final int PAUSE_TICKS = 10;
+  private static final long NO_BOUND = -1;
+
+  private final ReplicaContext context;
+  private final Reshaping reshaping;
+  private final KeySelection.Range keys;
+
+  /** The number of the newest cut that has paused this leader. */
+  private long cut;
+
+  private int ticksLeft;
+
+  /** The pause that waits for prepared transactions to end. */
+  private @Nullable ReadBarrier unanswered;
+
+  private long bound = NO_BOUND;
+
+  CutPause(ReplicaContext context, Reshaping reshaping, KeySelection.Range keys) {
+    this.context = context;
+    this.reshaping = reshaping;
+    this.keys = keys;
+  }
+
+  /** True while new writes must wait. */
+  boolean isPausing() {
+    return ticksLeft > 0;
+  }
+
+  /** True while nothing at all may be accepted, because the bound is named. */
+  boolean isSealed() {
+    return isPausing() && unanswered == null;
+  }
+
+  void onPause(ReadBarrier pause, Consumer<Effect> effects) {
+    if (context.status().role() != Role.LEADER || reshaping.isSealed()) {
+      effects.accept(new Effect.FailRead(pause, Refusal.NOT_SERVING));
+    } else if (isPausing()) {
+      effects.accept(new Effect.FailRead(pause, Refusal.PAUSED));
+    } else {
+      cut = pause.offset();
+      ticksLeft = PAUSE_TICKS;
+      unanswered = pause;
+      bound = NO_BOUND;
+      maybeAnswer(effects);
+    }
+  }
+
+  /** Names the bound once no transaction is prepared. Returns true if it does so now. */
+  boolean maybeAnswer(Consumer<Effect> effects) {
+    ReadBarrier pause = unanswered;
+    if (pause == null || !context.log().transactions.prepared().isEmpty()) {
+      return false;
+    }
+    unanswered = null;
+    bound = nextOffset();
+    Bound end = new Bound(context.shard(), context.status().epoch(), bound);
+    effects.accept(new Effect.Paused(pause, new Span(keys, end)));
+    return true;
+  }
+
+  /**
+   * Ends the pause of this cut. The bound also holds after a pause that has run out, if the leader
+   * has accepted nothing since.
+   *
+   * @return the barrier that proves that all below the bound is committed, and that this replica
+   *     still leads; null if the bound does not hold and the request is refused
+   */
+  @Nullable ReadBarrier onResumeOrNull(ReadBarrier resume, Consumer<Effect> effects) {
+    if (resume.offset() == cut) {
+      end(Refusal.LOCKED, effects);
+      if (bound == nextOffset() && !reshaping.isSealed()) {
+        return ReadBarrier.committed(context.status().epoch(), bound - 1, resume.context());
+      }
+    }
+    effects.accept(new Effect.FailRead(resume, Refusal.NOT_SERVING));
+    return null;
+  }
+
+  void onTick(Consumer<Effect> effects) {
+    if (isPausing() && --ticksLeft == 0) {
+      end(Refusal.LOCKED, effects);
+    }
+  }
+
+  /** Ends the pause, and refuses it if it has no answer yet. */
+  void end(Refusal refusal, Consumer<Effect> effects) {
+    ticksLeft = 0;
+    if (unanswered != null) {
+      effects.accept(new Effect.FailRead(unanswered, refusal));
+      unanswered = null;
+    }
+  }
+
+  private long nextOffset() {
+    return context.log().retryWindow.endOffset();
+  }
+}

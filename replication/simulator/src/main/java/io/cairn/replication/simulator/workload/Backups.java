@@ -1,0 +1,109 @@
+package io.cairn.replication.simulator.workload;
+
+import io.cairn.replication.core.position.Cut;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.simulator.node.Cluster;
+import io.cairn.replication.simulator.node.CutStream;
+import io.cairn.replication.simulator.node.SimulatedNode;
+import io.cairn.replication.simulator.node.SimulatedProcess;
+import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.World;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Takes cuts at random times. Some overlap. Some leave out a node, as a command with an outdated
+ * description of the cluster would.
+ */
+public final class Backups {
+  private final Cluster cluster;
+  private final World world;
+  private long cuts;
+  private long busyUntilMicros;
+
+  public Backups(Cluster cluster) {
+    this.cluster = cluster;
+    world = cluster.world;
+  }
+
+  public void start() {
+    world.repeat(world.chance.between(20_000, 200_000), this::maybeBegin);
+  }
+
+  private void maybeBegin() {
+    if (world.nowMicros() >= busyUntilMicros || world.chance.perMille(20)) {
+      busyUntilMicros = world.nowMicros() + 1_000_000;
+      new Attempt().begin();
+    }
+  }
+
+  /** One cut. If a message is lost it never ends, and its pauses run out. */
+  private final class Attempt {
+    private final long number = ++cuts;
+    private final long beganMicros = world.nowMicros();
+    private final List<CutStream> streams = new ArrayList<>();
+    private final List<Span> bounds = new ArrayList<>();
+    private int silentNodes;
+    private int confirmed;
+    private boolean isDropped;
+
+    void begin() {
+      for (SimulatedNode node : cluster.machines()) {
+        if (node.processOrNull() != null && !world.chance.perMille(30)) {
+          silentNodes++;
+          int slowMicros = world.chance.perMille(30) ? world.chance.between(1, 900_000) : 0;
+          world.schedule(slowMicros, () -> world.network.deliver(() -> node.run(this::pause)));
+        }
+      }
+    }
+
+    private void pause(SimulatedProcess process) {
+      CutStream stream = new CutStream(process, number, () -> world.network.deliver(this::drop));
+      streams.add(stream);
+      stream.pause(named -> world.network.deliver(() -> onPaused(named)));
+      if (isDropped) {
+        resume(stream);
+      }
+    }
+
+    private void onPaused(List<Span> named) {
+      bounds.addAll(named);
+      if (--silentNodes == 0 && !isDropped) {
+        streams.forEach(this::resume);
+      }
+    }
+
+    private void resume(CutStream stream) {
+      world.network.deliver(() -> stream.resume(() -> world.network.deliver(this::onConfirmed)));
+    }
+
+    private void onConfirmed() {
+      if (++confirmed < bounds.size() || isDropped) {
+        return;
+      }
+      Cut cut;
+      try {
+        cut = new Cut(Frontier.of(bounds));
+      } catch (IllegalArgumentException gapOrOverlap) {
+        drop();
+        return;
+      }
+      world.log(() -> "cut " + number + ": " + cut);
+      world.count(Event.BACKUP_CUTS);
+      busyUntilMicros = 0;
+      cluster.truth.cuts.onTaken(cut, beganMicros);
+    }
+
+    private void drop() {
+      if (!isDropped) {
+        isDropped = true;
+        busyUntilMicros = 0;
+        world.count(Event.BACKUP_CUTS_DROPPED);
+        if (silentNodes > 0) {
+          streams.forEach(this::resume);
+        }
+      }
+    }
+  }
+}
