@@ -25,6 +25,7 @@ import io.cairn.cli.node.StartCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.HelpedCommand;
 import io.cairn.cli.shell.Shell;
+import io.cairn.cli.ui.UiCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import picocli.CommandLine;
@@ -45,6 +46,7 @@ import picocli.CommandLine.Option;
       "  cairn start                  run a node here, its data in ./cairn-data",
       "  cairn put greeting hello     write a key, in another terminal",
       "  cairn get greeting           read it",
+      "  cairn ui                     see the nodes, their load and the keys in a browser",
       "  cairn COMMAND --help         learn more, with examples",
       "",
       "Exit codes: 0 done; 1 failed, or get/exists found no such key; 2 wrong command line; 3 node unhealthy.",
@@ -73,6 +75,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("backup", BackupCommand.class);
     COMMANDS.put("status", StatusCommand.class);
     COMMANDS.put("cluster", ClusterCommand.class);
+    COMMANDS.put("ui", UiCommand.class);
     COMMANDS.put("config", ConfigCommand.class);
     COMMANDS.put("log", LogCommand.class);
     COMMANDS.put("migrate", MigrateCommand.class);

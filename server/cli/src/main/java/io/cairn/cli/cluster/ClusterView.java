@@ -76,35 +76,39 @@ public record ClusterView(
    * @param connect returns a client for an address; it is closed here
    */
   static ClusterView ask(DescribeResponse agreed, Function<String, CairnClient> connect) {
-    Map<Integer, CairnClient> clients = new HashMap<>();
-    Map<Integer, CompletableFuture<StatusResponse>> answers = new TreeMap<>();
-    Map<Integer, StatusResponse> statuses = new TreeMap<>();
-    Map<Integer, String> silent = new TreeMap<>();
+    Map<String, CairnClient> clients = new HashMap<>();
     try {
-      for (NodeDescription node : agreed.getNodesList()) {
-        try {
-          CairnClient client = connect.apply(node.getClientAddress());
-          clients.put(node.getNodeId(), client);
-          answers.put(node.getNodeId(), client.async().status());
-        } catch (CliException malformed) {
-          silent.put(node.getNodeId(), malformed.sentence());
-        }
-      }
-      answers.forEach(
-          (nodeId, answer) -> {
-            try {
-              statuses.put(nodeId, answer.join());
-            } catch (CompletionException failed) {
-              silent.put(
-                  nodeId,
-                  failed.getCause() instanceof CairnException cairn
-                      ? String.valueOf(cairn.getMessage())
-                      : String.valueOf(failed));
-            }
-          });
+      return askWith(agreed, address -> clients.computeIfAbsent(address, connect));
     } finally {
       clients.values().forEach(CairnClient::close);
     }
+  }
+
+  /** The same as {@link #ask}, with clients that stay open. */
+  public static ClusterView askWith(
+      DescribeResponse agreed, Function<String, CairnClient> clientOf) {
+    Map<Integer, CompletableFuture<StatusResponse>> answers = new TreeMap<>();
+    Map<Integer, StatusResponse> statuses = new TreeMap<>();
+    Map<Integer, String> silent = new TreeMap<>();
+    for (NodeDescription node : agreed.getNodesList()) {
+      try {
+        answers.put(node.getNodeId(), clientOf.apply(node.getClientAddress()).async().status());
+      } catch (CliException malformed) {
+        silent.put(node.getNodeId(), malformed.sentence());
+      }
+    }
+    answers.forEach(
+        (nodeId, answer) -> {
+          try {
+            statuses.put(nodeId, answer.join());
+          } catch (CompletionException failed) {
+            silent.put(
+                nodeId,
+                failed.getCause() instanceof CairnException cairn
+                    ? String.valueOf(cairn.getMessage())
+                    : String.valueOf(failed));
+          }
+        });
     return new ClusterView(agreed, statuses, silent);
   }
 

@@ -75,7 +75,7 @@ final class StatusScreen {
     }
   }
 
-  private static String verdict(Diagnosis diagnosis, int shards) {
+  static String verdict(Diagnosis diagnosis, int shards) {
     String problems = count(diagnosis.problems().size(), "problem") + ".";
     return switch (diagnosis.verdict()) {
       case WELL -> "All is well.";

@@ -6,6 +6,7 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.ui.PageServer;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.replication.core.placement.Placement;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  cairn demo",
       "  cairn demo --grow                         two nodes join, shards are divided and move, a node is replaced",
-      "  cairn demo --duration 60s                 write for a minute",
+      "  cairn demo --duration 60s                 write for a minute, and watch it in a browser",
       "  cairn demo --keep                         leave the nodes running, to try commands on them"
     })
 public final class DemoCommand extends BaseCommand {
@@ -128,7 +129,13 @@ public final class DemoCommand extends BaseCommand {
         // A separate client watches the cluster, so that the writing client does not learn of new
         // leaders from those requests.
         CairnClient observer =
-            CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build()) {
+            CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
+        CairnClient viewer = CairnClient.connect(cluster.endpoints());
+        PageServer page = PageServer.start(0, viewer, DemoCommand::connectOnce)) {
+      story.tell("Watch it in a browser: " + page.address());
+      if (duration == null) {
+        story.add("The page ends with the demo. --duration 2m gives you more time.");
+      }
       if (grow) {
         DemoLoad load =
             new DemoLoad(client.async(), ConsistencyLevel.STRONG, LARGE_VALUE_BYTES, rate);
@@ -153,12 +160,17 @@ public final class DemoCommand extends BaseCommand {
     }
   }
 
+  private static CairnClient connectOnce(String address) {
+    return CairnClient.builder().endpoints(address).maxAttempts(1).build();
+  }
+
   private void tellHowToGoOn(DemoCluster cluster, Path folder) {
     DataOut out = shell().out();
     out.println("");
     out.println("The nodes continue to run. Their data is in " + folder + ". Try:");
     out.println("  export CAIRN_ENDPOINTS=" + cluster.endpoints());
     out.println("  cairn cluster status");
+    out.println("  cairn ui");
     out.println("  cairn put greeting hello; cairn get greeting");
     out.println("  cairn cluster transfer --to 1");
     for (DemoNode node : cluster.all()) {

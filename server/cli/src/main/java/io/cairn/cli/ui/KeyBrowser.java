@@ -1,0 +1,104 @@
+package io.cairn.cli.ui;
+
+import com.google.gson.stream.JsonWriter;
+import io.cairn.cli.rows.BadRowException;
+import io.cairn.cli.rows.Notation;
+import io.cairn.cli.shell.Json;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CloseableIterator;
+import io.cairn.client.KeyRange;
+import io.cairn.client.KeyValue;
+import io.cairn.client.ScanOptions;
+import io.cairn.client.VersionedValue;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Map;
+
+/**
+ * Reads keys and values for the page. They are escaped as by {@code cairn scan}, and long ones are
+ * cut. The page refers to a key by its id, which is the whole key in Base64.
+ */
+final class KeyBrowser {
+  static final int PAGE_KEYS = 20;
+
+  private static final int LISTED_BYTES = 256;
+  private static final int OPENED_BYTES = 64 * 1024;
+
+  private final CairnClient client;
+
+  KeyBrowser(CairnClient client) {
+    this.client = client;
+  }
+
+  /**
+   * Returns one page of keys.
+   *
+   * @param query may have an escaped {@code prefix} or else a first key {@code from}, and the id
+   *     {@code after} which the page begins
+   */
+  String list(Map<String, String> query) {
+    byte[] prefix = unescape(query.getOrDefault("prefix", ""));
+    KeyRange range =
+        prefix.length > 0
+            ? KeyRange.prefix(prefix)
+            : KeyRange.from(unescape(query.getOrDefault("from", "")));
+    ScanOptions scan = ScanOptions.in(range).after(key(query, "after")).limit(PAGE_KEYS + 1);
+    try (CloseableIterator<KeyValue> entries = client.scan(scan)) {
+      return Json.object(
+          json -> {
+            json.name("entries").beginArray();
+            for (int i = 0; i < PAGE_KEYS && entries.hasNext(); i++) {
+              KeyValue entry = entries.next();
+              json.beginObject();
+              write(json, entry.key(), entry.value(), LISTED_BYTES);
+              json.endObject();
+            }
+            json.endArray();
+            json.name("more").value(entries.hasNext());
+          });
+    }
+  }
+
+  /** Returns the entry with the {@code id} of the query; an empty object if there is none. */
+  String value(Map<String, String> query) {
+    byte[] key = key(query, "id");
+    VersionedValue value = client.get(key);
+    return value == null ? "{}" : Json.object(json -> write(json, key, value, OPENED_BYTES));
+  }
+
+  private static void write(JsonWriter json, byte[] key, VersionedValue value, int mostBytes)
+      throws IOException {
+    json.name("id").value(Base64.getUrlEncoder().withoutPadding().encodeToString(key));
+    json.name("key").value(escape(key, mostBytes));
+    json.name("keyIsCut").value(key.length > mostBytes);
+    json.name("value").value(escape(value.value(), mostBytes));
+    json.name("valueIsCut").value(value.value().length > mostBytes);
+    json.name("bytes").value(value.value().length);
+    json.name("version").value(Long.toUnsignedString(value.version())); // too large for JavaScript
+    json.name("modifiedMillis").value(value.modifiedMillis());
+    json.name("ttlMillis").value(value.ttlMillis());
+  }
+
+  private static String escape(byte[] bytes, int mostBytes) {
+    int end = Math.min(bytes.length, mostBytes);
+    // A cut inside a character would make all of the text look binary.
+    while (end < bytes.length && end > mostBytes - 3 && (bytes[end] & 0xc0) == 0x80) {
+      end--;
+    }
+    return new String(Notation.ESCAPED.write(Arrays.copyOf(bytes, end)), StandardCharsets.UTF_8);
+  }
+
+  private static byte[] unescape(String text) {
+    try {
+      return Notation.ESCAPED.read(text.getBytes(StandardCharsets.UTF_8));
+    } catch (BadRowException e) {
+      throw new IllegalArgumentException("This is no key: " + e.getMessage() + ".", e);
+    }
+  }
+
+  private static byte[] key(Map<String, String> query, String name) {
+    return Base64.getUrlDecoder().decode(query.getOrDefault(name, ""));
+  }
+}

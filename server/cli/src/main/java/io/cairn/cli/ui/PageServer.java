@@ -1,0 +1,184 @@
+package io.cairn.cli.ui;
+
+import com.google.common.net.InetAddresses;
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.Json;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the page and its data on loopback, with the rights of a client.
+ *
+ * <p>Other users of the machine and any web site can reach loopback. So every path begins with a
+ * random secret, and a request must name a loopback host.
+ */
+public final class PageServer implements AutoCloseable {
+  private static final String HOST = "127.0.0.1";
+  private static final int THREADS = 8;
+  private static final int SECRET_BYTES = 16;
+
+  /** Any port, because a tunnel may have another one. */
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d+)?");
+
+  private static final Pattern FILE = Pattern.compile("[a-z]+\\.(html|css|js|svg)");
+  private static final Map<String, String> TYPES =
+      Map.of(
+          "html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
+
+  /** The browser loads nothing from elsewhere, and refuses to turn any string into markup. */
+  private static final String POLICY =
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
+          + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+          + " require-trusted-types-for 'script'";
+
+  private record Answer(int code, String type, String body) {
+    static Answer json(String body) {
+      return new Answer(200, "application/json", body);
+    }
+
+    static Answer error(int code, @Nullable String sentence) {
+      return new Answer(
+          code, "application/json", Json.object(json -> json.name("error").value(sentence)));
+    }
+  }
+
+  private final HttpServer server;
+  private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+  private final ClusterSurvey cluster;
+  private final KeyBrowser keys;
+  private final String root;
+
+  private PageServer(HttpServer server, ClusterSurvey cluster, KeyBrowser keys) {
+    this.server = server;
+    this.cluster = cluster;
+    this.keys = keys;
+    byte[] secret = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(secret);
+    root = "/" + HexFormat.of().formatHex(secret) + "/";
+  }
+
+  /**
+   * Starts to serve. The cluster is asked only while a page is open.
+   *
+   * @param port 0 for any free one
+   * @param connect returns a client that asks only the node with this address, and only once
+   */
+  public static PageServer start(
+      int port, CairnClient client, Function<String, CairnClient> connect) {
+    HttpServer server;
+    try {
+      server = HttpServer.create(new InetSocketAddress(InetAddresses.forString(HOST), port), 0);
+    } catch (IOException e) {
+      throw CliException.failed(
+          "Port " + port + " cannot be used: " + e.getMessage() + ". Choose another one.", e);
+    }
+    PageServer page =
+        new PageServer(server, new ClusterSurvey(client, connect), new KeyBrowser(client));
+    server.createContext("/", page::onRequest);
+    server.setExecutor(page.threads);
+    server.start();
+    return page;
+  }
+
+  /** Returns the address of the page, with its secret. */
+  public String address() {
+    return "http://" + HOST + ":" + server.getAddress().getPort() + root;
+  }
+
+  private void onRequest(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      Answer answer = answer(exchange);
+      Headers headers = exchange.getResponseHeaders();
+      headers.set("Content-Type", answer.type + "; charset=utf-8");
+      headers.set("Content-Security-Policy", POLICY);
+      headers.set("X-Content-Type-Options", "nosniff");
+      headers.set("Referrer-Policy", "no-referrer");
+      headers.set("Cache-Control", "no-store");
+      byte[] body = answer.body.getBytes(StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(answer.code, body.length);
+      exchange.getResponseBody().write(body);
+    }
+  }
+
+  private Answer answer(HttpExchange exchange) throws IOException {
+    String path = exchange.getRequestURI().getRawPath();
+    String host = exchange.getRequestHeaders().getFirst("Host");
+    if (host == null || !LOOPBACK.matcher(host).matches() || !hasSecret(path)) {
+      return Answer.error(403, "Open the whole address that `cairn ui` has printed.");
+    }
+    if (!exchange.getRequestMethod().equals("GET")) {
+      return Answer.error(405, "The page only reads.");
+    }
+    String name = path.substring(root.length());
+    try {
+      Map<String, String> query = parse(exchange.getRequestURI().getRawQuery());
+      return switch (name) {
+        case "cluster" -> Answer.json(cluster.report());
+        case "keys" -> Answer.json(keys.list(query));
+        case "value" -> Answer.json(keys.value(query));
+        default -> file(name.isEmpty() ? "index.html" : name);
+      };
+    } catch (CairnException failed) {
+      return Answer.error(502, failed.getMessage());
+    } catch (IllegalArgumentException malformed) {
+      return Answer.error(400, malformed.getMessage());
+    }
+  }
+
+  private boolean hasSecret(String path) {
+    return path.length() >= root.length()
+        && MessageDigest.isEqual(
+            root.getBytes(StandardCharsets.UTF_8),
+            path.substring(0, root.length()).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static Map<String, String> parse(@Nullable String query) {
+    Map<String, String> values = new HashMap<>();
+    for (String pair : query == null ? new String[0] : query.split("&", -1)) {
+      String[] parts = pair.split("=", 2);
+      if (parts.length == 2) {
+        values.put(parts[0], URLDecoder.decode(parts[1], StandardCharsets.UTF_8));
+      }
+    }
+    return values;
+  }
+
+  private static Answer file(String name) throws IOException {
+    Matcher file = FILE.matcher(name);
+    try (InputStream in = file.matches() ? PageServer.class.getResourceAsStream(name) : null) {
+      return in == null
+          ? Answer.error(404, "The page has no such file.")
+          : new Answer(
+              200,
+              TYPES.getOrDefault(file.group(1), "text/plain"),
+              new String(in.readAllBytes(), StandardCharsets.UTF_8));
+    }
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+    threads.shutdownNow();
+    cluster.close();
+  }
+}

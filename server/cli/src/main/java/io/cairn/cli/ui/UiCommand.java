@@ -1,0 +1,51 @@
+package io.cairn.cli.ui;
+
+import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ClientCommand;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.CairnClient;
+import java.util.concurrent.CountDownLatch;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code cairn ui}. */
+@Command(
+    name = "ui",
+    description = {
+      "Show a cluster in a browser: its problems, nodes, shards, load and keys.",
+      "Prints the address of the page, and serves it to this machine until Ctrl-C. The page changes nothing."
+          + " Whoever has its address can read all that you can."
+    },
+    footer = {
+      "  cairn ui",
+      "  cairn ui --endpoints a:7400,b:7400 --tls-ca ca.crt",
+      "  cairn ui --port 7490            for a tunnel: ssh -L 7490:127.0.0.1:7490 HOST"
+    })
+public final class UiCommand extends ClientCommand {
+
+  @Option(
+      names = "--port",
+      order = 1,
+      paramLabel = "PORT",
+      description = "The port of the page on 127.0.0.1. Default: any free one.")
+  int port;
+
+  @Override
+  protected void checkArguments() {
+    if (port < 0 || port > 65_535) {
+      throw CliException.usage("--port must be from 0 to 65535, not " + port + ".");
+    }
+  }
+
+  @Override
+  protected int run(CairnClient client) throws InterruptedException {
+    client.describe(); // a wrong address or certificate is reported in the terminal
+    try (PageServer server = PageServer.start(port, client, this::connectOnce)) {
+      shell().out().println(server.address());
+      shell().out().flush();
+      shell().err().println("Open this address in a browser. Ctrl-C ends the page.");
+      new CountDownLatch(1).await();
+    }
+    return ExitCode.OK;
+  }
+}

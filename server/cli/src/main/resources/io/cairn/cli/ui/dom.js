@@ -1,0 +1,41 @@
+// Builds elements. A string always becomes a text node, never markup.
+
+export const $ = selector => document.querySelector(selector);
+
+/** Returns a new element, such as el('span.pill.good', 'alive'). Children that are false are left out. */
+export function el(kind, ...children) {
+  const [tag, ...classes] = kind.split('.');
+  const element = document.createElement(tag);
+  element.className = classes.join(' ');
+  element.append(...children.filter(child => child !== false));
+  return element;
+}
+
+/** Replaces the children only if they differ, so that the user can select text that stays the same. */
+export function fill(parent, children) {
+  children.forEach((child, i) => {
+    const old = parent.children[i];
+    if (!old) parent.append(child);
+    else if (!old.isEqualNode(child)) old.replaceWith(child);
+  });
+  while (parent.children.length > children.length) parent.lastElementChild.remove();
+}
+
+export function styled(element, properties) {
+  for (const [name, value] of Object.entries(properties)) element.style.setProperty(name, value);
+  return element;
+}
+
+export const nodeHue = id => (id === 0 ? 'var(--bad)' : `var(--c${(id - 1) % 8})`);
+export const dot = (hue, ...children) => styled(el('span.dot', ...children), {'--hue': hue});
+export const fact = (name, value) => el('div', el('dt', name), el('dd', value));
+
+/** Asks the command that serves the page. Throws an error with a sentence for the user. */
+export async function ask(path, query = {}) {
+  const response = await fetch(`${path}?${new URLSearchParams(query)}`).catch(() => {
+    throw new Error('The command that serves this page has ended. Run `cairn ui`, and open its new address.');
+  });
+  const answer = await response.json();
+  if (!response.ok) throw new Error(answer.error);
+  return answer;
+}

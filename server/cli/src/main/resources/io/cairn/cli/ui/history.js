@@ -1,0 +1,66 @@
+// Derives rates, latencies and events from two successive reports.
+import {several, sum} from './units.js';
+
+/** Returns the point of the charts for a report. A value that is not known is undefined. */
+export function measure(before, now) {
+  const point = {lag: Math.max(0, ...now.shards.map(shard => shard.lagMillis)), ofNode: new Map()};
+  const buckets = {reads: new Map(), writes: new Map()};
+  for (const {id, status} of now.nodes) {
+    const old = before?.nodes.find(node => node.id === id)?.status;
+    const seconds = (status?.uptimeMillis - old?.uptimeMillis) / 1000;
+    if (!status?.calls || !old?.calls || !(seconds > 0)) continue; // silent, an older release, or restarted
+    let requests = 0;
+    for (const kind of ['reads', 'writes']) {
+      const added = status.calls[kind].map((calls, i) => Math.max(0, calls - old.calls[kind][i]));
+      added.forEach((calls, i) => {
+        const bound = status.calls.bucketMicros[i] ?? Infinity;
+        buckets[kind].set(bound, (buckets[kind].get(bound) ?? 0) + calls);
+      });
+      point[kind] = (point[kind] ?? 0) + sum(added) / seconds;
+      requests += sum(added);
+    }
+    point.refused = (point.refused ?? 0) + Math.max(0, status.calls.refused - old.calls.refused) / seconds;
+    point.ofNode.set(id, requests / seconds);
+  }
+  return {...point, readMillis: percentile(buckets.reads, 0.99), writeMillis: percentile(buckets.writes, 0.99)};
+}
+
+/** Interpolates within a bucket, as Prometheus does. Returns milliseconds. */
+function percentile(buckets, share) {
+  let wanted = sum([...buckets.values()]) * share;
+  let lower = 0;
+  for (const [upper, calls] of [...buckets].sort(([a], [b]) => a - b)) {
+    if (calls > 0 && calls >= wanted) return (upper === Infinity ? lower : lower + (upper - lower) * wanted / calls) / 1000;
+    wanted -= calls;
+    lower = upper;
+  }
+  return undefined;
+}
+
+/** Returns one sentence for each kind of change, however many shards it concerns. */
+export function changes(before, now) {
+  const sentences = [];
+  for (const node of now.nodes) {
+    const old = before.nodes.find(({id}) => id === node.id);
+    if (!old) sentences.push(`Node ${node.id} has joined.`);
+    else if (old.state !== node.state) sentences.push(`Node ${node.id}: ${node.state}.`);
+  }
+  const left = new Map(before.shards.map(shard => [shard.id, shard]));
+  const concerned = new Map();
+  const note = (words, id) => concerned.set(words, [...concerned.get(words) ?? [], id]);
+  for (const shard of now.shards) {
+    const old = left.get(shard.id);
+    left.delete(shard.id);
+    if (!old) note('New:', shard.id);
+    else if (old.leader !== shard.leader) note(shard.leader ? `Node ${shard.leader} now leads` : 'Nobody leads', shard.id);
+    shard.replicas.filter(id => old && !old.replicas.includes(id)).forEach(id => note(`Node ${id} now holds`, shard.id));
+  }
+  left.forEach(({id}) => note('Merged into a neighbour:', id));
+  concerned.forEach((ids, words) => sentences.push(`${words} ${name(ids)}.`));
+  return sentences;
+}
+
+function name(ids) {
+  if (ids.length > 4) return several(ids.length, 'shard');
+  return `${ids.length === 1 ? 'shard' : 'shards'} ${ids.sort((a, b) => a - b).join(', ')}`;
+}

@@ -1,0 +1,152 @@
+package io.cairn.cli.ui;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.cairn.cli.TestNode;
+import io.cairn.cli.TestShell;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.CairnClient;
+import io.cairn.node.CairnNode;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class PageServerTest {
+  private CairnNode node;
+  private CairnClient client;
+  private PageServer server;
+  private URI page;
+
+  @BeforeAll
+  void start(@TempDir Path folder) {
+    node = TestNode.start(folder, Map.of("split-keys", "paged/25"));
+    client = CairnClient.connect(TestNode.address(node));
+    server = PageServer.start(0, client, address -> CairnClient.connect(TestNode.address(node)));
+    page = URI.create(server.address());
+  }
+
+  @AfterAll
+  void stop() {
+    server.close();
+    client.close();
+    node.close();
+  }
+
+  /** Returns the whole answer. An HTTP client would not let a test choose the Host. */
+  private String request(String method, String path, String host) throws IOException {
+    try (Socket socket = new Socket(page.getHost(), page.getPort())) {
+      String request = method + " " + path + " HTTP/1.1\r\nHost: " + host;
+      socket.getOutputStream().write((request + "\r\nConnection: close\r\n\r\n").getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
+  }
+
+  private String get(String name) throws IOException {
+    return request("GET", page.getPath() + name, page.getAuthority());
+  }
+
+  private JsonObject json(String name) throws IOException {
+    return JsonParser.parseString(get(name).split("\r\n\r\n", 2)[1]).getAsJsonObject();
+  }
+
+  private static JsonObject first(JsonObject parent, String list) {
+    return parent.getAsJsonArray(list).get(0).getAsJsonObject();
+  }
+
+  @Test
+  void onlyTheWholeAddressOnLoopbackIsServed() throws IOException {
+    assertThat(get("")).startsWith("HTTP/1.1 200").contains("default-src 'none'", "<title>");
+    assertThat(request("GET", page.getPath(), "localhost:1")).startsWith("HTTP/1.1 200");
+    for (String path : List.of("/", "/keys", "/" + "0".repeat(32) + "/keys")) {
+      assertThat(request("GET", path, page.getAuthority())).startsWith("HTTP/1.1 403");
+    }
+    assertThat(request("GET", page.getPath(), "localhost.invalid")).startsWith("HTTP/1.1 403");
+    assertThat(request("POST", page.getPath(), "localhost")).startsWith("HTTP/1.1 405");
+    for (String name : List.of("PageServer.class", "../ui/main.js", "missing.js")) {
+      assertThat(get(name)).startsWith("HTTP/1.1 404");
+    }
+  }
+
+  @Test
+  void pagesCoverAPrefixAcrossShards() throws IOException {
+    List<String> written = new ArrayList<>();
+    for (int i = 10; i < 10 + 2 * KeyBrowser.PAGE_KEYS; i++) {
+      written.add("paged/" + i);
+      client.put(("paged/" + i).getBytes(UTF_8), new byte[0]);
+    }
+    client.put("pagee".getBytes(UTF_8), new byte[0]);
+
+    List<String> listed = new ArrayList<>();
+    String after = "";
+    for (boolean more : new boolean[] {true, false}) {
+      JsonObject keys = json("keys?prefix=paged%2F&after=" + after);
+      assertThat(keys.get("more").getAsBoolean()).isEqualTo(more);
+      for (JsonElement entry : keys.getAsJsonArray("entries")) {
+        listed.add(entry.getAsJsonObject().get("key").getAsString());
+        after = entry.getAsJsonObject().get("id").getAsString();
+      }
+    }
+
+    assertThat(listed).isEqualTo(written);
+    assertThat(first(json("keys?from=paged/25"), "entries").get("key").getAsString())
+        .isEqualTo("paged/25");
+  }
+
+  @Test
+  void aLongBinaryKeyOpensAndLongTextIsCutBetweenCharacters() throws IOException {
+    byte[] key = new byte[64 * 1024];
+    key[0] = (byte) 0xff;
+    client.put(key, "€".repeat(300_000).getBytes(UTF_8));
+
+    JsonObject listed = first(json("keys?prefix=%5Cxff"), "entries");
+    JsonObject opened = json("value?id=" + listed.get("id").getAsString());
+
+    assertThat(listed.get("key").getAsString()).isEqualTo("\\xff" + "\\x00".repeat(255));
+    assertThat(listed.get("value").getAsString()).isEqualTo("€".repeat(85));
+    assertThat(opened.get("value").getAsString()).isEqualTo("€".repeat(21_845));
+    assertThat(opened.get("valueIsCut").getAsBoolean()).isTrue();
+    assertThat(opened.get("bytes").getAsInt()).isEqualTo(900_000);
+    assertThat(json("value?id=bm9uZQ").isEmpty()).isTrue();
+  }
+
+  @Test
+  void badInputGetsASentence() throws IOException {
+    assertThat(get("keys?prefix=%5Cq")).startsWith("HTTP/1.1 400").contains("a backslash");
+    assertThat(get("keys?after=!")).startsWith("HTTP/1.1 400");
+    assertThat(json("value?id=").has("error")).isTrue();
+
+    TestShell.Result taken = TestNode.shell(node).run("ui", "--port", "" + page.getPort());
+    assertThat(taken.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(taken.err()).contains("Port " + page.getPort() + " cannot be used");
+    assertThat(new TestShell().run("ui", "--port", "70000").exitCode()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
+  void theLoadOfAShardIsReported() {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              for (int i = 0; i < 50; i++) {
+                client.get("a".getBytes(UTF_8));
+              }
+              return first(json("cluster"), "shards").get("load").getAsLong() > 0;
+            });
+  }
+}

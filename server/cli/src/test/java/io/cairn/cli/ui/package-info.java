@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.cli.ui;
+
+import org.jspecify.annotations.NullMarked;
