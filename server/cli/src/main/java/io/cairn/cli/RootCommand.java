@@ -1,6 +1,7 @@
 package io.cairn.cli;
 
 import io.cairn.cli.backup.BackupCommand;
+import io.cairn.cli.backup.RestoreCommand;
 import io.cairn.cli.bench.BenchCommand;
 import io.cairn.cli.cluster.ClusterCommand;
 import io.cairn.cli.cluster.StatusCommand;
@@ -73,6 +74,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("import", ImportCommand.class);
     COMMANDS.put("export", ExportCommand.class);
     COMMANDS.put("backup", BackupCommand.class);
+    COMMANDS.put("restore", RestoreCommand.class);
     COMMANDS.put("status", StatusCommand.class);
     COMMANDS.put("cluster", ClusterCommand.class);
     COMMANDS.put("ui", UiCommand.class);

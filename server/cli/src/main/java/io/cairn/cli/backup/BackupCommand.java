@@ -9,6 +9,8 @@ import picocli.CommandLine.Command;
     name = "backup",
     description = "Make and check backups: each is one moment of the whole cluster.",
     subcommands = {
+      CreateCommand.class,
+      FollowCommand.class,
       ListCommand.class,
     },
     footer = {

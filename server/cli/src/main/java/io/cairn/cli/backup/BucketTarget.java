@@ -54,7 +54,11 @@ final class BucketTarget implements Target {
     S3ClientBuilder builder =
         S3Client.builder()
             .defaultsMode(DefaultsMode.STANDARD)
-            .overrideConfiguration(configuration -> configuration.retryStrategy(retries()));
+            .overrideConfiguration(
+                configuration ->
+                    configuration
+                        .retryStrategy(retries())
+                        .addExecutionInterceptor(new WholeAnswers()));
     if (!address.region().isEmpty()) {
       builder.region(Region.of(address.region()));
     }

@@ -133,11 +133,16 @@ final class RunWriter {
     changes = compressTo(compressed);
   }
 
-  /** Deletes the parts of a run that has no cut. */
-  void discard() throws IOException {
-    // One more than was stored, because a failed write may have left its file or the run's folder.
-    for (int number = lastPart + 1; number > 0; number--) {
-      target.delete(Run.partName(name, number));
+  /** Frees the space of a run that will get no cut. Does nothing if it has one after all. */
+  void discard() {
+    try {
+      for (Run run : Run.list(target)) {
+        if (run.name().equals(name) && run.cuts().isEmpty()) {
+          run.delete(target);
+        }
+      }
+    } catch (IOException failed) {
+      // A run without a cut harms nothing, and --keep deletes it later.
     }
   }
 }

@@ -4,6 +4,7 @@ import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.DescribeResponse;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -19,6 +20,12 @@ import java.util.List;
  * @param bounds cover every key
  */
 record StoredCut(long timeMillis, String clusterId, String randomId, Frontier bounds) {
+
+  boolean isOf(DescribeResponse cluster) {
+    String otherId = cluster.getRandomId();
+    return clusterId.equals(cluster.getHeader().getClusterId())
+        && (randomId.isEmpty() || otherId.isEmpty() || randomId.equals(otherId));
+  }
 
   void write(DataOutputStream out) throws IOException {
     out.writeLong(timeMillis);

@@ -1,5 +1,6 @@
 package io.cairn.cli.data;
 
+import io.cairn.api.KeyRanges;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
 import io.cairn.client.CairnClient;
@@ -7,11 +8,13 @@ import io.cairn.client.CloseableIterator;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that select a range of keys. */
-final class RangeOptions {
+public final class RangeOptions {
 
   @Option(
       names = "--prefix",
@@ -30,7 +33,7 @@ final class RangeOptions {
   @Option(names = "--to", order = 3, paramLabel = "KEY", description = "Only keys before this one.")
   @Nullable String to;
 
-  boolean isEverything() {
+  public boolean isEverything() {
     return prefix == null && from == null && to == null;
   }
 
@@ -38,7 +41,7 @@ final class RangeOptions {
    * Refuses options whose value is an empty string, for commands that cannot be undone. An empty
    * variable in a script would otherwise select every key.
    */
-  void refuseEmpty() {
+  public void refuseEmpty() {
     refuseEmpty("--prefix", prefix);
     refuseEmpty("--from", from);
     refuseEmpty("--to", to);
@@ -79,14 +82,26 @@ final class RangeOptions {
 
   /** The range that the options name. */
   KeyRange range(BytesOption bytes) {
+    Range keys = keys(bytes);
+    if (prefix != null) {
+      return KeyRange.prefix(keys.start().toByteArray());
+    }
+    return isEverything()
+        ? KeyRange.all()
+        : KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
+  }
+
+  /** The first key and the end of that range. */
+  public Range keys(BytesOption bytes) {
     if (prefix != null && (from != null || to != null)) {
       throw CliException.usage("Give either --prefix, or --from and --to.");
     }
     if (prefix != null) {
-      return KeyRange.prefix(bytes.parse("--prefix", prefix));
+      byte[] start = bytes.parse("--prefix", prefix);
+      return new Range(Key.of(start), Key.of(KeyRanges.endOfPrefix(start)));
     }
     byte[] start = from == null ? new byte[0] : bytes.parse("--from", from);
     byte[] end = to == null ? new byte[0] : bytes.parse("--to", to);
-    return isEverything() ? KeyRange.all() : KeyRange.between(start, end);
+    return new Range(Key.of(start), Key.of(end));
   }
 }

@@ -20,6 +20,7 @@ import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.metadata.SoleMetadata;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.RocksDbStore;
+import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoreOptions;
 import io.cairn.storage.StoreResources;
@@ -60,6 +61,15 @@ public final class Migration {
      */
     void onKeys(long keys, long total);
   }
+
+  private static final Listener SILENT =
+      new Listener() {
+        @Override
+        public void onStep(String sentence) {}
+
+        @Override
+        public void onKeys(long keys, long total) {}
+      };
 
   /**
    * @param nodeId of the new directory
@@ -108,6 +118,23 @@ public final class Migration {
       return new Result(keys, nodeId, wasCluster, old.metadata().settings());
     } catch (StoreException | ReplicaLog.LogFailedException | ReplicaLog.LogFullException failed) {
       throw new IOException("The migration has failed: " + failed.getMessage(), failed);
+    }
+  }
+
+  /**
+   * Makes the directory of a standalone node 1 that has no keys, for a restore. Its versions begin
+   * above all that a lost cluster can have given out since it reached this offset.
+   *
+   * @param to absent or empty
+   */
+  public static void createEmpty(Path to, long reachedOffset) throws IOException {
+    Migration migration = new Migration(SILENT);
+    migration.startOffset = reachedOffset + LOST_VERSIONS;
+    try (NewDirectory target = new NewDirectory(to)) {
+      migration.fill(target, 1);
+      target.finish();
+    } catch (StoreException | ReplicaLog.LogFailedException | ReplicaLog.LogFullException failed) {
+      throw new IOException(to + " cannot be prepared: " + failed.getMessage(), failed);
     }
   }
 
@@ -169,6 +196,9 @@ public final class Migration {
       try (KeyValueStore store = RocksDbStore.open(directory.store(0), storeOptions, resources)) {
         for (int shard = sources.size() - 1; shard >= 0; shard--) {
           copyShard(sources.get(shard), target.scratch(), resources, copy, store);
+        }
+        try (StoreBatch nothing = store.newBatch()) {
+          store.apply(nothing, startOffset); // also if there was no shard to copy
         }
         store.flush();
       }

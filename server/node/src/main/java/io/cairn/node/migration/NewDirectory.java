@@ -54,7 +54,7 @@ final class NewDirectory implements Closeable {
   private void checkUnused() throws IOException {
     if (Files.notExists(unfinished) && !entries(path).isEmpty()) {
       throw new IOException(
-          path + " is not empty: it has a finished migration or other data. Choose another --to");
+          path + " is not empty: it has a finished migration or other data. Choose another one");
     }
   }
 

@@ -1,0 +1,112 @@
+package io.cairn.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.cli.TestNode;
+import io.cairn.cli.TestShell;
+import io.cairn.cli.backup.Run.CutFile;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.client.Txn;
+import io.cairn.node.CairnNode;
+import io.cairn.test.CairnCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backup and restore with three nodes. The reliability run does the same under more faults. */
+@Tag("cluster")
+class BackupClusterTest {
+
+  /** A cut, and the transfers that were confirmed before it began. */
+  private record Moment(CutFile cut, long transfers) {}
+
+  @TempDir Path folder;
+  private final AtomicBoolean stops = new AtomicBoolean();
+  private final AtomicLong confirmed = new AtomicLong();
+
+  @Test
+  void cutsHaveWholeTransfersThroughASplitAndAKill() throws Exception {
+    Path backups = folder.resolve("backups");
+    try (CairnCluster cluster = CairnCluster.start(3)) {
+      TestShell shell = new TestShell(Map.of("CAIRN_ENDPOINTS", cluster.endpoints()));
+      CairnClient client = cluster.client();
+      Path first = folder.resolve("first");
+      TestRuns.cut(RunWriter.begin(new DirectoryTarget(first), 0), 1, 1, 1);
+      ok(shell.run("restore", first.toString(), "--lower-versions"));
+      Awaitility.await("the split at the ranges of that cut")
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptionsInstanceOf(CairnException.class)
+          .until(() -> client.describe().getShardsCount() == 2);
+      Thread transfers = new Thread(() -> transfer(client), "transfers");
+      transfers.start();
+      List<Moment> moments = new ArrayList<>();
+      try (FollowThread follow = new FollowThread(shell, backups)) {
+        moments.add(await(follow));
+        shell.run("cluster", "split", "f", "--timeout=1m");
+        moments.add(await(follow));
+        cluster.leader().kill();
+        moments.add(await(follow));
+      } finally {
+        stops.set(true);
+        transfers.join();
+      }
+
+      try (CairnNode single = TestNode.start(folder.resolve("single"))) {
+        for (Moment moment : moments) {
+          assertRestores(TestNode.shell(single), backups, moment);
+        }
+      }
+      assertRestores(shell, backups, moments.get(1));
+    }
+  }
+
+  private void transfer(CairnClient client) {
+    Random random = new Random(1);
+    while (!stops.get()) {
+      String from = String.valueOf((char) ('a' + random.nextInt(12)));
+      String to = String.valueOf((char) ('n' + random.nextInt(12)));
+      try {
+        client.txn(new Txn().increment(from, -1).increment(to, 1));
+        confirmed.incrementAndGet();
+      } catch (CairnException failover) {
+        // It may be in a cut or not, but not in part.
+      }
+    }
+  }
+
+  private Moment await(FollowThread follow) throws Exception {
+    long transfers = confirmed.get();
+    return new Moment(follow.awaitCut(), transfers);
+  }
+
+  private static void assertRestores(TestShell shell, Path backups, Moment moment) {
+    String time = Times.text(moment.cut.timeMillis());
+    ok(
+        shell.run(
+            "restore", backups.toString(), "--to-time", time, "--replace", "--lower-versions"));
+    long[] balances =
+        ok(shell.run("scan", "--timeout=1m"))
+            .lines()
+            .mapToLong(row -> Long.parseLong(row.substring(2)))
+            .toArray();
+    assertThat(Arrays.stream(balances).sum()).isZero();
+    assertThat(Arrays.stream(balances).filter(balance -> balance > 0).sum())
+        .isGreaterThanOrEqualTo(moment.transfers);
+  }
+
+  private static String ok(TestShell.Result result) {
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    return result.out();
+  }
+}

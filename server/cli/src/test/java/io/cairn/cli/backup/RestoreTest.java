@@ -1,0 +1,220 @@
+package io.cairn.cli.backup;
+
+import static io.cairn.cli.backup.TestRuns.clear;
+import static io.cairn.cli.backup.TestRuns.cut;
+import static io.cairn.cli.backup.TestRuns.delete;
+import static io.cairn.cli.backup.TestRuns.put;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.cli.TestNode;
+import io.cairn.cli.TestShell;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.CairnClient;
+import io.cairn.node.CairnNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code cairn restore} of given runs, into a node with other shards and low limits. */
+class RestoreTest {
+
+  private static final long HOUR = Duration.ofHours(1).toMillis();
+
+  private static CairnNode node;
+  private static CairnClient client;
+  private static TestShell shell;
+
+  @TempDir Path folder;
+  private RunWriter run;
+
+  @BeforeAll
+  static void startNode(@TempDir Path data) {
+    node =
+        TestNode.start(
+            data,
+            Map.of("split-keys", "c,t", "limits.max-keys", "100", "limits.max-value", "4KiB"));
+    client =
+        CairnClient.builder()
+            .endpoints(TestNode.address(node))
+            .deadline(Duration.ofMinutes(1))
+            .build();
+    shell = TestNode.shell(node);
+  }
+
+  @AfterAll
+  static void stopNode() {
+    client.close();
+    node.close();
+  }
+
+  @BeforeEach
+  void beginEmpty() throws IOException {
+    client.clear();
+    run = RunWriter.begin(new DirectoryTarget(folder), 0);
+  }
+
+  private TestShell.Result restore(Path backups, String... options) {
+    return shell.run(
+        Stream.concat(
+                Stream.of("restore", backups.toString(), "--lower-versions"), Stream.of(options))
+            .toArray(String[]::new));
+  }
+
+  private List<String> restored(String... options) {
+    TestShell.Result result = restore(folder, options);
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    return rows();
+  }
+
+  private static List<String> rows() {
+    return shell.run("scan", "--timeout", "1m").out().replace('\t', '=').lines().toList();
+  }
+
+  private void assertRefused(String sentence, String... options) {
+    List<String> before = rows();
+    TestShell.Result result = restore(folder, options);
+    assertThat(result.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(result.err()).contains(sentence);
+    assertThat(rows()).isEqualTo(before);
+  }
+
+  private static long ttlOf(String key) {
+    return Objects.requireNonNull(client.get(key.getBytes(UTF_8))).ttlMillis();
+  }
+
+  @Test
+  void aCutHasTheChangesBelowTheBoundsOfTheirKeys() throws IOException {
+    cut(
+        run,
+        1000,
+        5,
+        50,
+        put("a", "1", 4),
+        put("a", "2", 5),
+        put("x", "1", 49),
+        clear("m", "", 50));
+    cut(run, 2000, 8, 52, put("b", "1", 6), delete("a", 7), put("y", "1", 51), delete("b", 8));
+
+    assertThat(restored("--to-time", "1970-01-01T00:00:01.999Z")).containsExactly("a=1", "x=1");
+    assertRefused("--replace");
+    assertThat(restored("--replace")).containsExactly("b=1", "y=1");
+    assertRefused("oldest cut is of 1970-01-01T00:00:01.000Z", "--to-time", "1970-01-01T00:00Z");
+  }
+
+  @Test
+  void aPrefixLeavesOtherKeysAloneAlsoWhereTheBackupClearsThem() throws IOException {
+    cut(run, 1, 9, 9, put("b/old", "", 1), clear("", "m", 2), put("b/1", "1", 3), put("d", "1", 4));
+    shell.run("put", "a", "live");
+    shell.run("put", "b0", "live");
+
+    assertThat(restored("--prefix", "b/")).containsExactly("a=live", "b/1=1", "b0=live");
+    assertRefused("has keys in this range", "--prefix", "b/");
+    assertRefused("no key in this range", "--prefix", "a", "--replace");
+    assertThat(restored("--from", "b0", "--to", "e", "--replace"))
+        .containsExactly("a=live", "b/1=1", "d=1");
+  }
+
+  @Test
+  void timeRunsOnUnlessExpiredKeysAreKept() throws IOException {
+    long now = System.currentTimeMillis();
+    cut(run, now - 9 * HOUR, 9, 9, put("a", "before", 1));
+    cut(run, now - 5 * HOUR, 9, 9, put("a", "lease", 2, now - HOUR), put("b", "1", 3, now + HOUR));
+
+    assertThat(restored()).containsExactly("b=1");
+    assertThat(ttlOf("b")).isBetween(HOUR / 2, HOUR + 1000);
+    assertThat(restored("--replace", "--keep-expired")).containsExactly("a=lease", "b=1");
+    assertThat(ttlOf("a")).isBetween(3 * HOUR, 4 * HOUR + 1000);
+  }
+
+  @Test
+  void manyChangesOfTheSameKeysKeepTheirOrder() throws IOException {
+    Random random = new Random(1);
+    TreeMap<String, String> model = new TreeMap<>();
+    for (int version = 0; version < 20_000; version++) {
+      String key = (char) ('a' + random.nextInt(26)) + "" + random.nextInt(40);
+      if (random.nextInt(4000) == 0) {
+        run.add(clear(key, key + "5", version));
+        model.subMap(key, key + "5").clear();
+      } else if (random.nextInt(5) == 0) {
+        run.add(delete(key, version));
+        model.remove(key);
+      } else {
+        model.put(key, version + "x".repeat(random.nextInt(2000)));
+        run.add(put(key, Objects.requireNonNull(model.get(key)), version));
+      }
+    }
+    cut(run, 1, 20_000, 20_000);
+
+    assertThat(restored()).isEqualTo(model.entrySet().stream().map(Object::toString).toList());
+  }
+
+  @Test
+  void whatMustFailIsRefusedBeforeAnythingIsDeleted() throws IOException {
+    shell.run("put", "a", "live");
+    cut(run, 1000, 9, 9, put("b", "1", 1));
+    cut(run, 2000, 9, 9, put("c", "x".repeat(5000), 2));
+    assertRefused("limits.max-value", "--replace");
+
+    Path part = folder.resolve(Run.partName(run.name(), 2));
+    Files.write(part, new byte[0]);
+    assertRefused(part + " is truncated", "--replace");
+    Files.delete(part);
+    assertRefused(part + " is missing", "--replace");
+    assertThat(restored("--replace", "--to-time", "1970-01-01T00:00:01Z")).containsExactly("b=1");
+  }
+
+  @Test
+  void versionsDoNotFall(@TempDir Path data) throws IOException {
+    long bound = 1L << 41;
+    cut(run, 1, 1, bound, put("x", "1", bound - 1));
+    String backups = folder.toString();
+    assertThat(shell.run("restore", backups).err()).contains("lower versions", "--prepare");
+    assertThat(rows()).isEmpty();
+
+    assertThat(shell.run("restore", backups, "--prepare", data.toString()).exitCode()).isZero();
+    assertThat(shell.run("restore", backups, "--prepare", data.toString()).err())
+        .contains("is not empty");
+    try (CairnNode prepared = TestNode.start(data);
+        CairnClient reader = CairnClient.connect(TestNode.address(prepared))) {
+      TestShell.Result result = TestNode.shell(prepared).run("restore", backups);
+      assertThat(result.exitCode()).as(result.err()).isZero();
+      assertThat(Objects.requireNonNull(reader.get("x".getBytes(UTF_8))).version())
+          .isGreaterThanOrEqualTo(bound + (1L << 40));
+    }
+  }
+
+  /**
+   * `cairn backup follow` wrote these files. Never change them; record a new format beside them.
+   */
+  @Test
+  void theRecordedBackupOfFormatOneIsRestored() {
+    Path recorded = Path.of("src/test/resources/backups/format-1");
+    List<String> cuts =
+        shell.run("backup", "list", recorded.toString(), "--all").out().lines().toList();
+
+    restore(
+        recorded,
+        "--to-time",
+        cuts.get(0).substring(0, cuts.get(0).indexOf('\t')),
+        "--keep-expired");
+    assertThat(rows()).containsExactly("cart/1=apples", "cart/2=pears", "gone=soon", "user/1=Zoë");
+
+    restore(recorded, "--replace", "--keep-expired");
+    assertThat(rows())
+        .containsExactly("empty=", "lease=held", "user/1=Zoé", "\\xff\\x00=\\x00\\xfe");
+    assertThat(ttlOf("lease")).isBetween(23 * HOUR, 24 * HOUR);
+  }
+}
