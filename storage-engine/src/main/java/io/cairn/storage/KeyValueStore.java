@@ -139,6 +139,20 @@ public interface KeyValueStore extends AutoCloseable {
 
   StoreStatistics statistics();
 
+  /**
+   * Returns the work that flushes and compactions have left, measured in files of level 0. A store
+   * that keeps up has less than 8. Its writers must slow down as the number grows, because at about
+   * 200 it is {@link StoreException.Category#BUSY}. Reads no data.
+   */
+  default int backlog() {
+    return 0;
+  }
+
+  /** Returns the memory of the data whose flush has not begun. Reads no data. */
+  default long unflushedBytes() {
+    return 0;
+  }
+
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
 

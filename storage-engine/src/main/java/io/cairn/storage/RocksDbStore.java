@@ -450,6 +450,31 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public int backlog() {
+    return (int) measure(handles.backlog::files);
+  }
+
+  @Override
+  public long unflushedBytes() {
+    return measure(() -> handles.db.getAggregatedLongProperty("rocksdb.cur-size-active-mem-table"));
+  }
+
+  private interface Figure {
+    long read() throws RocksDBException;
+  }
+
+  private long measure(Figure figure) {
+    handles.enter();
+    try {
+      return figure.read();
+    } catch (RocksDBException e) {
+      throw handles.errors.of("reading statistics", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Override
   public long estimateKeys() {
     handles.enter();
     try {
@@ -463,14 +488,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public long deletedBytes() {
-    handles.enter();
-    try {
-      return handles.deleted.bytes();
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading statistics", e);
-    } finally {
-      handles.exit();
-    }
+    return measure(handles.deleted::bytes);
   }
 
   @Override

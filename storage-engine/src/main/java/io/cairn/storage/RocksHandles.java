@@ -42,6 +42,7 @@ final class RocksHandles {
   final ReadOptions persistedReadOptions;
   final FlushOptions flushOptions;
   final DeletedData deleted;
+  final Backlog backlog;
 
   private final CloseGuard guard;
   private final Deque<AutoCloseable> owned;
@@ -98,6 +99,7 @@ final class RocksHandles {
     data = own(families.get(0));
     meta = own(families.get(1));
     deleted = own(new DeletedData(this));
+    backlog = new Backlog(this, options.writeBufferBytes());
     checkFormat(path);
   }
 

@@ -42,6 +42,15 @@ final class RocksOptions {
    */
   private static final int TABLE_FORMAT = 7;
 
+  /**
+   * RocksDB refuses every write at so many files in level 0. Writers slow down long before ({@link
+   * KeyValueStore#backlog}), so this is a last resort.
+   */
+  private static final int MOST_LEVEL_0_FILES = 200;
+
+  /** The same for the bytes that compactions have left to do. */
+  private static final long MOST_PENDING_BYTES = 256L << 30;
+
   private RocksOptions() {}
 
   static DBOptions db(StoreOptions options, WriteBufferManager writeBuffers) {
@@ -96,6 +105,10 @@ final class RocksOptions {
         .setMaxWriteBufferNumber(options.writeBufferNumber())
         .setMemtableMaxRangeDeletions(MAX_RANGE_DELETES_IN_MEMORY)
         .setLevelCompactionDynamicLevelBytes(true)
+        .setLevel0SlowdownWritesTrigger(MOST_LEVEL_0_FILES)
+        .setLevel0StopWritesTrigger(MOST_LEVEL_0_FILES)
+        .setSoftPendingCompactionBytesLimit(MOST_PENDING_BYTES)
+        .setHardPendingCompactionBytesLimit(MOST_PENDING_BYTES)
         .setMaxBytesForLevelBase(4 * options.writeBufferBytes())
         .setCompressionPerLevel(compression(options.compressionByLevel()));
   }

@@ -75,12 +75,12 @@ public record StoreOptions(
         256 * MIB,
         256 * MIB,
         32 * MIB,
-        4,
+        6,
         (int) (8 * KIB),
         List.of(Compression.NONE, Compression.LZ4),
         10,
         1000,
-        Math.max(2, Math.min(4, processors)));
+        Math.max(3, Math.min(8, processors))); // 3 are one flush and two compactions
   }
 
   public StoreOptions withBlockCacheBytes(long bytes) {

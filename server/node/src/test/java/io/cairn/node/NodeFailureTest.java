@@ -295,7 +295,7 @@ class NodeFailureTest {
       ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
       node.awaitTermination();
       await().until(write::isDone);
-      assertThat(node.failureOrNull()).contains("cairn-apply-0", "CORRUPTION");
+      assertThat(node.failureOrNull()).contains("Applying the log of shard 0", "CORRUPTION");
       TestNodes.close(channel);
     }
   }

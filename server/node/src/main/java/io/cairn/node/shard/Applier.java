@@ -7,34 +7,52 @@ import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes committed records to the store. All queued records are written as one batch.
+ * Writes a shard's committed records to its store, one batch in each turn, on a thread of the
+ * node's {@link Appliers}.
  *
- * <p>While the store is full or busy, it tries again, because the log has the data. Any other error
- * stops the node, or only this replica if it is damage in a cluster. The queue is bounded, because
- * the replica refuses writes when {@code limits.max-unapplied} bytes wait here.
+ * <p>While the store is full or busy, it tries again later, because the log has the data. It holds
+ * no thread meanwhile. Any other error stops the node, or only this replica if it is damage in a
+ * cluster. The queue is bounded, because the replica refuses writes when {@code
+ * limits.max-unapplied} bytes wait here.
  */
-final class Applier extends Worker<LogRecord> {
+final class Applier {
   /** A wish for a cursor on the store as it is after the first record that reaches the offset. */
   private record Halt(long offset, CompletableFuture<@Nullable StoreCursor> cursor) {}
 
+  private final int shard;
   private final KeyValueStore store;
-  private final StoreWriter writer;
+  private final Appliers appliers;
   private final ShardMetrics metrics;
   private final FailStop failStop;
   private final Consumer<Input> reports;
   private final Predicate<RuntimeException> outlives;
+  private final ConcurrentLinkedQueue<LogRecord> queue = new ConcurrentLinkedQueue<>();
+  private final Runnable turn = this::turn;
 
-  /** True once records were skipped. Later ones must then never reach the store. */
-  private boolean gaveUp;
+  /** True from when a turn is handed to the threads until it has ended. */
+  private final AtomicBoolean hasTurn = new AtomicBoolean();
 
+  private volatile boolean wantsTurn;
   private volatile @Nullable Halt halt;
+  private volatile int backlog;
+
+  // Guarded by this
+
+  private final StoreWriter writer;
+
+  /** Where the last record of the batch begins; -1 while the batch is empty. */
+  private long lastBaseOffset = -1;
+
+  /** True once stopped or failed. No later record may then reach the store. */
+  private boolean ended;
 
   /**
    * @param outlives returns true for an error that is repaired by replacing the replica
@@ -42,33 +60,120 @@ final class Applier extends Worker<LogRecord> {
   Applier(
       int shard,
       KeyValueStore store,
+      Appliers appliers,
       FailStop failStop,
       ShardMetrics metrics,
       Consumer<Input> reports,
       Predicate<RuntimeException> outlives) {
-    super("cairn-apply-" + shard, failStop);
+    this.shard = shard;
+    this.store = store;
+    this.appliers = appliers;
     this.failStop = failStop;
-    this.writer = new StoreWriter(shard, store);
     this.metrics = metrics;
     this.reports = reports;
     this.outlives = outlives;
-    this.store = store;
+    writer = new StoreWriter(shard, store);
   }
 
-  @Override
-  void work(List<LogRecord> records) {
-    int last = records.size() - 1;
-    for (int i = 0; i <= last && !gaveUp; i++) {
-      long before = writer.endOffset();
-      writer.add(records.get(i));
-      Halt wanted = halt;
-      if (wanted != null && writer.endOffset() >= wanted.offset && !wanted.cursor.isDone()) {
-        apply();
-        offer(wanted, !gaveUp && before < wanted.offset ? writer.endOffset() : -1);
-      } else if (i == last || writer.isFull()) {
-        apply();
-      }
+  /** Queues a record until the next {@link #wake}. */
+  void put(LogRecord record) {
+    queue.add(record);
+  }
+
+  /** Has the queued records applied. */
+  void wake() {
+    if (!queue.isEmpty()) {
+      askForTurn();
     }
+  }
+
+  /** Has the {@link #backlog} measured again, which otherwise happens only after a batch. */
+  void measure() {
+    askForTurn();
+  }
+
+  private void askForTurn() {
+    wantsTurn = true;
+    if (hasTurn.compareAndSet(false, true)) {
+      appliers.run(turn, 0);
+    }
+  }
+
+  private void turn() {
+    wantsTurn = false;
+    if (work()) {
+      appliers.run(turn, StoreWriter.RETRY_NANOS);
+      return;
+    }
+    hasTurn.set(false);
+    if (wantsTurn) {
+      askForTurn();
+    }
+  }
+
+  /** Applies one batch. Returns true if the store is to be offered the same batch again. */
+  private synchronized boolean work() {
+    try {
+      ended |= failStop.hasFailed();
+      if (ended) {
+        queue.clear();
+        return false;
+      }
+      boolean isRefused = !applyBatch();
+      backlog = store.backlog();
+      return isRefused;
+    } catch (Throwable failed) {
+      ended = true;
+      if (!(failed instanceof StoreException refused && outlives.test(refused))) {
+        failStop.fail("Applying the log of shard " + shard + " failed", failed);
+      }
+      return false;
+    }
+  }
+
+  /** Returns false if the store is full or busy. */
+  private boolean applyBatch() {
+    boolean isRetry = lastBaseOffset >= 0;
+    while (!writer.isFull() && (lastBaseOffset < 0 || reachedOrNull() == null)) {
+      LogRecord record = queue.poll();
+      if (record == null) {
+        break;
+      }
+      lastBaseOffset = writer.endOffset();
+      writer.add(record);
+    }
+    if (lastBaseOffset < 0) {
+      return true;
+    }
+    boolean mayHaveMore = isRetry || writer.isFull() || reachedOrNull() != null;
+    long began = System.nanoTime();
+    if (!writer.tryApply()) {
+      return false;
+    }
+    metrics.applied(System.nanoTime() - began);
+    reports.accept(new Input.Applied(writer.endOffset()));
+    Halt reached = reachedOrNull();
+    if (reached != null) {
+      offer(reached, lastBaseOffset < reached.offset ? writer.endOffset() : -1);
+    }
+    lastBaseOffset = -1;
+    if (mayHaveMore) {
+      wake();
+    }
+    return true;
+  }
+
+  private @Nullable Halt reachedOrNull() {
+    Halt wanted = halt;
+    return wanted != null && writer.endOffset() >= wanted.offset && !wanted.cursor.isDone()
+        ? wanted
+        : null;
+  }
+
+  /** True while the caller of {@link #cursorAt} waits. */
+  boolean isAwaited() {
+    Halt wanted = halt;
+    return wanted != null && !wanted.cursor.isDone();
   }
 
   /**
@@ -98,33 +203,21 @@ final class Applier extends Worker<LogRecord> {
   }
 
   /**
-   * Applies the batch. If the node stops before the store accepts the batch, the next start replays
-   * it from the log.
+   * Applies what is queued, on the calling thread. If the store refuses it, the next start replays
+   * it from the log. Nothing is written to the store afterwards.
    */
-  private void apply() {
-    long began = System.nanoTime();
-    if (tryApply()) {
-      metrics.applied(System.nanoTime() - began);
-      reports.accept(new Input.Applied(writer.endOffset()));
-    } else {
-      gaveUp = true;
+  synchronized void stop() {
+    boolean isRefused = false;
+    while (!ended && !isRefused && (lastBaseOffset >= 0 || !queue.isEmpty())) {
+      isRefused = work();
     }
-  }
-
-  private boolean tryApply() {
-    try {
-      return writer.apply(() -> isStopping() || failStop.hasFailed());
-    } catch (StoreException refused) {
-      if (!outlives.test(refused)) {
-        throw refused;
-      }
-      return false;
-    }
-  }
-
-  @Override
-  void end(List<LogRecord> undone) {
+    ended = true;
     writer.close();
+  }
+
+  /** The store's {@link KeyValueStore#backlog} at the last turn. Any thread. */
+  int backlog() {
+    return backlog;
   }
 
   /** The reason why the store accepts no writes, or null. Any thread. */

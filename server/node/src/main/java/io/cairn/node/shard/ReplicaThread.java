@@ -31,17 +31,12 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaThread.class);
   private static final Object TICK = new Object();
 
-  /**
-   * Unless a call waits for the store, committed records are applied only when they reach this
-   * size, or at the next tick. Readers find them in the pending tail. Waking the applier for each
-   * group would take processor time from the threads that a write waits for.
-   */
-  private static final int APPLY_BYTES = 64 << 10;
-
   private final int shard;
   private final Replica replica;
   private final LogThread log;
   private final Applier applier;
+  private final ApplyRule applyRule;
+  private final Pacing pacing;
   private final FailStop failStop;
   private final ShardMetrics metrics;
   private final ReplicaLinks links;
@@ -56,9 +51,6 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private List<Proposal> proposals = new ArrayList<>();
   private List<ReadBarrier> reads = new ArrayList<>();
   private Role lastRole = Role.RECOVERING;
-
-  /** Bytes of records queued for the applier since it was last woken. */
-  private long unappliedBytes;
 
   /** True if the high watermark has risen while the current batch of inputs was processed. */
   private boolean hasCommitted;
@@ -75,12 +67,14 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       Replica replica,
       LogThread log,
       Applier applier,
+      ApplyRule applyRule,
       Consumer<Effect.ReadLog> logReads,
       Consumer<Effect.ReadKeys> keyReads) {
     super("cairn-replica-" + around.shard(), around.failStop());
     this.replica = replica;
     this.log = log;
     this.applier = applier;
+    this.applyRule = applyRule;
     this.logReads = logReads;
     this.keyReads = keyReads;
     shard = around.shard();
@@ -89,12 +83,18 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     links = around.links();
     commits = around.commits();
     onServing = around.onServing();
+    ReplicaStatus status = replica.status();
+    pacing =
+        new Pacing(
+            around.config().replication().lagTimeoutMillis(),
+            () -> status.role() == Role.FOLLOWER && status.isr().contains(around.nodeId()),
+            this::answerLater,
+            durable -> replica.step(durable, effects));
   }
 
   @Override
   void work(List<Object> items) {
     long began = System.nanoTime();
-    boolean applyNow = false;
     for (int i = 0; i < items.size(); i++) {
       Object item = items.get(i);
       if (item instanceof Proposal proposal) {
@@ -103,13 +103,15 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
         reads.add(barrier);
       } else if (item instanceof Runnable task) {
         task.run();
+      } else if (item instanceof Input.LogDurable durable) {
+        pacing.onDurable(durable, began);
+      } else if (item == TICK) {
+        onTick();
       } else {
-        boolean tick = item == TICK;
-        if (tick) {
-          tickIsDue.set(false);
-          applyNow = true;
+        if (item instanceof Input.MetadataChanged || item instanceof Input.Committed) {
+          applyRule.onChange();
         }
-        replica.step(tick ? new Input.Tick(System.nanoTime()) : (Input) item, effects);
+        replica.step((Input) item, effects);
       }
     }
     if (!reads.isEmpty()) {
@@ -123,12 +125,22 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
           new Input.Propose(proposals, System.currentTimeMillis(), System.nanoTime()), effects);
       proposals = new ArrayList<>();
     }
-    carryOn(applyNow);
+    pacing.release(applier.backlog(), began);
+    carryOn();
     if (replica.status().role() != lastRole) {
       onRoleChange();
     }
     long worked = workedNanos + System.nanoTime() - began;
     workedNanos = worked;
+  }
+
+  private void onTick() {
+    tickIsDue.set(false);
+    replica.step(new Input.Tick(System.nanoTime()), effects);
+    applyRule.onTick();
+    if (pacing.isSlowed()) {
+      applier.measure();
+    }
   }
 
   /**
@@ -143,7 +155,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
    * Starts the work that the replica has asked for, the slowest first: this node's disk, then the
    * other nodes, then the answers, then the change feeds and the store.
    */
-  private void carryOn(boolean applyNow) {
+  private void carryOn() {
     log.begin();
     for (int i = 0; i < sends.size(); i++) {
       links.send(shard, sends.get(i).to(), sends.get(i).message());
@@ -154,8 +166,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       hasCommitted = false;
       commits.committed();
     }
-    if (applyNow || unappliedBytes >= APPLY_BYTES || replica.waitsForStore()) {
-      unappliedBytes = 0;
+    if (applyRule.takeBatch(replica.waitsForStore() || applier.isAwaited())) {
       applier.wake();
     }
   }
@@ -192,8 +203,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
           replica.step(new Input.Read(List.of(barrier)), this::carryOutAfterEnd);
         }
       }
-      handOverAnswers();
     }
+    pacing.end();
+    handOverAnswers();
   }
 
   /** Carries out only answers. The threads for the other effects have ended, or are about to. */
@@ -211,6 +223,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   @Override
   public void onForLog(Effect.ForLog effect) {
+    pacing.onForLog(effect);
     log.put(effect);
   }
 
@@ -223,7 +236,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   public void onApply(Effect.Apply apply) {
     applier.put(apply.record());
     hasCommitted = true;
-    unappliedBytes += apply.record().lengthBytes();
+    applyRule.onCommitted(apply.record());
   }
 
   @Override
@@ -272,7 +285,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   public void onCompleteWrite(Effect.CompleteWrite complete) {
     PendingWrite write = (PendingWrite) complete.proposal().context();
     write.settle(complete.result());
-    answerLater(write);
+    pacing.onComplete(complete, write);
   }
 
   @Override

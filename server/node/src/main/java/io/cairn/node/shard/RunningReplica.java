@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A replica with its log, its store and the three threads that drive them. */
+/** A replica with its log, its store and the threads that drive them. */
 final class RunningReplica {
 
   /**
@@ -43,6 +43,7 @@ final class RunningReplica {
    * @param onServing called when the replica leads and serves
    */
   record Surroundings(
+      int nodeId,
       int shard,
       int shards,
       int reopened,
@@ -50,6 +51,7 @@ final class RunningReplica {
       Engines engines,
       FailStop failStop,
       LogGroup logs,
+      Appliers appliers,
       ShardMetrics metrics,
       ReplicaLinks links,
       Executor catchUp,
@@ -92,6 +94,7 @@ final class RunningReplica {
     this.log = log;
     this.store = store;
     feedSource = new ReplicaFeedSource(replica.status(), log, store);
+    boolean expires = !store.deadlines(null, Long.MAX_VALUE - 1, 1).isEmpty();
     int shard = around.shard();
     FailStop failStop = around.failStop();
     ShardMetrics metrics = around.metrics();
@@ -99,13 +102,16 @@ final class RunningReplica {
         new LogThread(
             shard, log, around.logs(), around.engines(), failStop, metrics, this::reportNow);
     logThread.outlive(this::outlives);
-    applier = new Applier(shard, store, failStop, metrics, this::reportNow, this::outlives);
+    applier =
+        new Applier(
+            shard, store, around.appliers(), failStop, metrics, this::reportNow, this::outlives);
     replicaThread =
         new ReplicaThread(
             around,
             replica,
             logThread,
             applier,
+            new ApplyRule(around.appliers(), expires),
             read -> around.catchUp().execute(() -> readLog(read, APPEND_PATIENCE)),
             read -> around.catchUp().execute(() -> readKeys(read)));
   }
@@ -113,7 +119,6 @@ final class RunningReplica {
   void start() {
     started = true;
     logThread.start();
-    applier.start();
     replicaThread.start();
   }
 
@@ -357,6 +362,7 @@ final class RunningReplica {
     long flushedOffset = store.flushedOffset();
     if (flushedOffset > reportedFlushedOffset && appliedOffset >= flushedOffset) {
       reportedFlushedOffset = flushedOffset;
+      appendedBytesAtFlush = appendedBytes; // also when the store has flushed by itself
       report(new Input.Flushed(flushedOffset));
     }
   }
@@ -367,10 +373,11 @@ final class RunningReplica {
       log.close();
       return;
     }
-    for (Worker<?> worker : List.<Worker<?>>of(replicaThread, logThread, applier)) {
+    for (Worker<?> worker : List.<Worker<?>>of(replicaThread, logThread)) {
       worker.stop();
       worker.join();
     }
+    applier.stop();
   }
 
   /** Flushes and closes the store. Called after {@link #stop}. */

@@ -77,6 +77,7 @@ public final class Shards {
   private final List<NodeThread> tickers = new ArrayList<>();
   private final LogGroup logs;
 
+  private final Appliers appliers;
   private final ThreadPoolExecutor openers;
   private final UsageMeter meter;
   private final DiskWatch disk;
@@ -109,10 +110,12 @@ public final class Shards {
       ReplicaLinks links,
       ProcessId self) {
     this.self = self;
+    appliers = new Appliers(failStop);
     reopen =
         number -> {
           RunningReplica.Surroundings around =
               new RunningReplica.Surroundings(
+                  self.nodeId(),
                   number,
                   Math.max(first, held().size() + 1),
                   opened.merge(number, 1, Integer::sum) - 1,
@@ -120,6 +123,7 @@ public final class Shards {
                   engines,
                   failStop,
                   logs(),
+                  appliers,
                   metrics.shard(number),
                   links,
                   catchUp(),
@@ -187,6 +191,7 @@ public final class Shards {
         "cairn-tick",
         TICK_MILLIS,
         () -> {
+          appliers.onTick();
           open.values().forEach(Shard::onTick);
           onTick.forEach(Runnable::run);
         });
@@ -552,6 +557,7 @@ public final class Shards {
     changing.writeLock().lock();
     try {
       open.values().forEach(Shard::stop);
+      appliers.close();
       logs.close();
       open.values().forEach(Shard::close);
       if (!failStop.hasFailed()) { // else a store may have stayed open

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes records of the log to the store, in batches. Used by one thread.
+ * Writes records of the log to the store, in batches. Used by one thread at a time.
  *
  * <p>While the store is full or busy, it tries again, because the log has the data. Any other error
  * is thrown.
@@ -22,8 +22,10 @@ public final class StoreWriter implements AutoCloseable {
   /** Approximate size at which a batch is applied. */
   static final long BATCH_BYTES = 4 << 20;
 
+  /** The pause before a store that is full or busy is tried again. */
+  static final long RETRY_NANOS = 20_000_000L;
+
   private static final Logger LOG = LoggerFactory.getLogger(StoreWriter.class);
-  private static final long RETRY_NANOS = 20_000_000L;
 
   /** A store counts as a problem when it has been busy for this time. */
   private static final long PROBLEM_NANOS = 1_000_000_000L;
@@ -33,6 +35,8 @@ public final class StoreWriter implements AutoCloseable {
   private final StoreBatch batch;
   private final OperationCursor cursor = new OperationCursor();
   private long endOffset;
+  private boolean isRefused;
+  private long refusedSinceNanos;
   private volatile @Nullable String problem;
 
   public StoreWriter(int shard, KeyValueStore store) {
@@ -127,27 +131,35 @@ public final class StoreWriter implements AutoCloseable {
    * @return false if it gave up. The store then has none of the records, and no more may be added.
    */
   public boolean apply(BooleanSupplier givesUp) {
-    long began = System.nanoTime();
-    while (true) {
-      try {
-        if (endOffset > store.appliedOffset()) {
-          store.apply(batch, endOffset);
-        }
-        batch.clear();
-        onTaken();
-        return true;
-      } catch (StoreException refused) {
-        if (!mayPass(refused)) {
-          throw refused;
-        }
-        if (System.nanoTime() - began >= PROBLEM_NANOS) {
-          onRefused(refused);
-        }
-      }
+    while (!tryApply()) {
       if (givesUp.getAsBoolean()) {
         return false;
       }
       LockSupport.parkNanos(this, RETRY_NANOS);
+    }
+    return true;
+  }
+
+  /** Applies the added records. Returns false, and keeps them, if the store is full or busy. */
+  boolean tryApply() {
+    try {
+      if (endOffset > store.appliedOffset()) {
+        store.apply(batch, endOffset);
+      }
+      batch.clear();
+      onTaken();
+      return true;
+    } catch (StoreException refused) {
+      if (!mayPass(refused)) {
+        throw refused;
+      }
+      if (!isRefused) {
+        isRefused = true;
+        refusedSinceNanos = System.nanoTime();
+      } else if (System.nanoTime() - refusedSinceNanos >= PROBLEM_NANOS) {
+        onRefused(refused);
+      }
+      return false;
     }
   }
 
@@ -165,6 +177,7 @@ public final class StoreWriter implements AutoCloseable {
   }
 
   private void onTaken() {
+    isRefused = false;
     if (problem != null) {
       LOG.info("Shard {}: the store takes writes again", shard);
       problem = null;

@@ -12,14 +12,18 @@ import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.InMemoryStore;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,49 +36,85 @@ class ApplierTest {
   private final NodeMetrics metrics = new NodeMetrics();
   private final FailStop failStop = new FailStop(failure -> {});
   private final Queue<Input> reports = new ConcurrentLinkedQueue<>();
+  private final Appliers appliers = new Appliers(failStop);
+  private final AtomicBoolean accepts = new AtomicBoolean();
+
+  @AfterEach
+  void endThreads() {
+    appliers.close();
+  }
 
   @Test
-  void recordsGoToTheStoreInOrder() throws Exception {
+  void recordsGoToTheStoreInOrder() {
     Applier applier = applier(store);
     applier.put(record(0, MORE_THAN_A_BATCH));
     applier.put(record(1, 10));
-    applier.start();
-    applier.stop();
-    applier.join();
+    applier.wake();
+    await().until(() -> reports.size() == 2);
     assertThat(reports).containsExactly(new Input.Applied(1), new Input.Applied(2));
     assertThat(store.appliedOffset()).isEqualTo(2);
   }
 
-  /**
-   * The store refuses writes until the applier has given up in the middle of a batch. After that it
-   * would accept the next record.
-   */
   @Test
-  void onceItGaveUpNothingMoreIsApplied() throws Exception {
-    AtomicReference<Applier> refused = new AtomicReference<>();
-    AtomicBoolean accepts = new AtomicBoolean();
-    Applier applier =
-        applier(
-            TestEngines.before(
-                store,
-                "apply",
-                () -> {
-                  if (!accepts.get()) {
-                    accepts.set(Objects.requireNonNull(refused.get()).isStopping());
-                    throw new StoreException(StoreException.Category.BUSY, "planted: behind");
-                  }
-                }));
-    refused.set(applier);
+  void aStopAppliesWhatIsQueued() {
+    Applier applier = applier(store);
     applier.put(record(0, MORE_THAN_A_BATCH));
     applier.put(record(1, 10));
-    applier.start();
-    await().until(() -> applier.problemOrNull() != null);
-    applier.put(record(2, 10));
     applier.stop();
-    applier.join();
+    assertThat(store.appliedOffset()).isEqualTo(2);
+  }
+
+  /** The store refuses writes until the applier has stopped. Then it would accept the next one. */
+  @Test
+  void onceItGaveUpNothingMoreIsApplied() {
+    Applier applier = applier(busy(store));
+    applier.put(record(0, MORE_THAN_A_BATCH));
+    applier.put(record(1, 10));
+    applier.wake();
+    await().until(() -> applier.problemOrNull() != null);
+    applier.stop();
+    accepts.set(true);
+    applier.put(record(2, 10));
+    applier.wake();
+    applier.stop();
+    appliers.close();
     assertThat(reports).isEmpty();
     assertThat(store.appliedOffset()).isZero();
     assertThat(failStop.failureOrNull()).isNull();
+  }
+
+  @Test
+  void busyStoresHoldNoThreadAndGetTheirRecordsLater() {
+    LogRecord large = record(0, MORE_THAN_A_BATCH);
+    List<KeyValueStore> behind = new ArrayList<>();
+    for (int i = 0; i < Math.min(16, Runtime.getRuntime().availableProcessors() + 1); i++) {
+      behind.add(busy(new InMemoryStore()));
+      Applier waiting = applier(behind.get(i));
+      waiting.put(large);
+      waiting.put(record(1, 10));
+      waiting.wake();
+    }
+    Applier applier = applier(store);
+    applier.put(record(0, 10));
+    applier.wake();
+    await().until(() -> store.appliedOffset() == 1);
+
+    accepts.set(true);
+    await().until(() -> behind.stream().allMatch(each -> each.appliedOffset() == 2));
+  }
+
+  @Test
+  void aCursorIsOpenedRightAfterTheRecordThatReachesItsOffset() {
+    Applier applier = applier(store);
+    CompletableFuture<@Nullable StoreCursor> wanted = applier.cursorAt(2);
+    for (int offset = 0; offset < 4; offset++) {
+      applier.put(record(offset, 10));
+    }
+    applier.wake();
+    try (StoreCursor cursor = Objects.requireNonNull(wanted.join())) {
+      assertThat(cursor.appliedOffset()).isEqualTo(2);
+    }
+    await().until(() -> store.appliedOffset() == 4);
   }
 
   @Test
@@ -88,11 +128,23 @@ class ApplierTest {
     }
   }
 
-  private Applier applier(KeyValueStore target) {
-    return new Applier(0, target, failStop, metrics.shard(0), reports::add, failed -> false);
+  private KeyValueStore busy(KeyValueStore target) {
+    return TestEngines.before(
+        target,
+        "apply",
+        () -> {
+          if (!accepts.get()) {
+            throw new StoreException(StoreException.Category.BUSY, "planted: behind");
+          }
+        });
   }
 
-  private static LogRecord record(long offset, int valueBytes) {
+  private Applier applier(KeyValueStore target) {
+    return new Applier(
+        0, target, appliers, failStop, metrics.shard(0), reports::add, failed -> false);
+  }
+
+  static LogRecord record(long offset, int valueBytes) {
     byte[] operation =
         Operation.put(
             ByteSource.of(("k" + offset).getBytes(StandardCharsets.US_ASCII)),

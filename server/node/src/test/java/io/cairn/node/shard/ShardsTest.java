@@ -75,6 +75,29 @@ class ShardsTest {
     cluster.close();
   }
 
+  /** At this backlog each put has to wait for the longest gap, so only a lower limit is tested. */
+  @Test
+  void theWriterOfAStoreWithABacklogIsSlowedDownButNotStopped() throws InterruptedException {
+    AtomicInteger measured = new AtomicInteger();
+    KeyValueStore store = TestEngines.withBacklog(new InMemoryStore(), 150);
+    Shards shards =
+        open(
+            new TestEngines(
+                directory, TestEngines.before(store, "backlog", measured::incrementAndGet)));
+    try {
+      await().until(() -> measured.get() > 2);
+      long began = System.nanoTime();
+      for (int i = 0; i < 4; i++) {
+        CountDownLatch answered = new CountDownLatch(1);
+        put(shards.all().get(0), 100 << 10, answered::countDown);
+        answered.await();
+      }
+      assertThat(System.nanoTime() - began).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(500));
+    } finally {
+      shards.stop(1_000);
+    }
+  }
+
   @Test
   void aStoreThatCannotBeFlushedIsToldOnce() {
     ListAppender<ILoggingEvent> events = new ListAppender<>();

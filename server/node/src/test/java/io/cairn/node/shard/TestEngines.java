@@ -36,6 +36,16 @@ class TestEngines implements Engines {
             });
   }
 
+  /** Wraps the store, so that it reports this backlog. */
+  static KeyValueStore withBacklog(KeyValueStore store, int backlog) {
+    return (KeyValueStore)
+        Proxy.newProxyInstance(
+            KeyValueStore.class.getClassLoader(),
+            new Class<?>[] {KeyValueStore.class},
+            (proxy, called, arguments) ->
+                called.getName().equals("backlog") ? backlog : called.invoke(store, arguments));
+  }
+
   @Override
   public KeyValueStore openStore(int shard) {
     return store;

@@ -1,0 +1,46 @@
+package io.cairn.node.shard;
+
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The threads that run the {@link Applier}s of all shards, one for each processor. */
+final class Appliers implements AutoCloseable {
+  /** How many shards may apply a small batch in one tick. */
+  static final int SMALL_BATCHES_PER_TICK = 4;
+
+  private static final long CLOSE_SECONDS = 60;
+
+  private final ScheduledThreadPoolExecutor threads;
+  private final AtomicInteger smallBatches = new AtomicInteger(SMALL_BATCHES_PER_TICK);
+
+  Appliers(FailStop failStop) {
+    threads =
+        new ScheduledThreadPoolExecutor( // its queue has one task for each shard at most
+            Math.max(2, Runtime.getRuntime().availableProcessors()),
+            NodeThread.factory("cairn-apply-%d", failStop),
+            new ThreadPoolExecutor.DiscardPolicy());
+    threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // an applier reports its own failure
+  void run(Runnable turn, long delayNanos) {
+    threads.schedule(turn, delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  void onTick() {
+    smallBatches.set(SMALL_BATCHES_PER_TICK);
+  }
+
+  /** True if the caller gets one of this tick's small batches. */
+  boolean takeSmallBatch() {
+    return smallBatches.get() > 0 && smallBatches.getAndDecrement() > 0;
+  }
+
+  /** Call it after all appliers have stopped. */
+  @Override
+  public void close() {
+    NodeThread.end(threads, CLOSE_SECONDS);
+  }
+}

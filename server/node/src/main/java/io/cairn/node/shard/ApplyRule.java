@@ -1,0 +1,73 @@
+package io.cairn.node.shard;
+
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.OperationCursor;
+
+/**
+ * Decides when a shard's committed records go to its store, if no call waits for that. Until then
+ * readers find them in the pending tail. A batch costs a wake-up and a call of RocksDB, so with
+ * many busy shards small ones wait for up to a second. Used by the thread that runs the replica.
+ */
+final class ApplyRule {
+  static final int BATCH_BYTES = 64 << 10;
+  static final int MOST_TICKS = 20;
+
+  /** Covers the steps of a split or a merge, some of which wait for the store. */
+  static final int HURRY_TICKS = 60;
+
+  private final Appliers appliers;
+  private final OperationCursor cursor = new OperationCursor();
+
+  /** True once the shard has had a key that expires. Such keys are found only in the store. */
+  private boolean expires;
+
+  private long bytes;
+  private int waitedTicks;
+  private int hurryTicks;
+  private boolean isDue;
+
+  /**
+   * @param expires true if the store has a key that expires
+   */
+  ApplyRule(Appliers appliers, boolean expires) {
+    this.appliers = appliers;
+    this.expires = expires;
+  }
+
+  void onCommitted(LogRecord record) {
+    bytes += record.lengthBytes();
+    cursor.wrap(record);
+    while (!expires && cursor.next()) {
+      expires = cursor.expiryMillis() != 0 && !cursor.hasClock();
+      if (cursor.kind() == Operation.Kind.DELETE_RANGE) {
+        hurryTicks = HURRY_TICKS; // only so many may be pending
+      }
+    }
+  }
+
+  /** The shard's leader, replicas or keys have changed, or are about to. */
+  void onChange() {
+    hurryTicks = HURRY_TICKS;
+    isDue = true;
+  }
+
+  void onTick() {
+    if (bytes > 0) {
+      isDue |=
+          expires || hurryTicks > 0 || ++waitedTicks >= MOST_TICKS || appliers.takeSmallBatch();
+    }
+    hurryTicks = Math.max(0, hurryTicks - 1);
+  }
+
+  /** Returns true if the records are to be applied now, and then starts the next batch. */
+  boolean takeBatch(boolean isAwaited) {
+    boolean takes = isAwaited || isDue || bytes >= BATCH_BYTES;
+    if (takes) {
+      bytes = 0;
+      waitedTicks = 0;
+      isDue = false;
+    }
+    return takes;
+  }
+}

@@ -1,0 +1,97 @@
+package io.cairn.node.shard;
+
+import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.WriteResult;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Passes the pace of a replica's store on to the writers, through a {@link Throttle}. A leader
+ * holds back its confirmations. A follower holds back the news that its log is durable, and so its
+ * acknowledgements. To the protocol these are a slow network and a slow disk. Used by the thread
+ * that runs the replica.
+ */
+final class Pacing {
+  /** Well within the default deadline of clients, so that no call fails by it. */
+  private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Well within the pause in which a split waits for all acknowledgements. */
+  private static final long ACKNOWLEDGEMENT_MILLIS = 200;
+
+  private final BooleanSupplier isInSyncFollower;
+  private final Consumer<PendingWrite> answers;
+  private final Consumer<Input.LogDurable> replica;
+  private final Throttle<PendingWrite> confirmations;
+  private final Throttle<Input.LogDurable> acknowledgements;
+  private long appendedBytes;
+  private boolean isSlowed;
+
+  /**
+   * @param isInSyncFollower no writer waits for other followers, and they are to catch up
+   */
+  Pacing(
+      long lagTimeoutMillis,
+      BooleanSupplier isInSyncFollower,
+      Consumer<PendingWrite> answers,
+      Consumer<Input.LogDurable> replica) {
+    this.isInSyncFollower = isInSyncFollower;
+    this.answers = answers;
+    this.replica = replica;
+    confirmations = new Throttle<>(CONFIRMATION_NANOS, answers);
+    long staysInSyncMillis = lagTimeoutMillis / 4 - Shards.TICK_MILLIS;
+    acknowledgements =
+        new Throttle<>(
+            TimeUnit.MILLISECONDS.toNanos(Math.min(ACKNOWLEDGEMENT_MILLIS, staysInSyncMillis)),
+            replica);
+  }
+
+  void onComplete(Effect.CompleteWrite complete, PendingWrite write) {
+    if (confirmations.isOpen() || !(complete.result() instanceof WriteResult.Confirmed)) {
+      answers.accept(write);
+    } else {
+      confirmations.add(write, Guard.bytes(complete.proposal().operations()), System.nanoTime());
+    }
+  }
+
+  void onForLog(Effect.ForLog effect) {
+    if (effect instanceof Effect.Append append) {
+      appendedBytes += append.record().lengthBytes();
+    }
+  }
+
+  void onDurable(Input.LogDurable durable, long nowNanos) {
+    long bytes = appendedBytes;
+    appendedBytes = 0;
+    if (!acknowledgements.isOpen() && isInSyncFollower.getAsBoolean()) {
+      acknowledgements.add(durable, bytes, nowNanos);
+    } else {
+      acknowledgements.releaseAll();
+      replica.accept(durable);
+    }
+  }
+
+  /** Passes on what is due. Call it at the end of each turn. */
+  void release(int backlog, long nowNanos) {
+    if (backlog < Throttle.FIRST_BACKLOG && !isSlowed) {
+      return;
+    }
+    isSlowed = backlog >= Throttle.FIRST_BACKLOG;
+    if (!isInSyncFollower.getAsBoolean()) {
+      acknowledgements.releaseAll();
+    }
+    acknowledgements.release(backlog, nowNanos);
+    confirmations.release(backlog, nowNanos);
+  }
+
+  boolean isSlowed() {
+    return isSlowed;
+  }
+
+  /** Passes on all confirmations, because the replica has ended. */
+  void end() {
+    confirmations.releaseAll();
+  }
+}

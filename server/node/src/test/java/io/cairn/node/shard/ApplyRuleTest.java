@@ -1,0 +1,89 @@
+package io.cairn.node.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.Operation.ByteSource;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ApplyRuleTest {
+  private static final ByteSource KEY = ByteSource.of(new byte[] {1});
+  private static final LogRecord SMALL = ApplierTest.record(0, 10);
+
+  private final Appliers appliers = new Appliers(new FailStop(failure -> {}));
+  private final ApplyRule rule = new ApplyRule(appliers, false);
+
+  @AfterEach
+  void endThreads() {
+    appliers.close();
+  }
+
+  @Test
+  void manyBusyShardsApplyAboutOnceASecond() {
+    List<ApplyRule> rules =
+        Stream.generate(() -> new ApplyRule(appliers, false)).limit(200).toList();
+    int batches = 0;
+    for (int tick = 0; tick < ApplyRule.MOST_TICKS; tick++) {
+      appliers.onTick();
+      for (ApplyRule each : rules) {
+        each.onCommitted(SMALL);
+        each.onTick();
+        batches += each.takeBatch(false) ? 1 : 0;
+      }
+    }
+    assertThat(batches)
+        .isBetween(200, 200 + ApplyRule.MOST_TICKS * Appliers.SMALL_BATCHES_PER_TICK);
+  }
+
+  @Test
+  void aQuietNodeAppliesAtTheNextTick() {
+    rule.onCommitted(SMALL);
+    assertThat(rule.takeBatch(false)).isFalse();
+    rule.onTick();
+    assertThat(rule.takeBatch(false)).isTrue();
+  }
+
+  @Test
+  void aBusyNodeWaitsForASecondOrForEnoughBytes() {
+    assertThat(ticksOnABusyNode(rule, SMALL)).isEqualTo(ApplyRule.MOST_TICKS);
+    assertThat(ticksOnABusyNode(rule, ApplierTest.record(0, ApplyRule.BATCH_BYTES))).isZero();
+    LogRecord epochStart = recordOf(Operation.epochStart(5));
+    assertThat(ticksOnABusyNode(rule, epochStart)).isEqualTo(ApplyRule.MOST_TICKS);
+  }
+
+  @Test
+  void expiryNeverWaitsForMoreThanATick() {
+    assertThat(ticksOnABusyNode(new ApplyRule(appliers, true), SMALL)).isOne();
+    assertThat(ticksOnABusyNode(rule, recordOf(Operation.put(KEY, KEY, 7, Operation.NO_CLIENT, 0))))
+        .isOne();
+    assertThat(ticksOnABusyNode(rule, SMALL)).isOne();
+  }
+
+  @Test
+  void neitherDoesASplitOrARangeDelete() {
+    rule.onChange();
+    assertThat(ticksOnABusyNode(rule, SMALL)).isZero();
+    assertThat(ticksOnABusyNode(rule, SMALL)).isOne();
+    LogRecord clear =
+        recordOf(Operation.deleteRange(KEY, ByteSource.of(new byte[] {2}), Operation.NO_CLIENT, 0));
+    assertThat(ticksOnABusyNode(new ApplyRule(appliers, false), clear)).isOne();
+  }
+
+  private int ticksOnABusyNode(ApplyRule of, LogRecord record) {
+    while (appliers.takeSmallBatch()) {}
+    of.onCommitted(record);
+    int ticks = 0;
+    for (; !of.takeBatch(false); ticks++) {
+      of.onTick();
+    }
+    return ticks;
+  }
+
+  private static LogRecord recordOf(byte[] operation) {
+    return LogRecord.of(LogRecord.Type.DATA, 1, 0, 0, 0, List.of(operation));
+  }
+}

@@ -1,0 +1,48 @@
+package io.cairn.storage;
+
+import org.rocksdb.LevelMetaData;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Measures {@link KeyValueStore#backlog}. Any thread may call it between {@link RocksHandles#enter}
+ * and {@link RocksHandles#exit}.
+ */
+final class Backlog {
+  /** A store has few write buffers, so each one that waits for a flush counts as many files. */
+  private static final int FILES_PER_WAITING_BUFFER = 24;
+
+  /** The work that all levels have left counts as one file for so many bytes. */
+  private static final long PENDING_BYTES_PER_FILE = 1L << 30;
+
+  private final RocksHandles handles;
+  private final long writeBufferBytes;
+
+  // Guarded by this
+
+  private long measuredVersion = -1;
+  private int files;
+
+  Backlog(RocksHandles handles, long writeBufferBytes) {
+    this.handles = handles;
+    this.writeBufferBytes = writeBufferBytes;
+  }
+
+  /** Lists the files only if a flush or a compaction has changed them. */
+  synchronized int files() throws RocksDBException {
+    long version = property("current-super-version-number");
+    if (version != measuredVersion) {
+      LevelMetaData newest = handles.db.getColumnFamilyMetaData(handles.data).levels().get(0);
+      // RocksDB joins files within level 0 while it cannot move them down, so bytes count too.
+      long inLevel0 = Math.max(newest.files().size(), newest.size() / writeBufferBytes);
+      long unflushed = (property("num-immutable-mem-table") - 1) * FILES_PER_WAITING_BUFFER;
+      long pending = property("estimate-pending-compaction-bytes") / PENDING_BYTES_PER_FILE;
+      files = (int) Math.max(inLevel0, Math.max(unflushed, pending));
+      measuredVersion = version;
+    }
+    return files;
+  }
+
+  private long property(String name) throws RocksDBException {
+    return handles.db.getLongProperty(handles.data, "rocksdb." + name);
+  }
+}
