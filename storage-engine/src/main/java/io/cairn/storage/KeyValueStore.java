@@ -153,6 +153,12 @@ public interface KeyValueStore extends AutoCloseable {
     return 0;
   }
 
+  /**
+   * Keeps at most about so many table files open from now on, and never more than {@link
+   * StoreOptions#maxOpenFiles}. Does nothing if the number is the same as before.
+   */
+  default void limitOpenFiles(int tableFiles) {}
+
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
 

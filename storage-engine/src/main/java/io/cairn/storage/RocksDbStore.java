@@ -459,6 +459,18 @@ public final class RocksDbStore implements KeyValueStore {
     return measure(() -> handles.db.getAggregatedLongProperty("rocksdb.cur-size-active-mem-table"));
   }
 
+  @Override
+  public void limitOpenFiles(int tableFiles) {
+    handles.enter();
+    try {
+      handles.limitOpenFiles(tableFiles);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("limiting the open files", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
   private interface Figure {
     long read() throws RocksDBException;
   }

@@ -19,6 +19,7 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
@@ -32,6 +33,9 @@ import org.rocksdb.WriteOptions;
  * needs: cursors, column families, database, options.
  */
 final class RocksHandles {
+  /** RocksDB takes so many from its limit of open files for those that are not tables. */
+  private static final int OTHER_FILES = 10;
+
   final StoreErrors errors;
   final RocksDB db;
   final ColumnFamilyHandle data;
@@ -47,6 +51,8 @@ final class RocksHandles {
   private final CloseGuard guard;
   private final Deque<AutoCloseable> owned;
   private final Set<RocksDbCursor> cursors = ConcurrentHashMap.newKeySet();
+  private final int mostOpenFiles;
+  private int openFiles; // guarded by this
 
   static RocksHandles open(Path path, StoreOptions options, StoreResources resources) {
     StoreErrors errors = new StoreErrors("store " + path);
@@ -77,6 +83,8 @@ final class RocksHandles {
       throws RocksDBException {
     this.errors = errors;
     this.owned = owned;
+    mostOpenFiles = options.maxOpenFiles() < 0 ? Integer.MAX_VALUE : options.maxOpenFiles();
+    openFiles = mostOpenFiles;
     guard = new CloseGuard("store " + path);
     DBOptions dbOptions = own(resources.use((cache, buffers) -> RocksOptions.db(options, buffers)));
     ColumnFamilyOptions familyOptions =
@@ -177,6 +185,15 @@ final class RocksHandles {
       if (StoreErrors.category(e) != Category.BUSY) {
         throw e;
       }
+    }
+  }
+
+  /** Call it between {@link #enter} and {@link #exit}. */
+  synchronized void limitOpenFiles(int tableFiles) throws RocksDBException {
+    int wanted = (int) Math.min(mostOpenFiles, (long) tableFiles + OTHER_FILES);
+    if (wanted != openFiles) {
+      db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(wanted).build());
+      openFiles = wanted;
     }
   }
 

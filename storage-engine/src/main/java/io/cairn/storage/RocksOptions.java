@@ -10,6 +10,7 @@ import org.rocksdb.ChecksumType;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.WriteBufferManager;
 
@@ -60,6 +61,7 @@ final class RocksOptions {
         .setAtomicFlush(true)
         .setWriteBufferManager(writeBuffers)
         .setMaxOpenFiles(options.maxOpenFiles())
+        .setTableCacheNumshardbits(1) // each part of that cache rounds its limit up
         .setMaxBackgroundJobs(options.backgroundJobs())
         .setAvoidUnnecessaryBlockingIO(true)
         .setAvoidFlushDuringShutdown(true) // close() flushes first, to detect a failure
@@ -78,6 +80,9 @@ final class RocksOptions {
             .setBlockSize(options.blockBytes())
             .setFormatVersion(TABLE_FORMAT)
             .setChecksumType(ChecksumType.kXXH3)
+            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            .setPartitionFilters(true)
+            .setPinTopLevelIndexAndFilter(true)
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true);

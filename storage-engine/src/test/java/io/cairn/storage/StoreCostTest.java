@@ -1,0 +1,109 @@
+package io.cairn.storage;
+
+import static io.cairn.storage.StoreTesting.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/** Costs that must not grow with the data of a store. */
+class StoreCostTest {
+  private static final Path OPEN_FILES = Path.of("/proc/self/fd");
+
+  @TempDir Path directory;
+
+  /** The filter of the one file has 500 KB, which is more than its part of the cache holds. */
+  @Test
+  void aGetReadsOnlyItsPartOfFilterAndIndex() throws Exception {
+    int keys = 400_000;
+    StoreOptions roomy = StoreOptions.defaults();
+    try (StoreResources resources = StoreResources.open(roomy);
+        KeyValueStore store = RocksDbStore.open(directory, roomy, resources);
+        StoreBatch batch = store.newBatch()) {
+      for (int i = 0; i < keys; i++) {
+        StoreTesting.put(batch, bytes("k" + (keys + i)), bytes("v"), i);
+      }
+      store.apply(batch, keys);
+    }
+    StoreOptions tight =
+        new StoreOptions(
+            1 << 20, 1 << 20, 1 << 20, 2, 8192, roomy.compressionByLevel(), 10, 100, 2);
+    try (StoreResources resources = StoreResources.open(tight)) {
+      RocksHandles handles = RocksHandles.open(directory, tight, resources);
+      try {
+        handles.db.compactRange(handles.data);
+        Random random = new Random(1);
+        long before = handles.db.getPerfContext().getBlockReadByte();
+        for (int i = 0; i < 200; i++) {
+          byte[] key = StoreFormat.lowerBound(bytes("k" + (keys + random.nextInt(keys))));
+          assertThat(handles.db.get(key)).isNotNull();
+        }
+        long bytes = handles.db.getPerfContext().getBlockReadByte() - before;
+        assertThat(bytes / 200).isBetween(100L, 16_000L);
+      } finally {
+        handles.close(() -> {});
+      }
+    }
+  }
+
+  /** Earlier releases have the same RocksDB, and ask it for one filter and index for each file. */
+  @Test
+  void aNodeOfAnEarlierReleaseReadsPartitionedFiles() throws RocksDBException {
+    try (StoreResources resources = StoreResources.open(StoreTesting.SMALL);
+        KeyValueStore store = RocksDbStore.open(directory, StoreTesting.SMALL, resources)) {
+      StoreTesting.apply(store, "key", "value", 0);
+    }
+    try (BloomFilter filter = new BloomFilter(10);
+        Options whole =
+            new Options()
+                .setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(filter));
+        RocksDB earlier = RocksDB.openReadOnly(whole, directory.toString())) {
+      assertThat(earlier.get(StoreFormat.lowerBound(bytes("key")))).endsWith(bytes("value"));
+      assertThat(earlier.get(StoreFormat.lowerBound(bytes("kez")))).isNull();
+    }
+  }
+
+  @Test
+  void aStoreKeepsNoMoreFilesOpenThanItsShare() throws IOException {
+    assumeTrue(Files.isDirectory(OPEN_FILES));
+    try (StoreResources resources = StoreResources.open(StoreTesting.SMALL);
+        KeyValueStore store = RocksDbStore.open(directory, StoreTesting.SMALL, resources)) {
+      store.limitOpenFiles(12);
+      for (int i = 10; i < 50; i++) {
+        StoreTesting.apply(store, "key " + i, "value", i);
+        store.flush(); // files that do not overlap are never joined
+      }
+      assertThat(StoreTesting.scan(store, ScanRange.all())).hasSize(40);
+      assertThat(store.tableFiles()).hasSizeGreaterThan(39);
+      assertThat(openTableFiles()).isLessThan(30); // a running compaction has some of its own
+    }
+  }
+
+  private long openTableFiles() throws IOException {
+    Path store = directory.toRealPath();
+    try (Stream<Path> all = Files.list(OPEN_FILES)) {
+      return all.map(StoreCostTest::target)
+          .filter(file -> file.startsWith(store) && file.toString().endsWith(".sst"))
+          .count();
+    }
+  }
+
+  private static Path target(Path link) {
+    try {
+      return Files.readSymbolicLink(link);
+    } catch (IOException closed) {
+      return link;
+    }
+  }
+}
