@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -81,6 +83,7 @@ public final class Shards {
   private final ThreadPoolExecutor openers;
   private final UsageMeter meter;
   private final DiskWatch disk;
+  private final FileBudget files = FileBudget.ofThisProcess();
   private final KeyCounts keyCounts = new KeyCounts();
 
   /** Not among the tickers, because only closing a store ends its work early. */
@@ -183,7 +186,9 @@ public final class Shards {
   }
 
   private void startTickers(NodeConfig config) {
-    every("cairn-flush", FLUSH_CHECK_MILLIS, this::maybeFlush);
+    WriteMemory memory = new WriteMemory(config.storage().writeMemoryBytes());
+    every("cairn-flush", FLUSH_CHECK_MILLIS, this::maybeFlush)
+        .every(FLUSH_CHECK_MILLIS, () -> memory.maybeFlush(stores()));
     every("cairn-damage", DAMAGE_CHECK_MILLIS, damage::collect);
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     every("cairn-watchdog", watchMillis, disk::checkSyncs);
@@ -198,6 +203,8 @@ public final class Shards {
     every("cairn-usage", MEASURE_MILLIS, () -> meter.measure(held(), table().metadata()));
     NodeThread upkeep = every("cairn-upkeep", COUNT_MILLIS, () -> keyCounts.update(held()));
     upkeep.every(INODES_MILLIS, disk::checkInodes);
+    upkeep.every(INODES_MILLIS, () -> files.check(stores()));
+    upkeep.execute(() -> files.check(stores()));
     upkeep.execute(() -> keyCounts.update(held()));
     Reclaimer reclaimer = new Reclaimer();
     reclaiming.every(
@@ -382,8 +389,14 @@ public final class Shards {
   /** The present problems of the disk and of the shards, one sentence for each cause. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>(disk.problems());
+    Optional.ofNullable(files.problemOrNull()).ifPresent(problems::add);
     held().forEach(shard -> problems.addAll(shard.problems()));
     return problems;
+  }
+
+  /** True if the process may soon be unable to open more files. */
+  public boolean isShortOfFiles() {
+    return files.problemOrNull() != null;
   }
 
   /** Runs the task each time that the {@link #usage} was measured, about once a second. */
@@ -515,6 +528,10 @@ public final class Shards {
   /** The shards that this node holds. */
   public List<Shard> held() {
     return open.values().stream().filter(Shard::isHeld).toList();
+  }
+
+  private List<KeyValueStore> stores() {
+    return open.values().stream().map(Shard::storeOrNull).filter(Objects::nonNull).toList();
   }
 
   /** Returns a shard that this node holds or knows of, or null. */

@@ -1,0 +1,91 @@
+package io.cairn.node.shard;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Divides the files that the process may open among the stores, and warns before they run out. A
+ * node that cannot open a file of its log stops. One thread calls {@link #check}.
+ */
+final class FileBudget {
+  private static final Logger LOG = LoggerFactory.getLogger(FileBudget.class);
+
+  /** For Java, connections, change feeds and the metadata quorum. */
+  static final int NODE_FILES = 400;
+
+  /** A shard's log, and its store without the table files. */
+  static final int SHARD_FILES = 15;
+
+  /** RocksDB keeps at least so many table files of a store open. */
+  static final int LEAST_TABLE_FILES = 10;
+
+  private final long limit;
+  private final LongSupplier open;
+  private volatile @Nullable String problem;
+
+  FileBudget(long limit, LongSupplier open) {
+    this.limit = limit;
+    this.open = open;
+  }
+
+  static FileBudget ofThisProcess() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+            && system.getMaxFileDescriptorCount() > 0
+        ? new FileBudget(system.getMaxFileDescriptorCount(), () -> openFiles(system))
+        : new FileBudget(Integer.MAX_VALUE, () -> 0);
+  }
+
+  private static long openFiles(UnixOperatingSystemMXBean system) {
+    try {
+      return system.getOpenFileDescriptorCount();
+    } catch (InternalError cannotList) { // counting them takes one more
+      return system.getMaxFileDescriptorCount();
+    }
+  }
+
+  void check(List<KeyValueStore> stores) {
+    int shards = Math.max(1, stores.size());
+    long left = limit - NODE_FILES - (long) SHARD_FILES * shards;
+    // Half is left for clients. A power of two seldom changes, and each change writes a file.
+    long share = Math.max(LEAST_TABLE_FILES, Long.highestOneBit(Math.max(0, left) / 2 / shards));
+    for (KeyValueStore store : stores) {
+      try {
+        store.limitOpenFiles((int) Math.min(Integer.MAX_VALUE, share));
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("A store keeps its limit of open files for now: {}", failed.getMessage());
+      }
+    }
+    long needed = NODE_FILES + (long) (SHARD_FILES + LEAST_TABLE_FILES) * shards;
+    long used = open.getAsLong();
+    String found =
+        needed <= limit && used <= limit / 10 * 9
+            ? null
+            : "The node may open "
+                + limit
+                + " files, has "
+                + used
+                + " open, and needs up to "
+                + needed
+                + " for its "
+                + shards
+                + " shards and one more for each connection. It stops if they run out: raise the"
+                + " limit (ulimit -n, LimitNOFILE), and restart it.";
+    if (found != null && problem == null) {
+      LOG.warn(found);
+    }
+    problem = found;
+  }
+
+  /** Says that the files are about to run out, or returns null. Any thread. */
+  @Nullable String problemOrNull() {
+    return problem;
+  }
+}

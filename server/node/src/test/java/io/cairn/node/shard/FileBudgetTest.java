@@ -1,0 +1,55 @@
+package io.cairn.node.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.storage.KeyValueStore;
+import java.lang.reflect.Proxy;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class FileBudgetTest {
+  private final AtomicLong open = new AtomicLong(100);
+  private int share;
+
+  @Test
+  void theSharesOfAllStoresFitIntoTheLimit() {
+    FileBudget budget = new FileBudget(4_096, open::get);
+    for (int shards = 1; shards <= 140; shards++) {
+      budget.check(stores(shards));
+      assertThat(FileBudget.NODE_FILES + shards * (FileBudget.SHARD_FILES + share))
+          .isBetween(1_024, 4_096);
+      assertThat(budget.problemOrNull()).isNull();
+    }
+  }
+
+  @Test
+  void tooManyShardsAreAProblemBeforeTheyOpenTheirFiles() {
+    FileBudget budget = new FileBudget(1_300, open::get);
+    budget.check(stores(100));
+    assertThat(budget.problemOrNull()).contains("may open 1300", "up to 2900", "ulimit -n");
+    assertThat(share).isEqualTo(FileBudget.LEAST_TABLE_FILES);
+  }
+
+  @Test
+  void soAreTooManyConnectionsWhileTheyLast() {
+    FileBudget budget = new FileBudget(1_300, open::get);
+    open.set(1_200);
+    budget.check(stores(1));
+    assertThat(budget.problemOrNull()).contains("has 1200 open");
+    open.set(200);
+    budget.check(stores(1));
+    assertThat(budget.problemOrNull()).isNull();
+  }
+
+  private List<KeyValueStore> stores(int count) {
+    return Collections.nCopies(
+        count,
+        (KeyValueStore)
+            Proxy.newProxyInstance(
+                KeyValueStore.class.getClassLoader(),
+                new Class<?>[] {KeyValueStore.class},
+                (proxy, limitOpenFiles, arguments) -> share = (int) arguments[0]));
+  }
+}
