@@ -23,7 +23,6 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +50,8 @@ final class MetadataStateMachine extends BaseStateMachine {
 
   private final Owner owner;
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
-  private ClusterMetadata metadata = ClusterMetadata.empty();
+  private volatile ClusterMetadata metadata = ClusterMetadata.empty();
+  private final Replies replies = new Replies(() -> metadata);
   private volatile @Nullable SingleFileSnapshotInfo latestSnapshot;
 
   /** See {@link FirstRules#wereOverruled}. */
@@ -153,8 +153,7 @@ final class MetadataStateMachine extends BaseStateMachine {
         owner.onMetadata(metadata);
       }
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-      return CompletableFuture.completedFuture(
-          Message.valueOf(ByteString.copyFrom(MetadataCodec.encode(result))));
+      return CompletableFuture.completedFuture(replies.of(result));
     } catch (RuntimeException | Error e) {
       // An unknown change or a violated invariant. Skipping it would make this member diverge.
       owner.onStopped(e);
