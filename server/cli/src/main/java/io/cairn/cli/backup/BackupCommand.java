@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
       CreateCommand.class,
       FollowCommand.class,
       ListCommand.class,
+      SalvageCommand.class,
     },
     footer = {
       "  cairn backup create /backups --keep 14d     one backup, while the cluster serves",

@@ -206,7 +206,7 @@ final class ClusterProblems {
     if (!hasController) {
       report(
           suspect(members),
-          "There is no controller, so nobody replaces a leader that fails. A majority of the nodes %s must run and reach each other."
+          "There is no controller, so nobody replaces a leader that fails. A majority of the nodes %s must run and reach each other. If they are lost for good, `cairn backup salvage` reads the others."
               .formatted(ClusterView.list(members)));
     }
     if (agreed.getShardsCount() == 0) {

@@ -178,7 +178,8 @@ class ClusterProblemsTest {
             nodes(true).addShards(shard()).setController(0),
             ALL_WELL,
             "There is no controller, so nobody replaces a leader that fails. A majority of the nodes"
-                + " 1, 2, 3 must run and reach each other."),
+                + " 1, 2, 3 must run and reach each other. If they are lost for good, `cairn backup"
+                + " salvage` reads the others."),
         arguments(
             "a member was never seen",
             nodes(true).addShards(shard()),

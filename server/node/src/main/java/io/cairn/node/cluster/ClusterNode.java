@@ -320,9 +320,7 @@ public final class ClusterNode implements AutoCloseable {
     List<String> problems = new ArrayList<>();
     Membership started = membership;
     if (!isAlone() && started != null && !started.isRegistered()) {
-      problems.add(
-          "This node has not been taken in by its cluster: a majority of the nodes that agree on"
-              + " the metadata must run, and reach it.");
+      problems.add(Membership.NOT_TAKEN_IN);
     }
     Shards opened = shards;
     if (opened != null && !opened.unserved().isEmpty()) {

@@ -53,6 +53,15 @@ final class Membership {
   /** How long registration waits for this node's previous process to end, in failure timeouts. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
+  /** The problem of a node that is not registered. */
+  static final String NOT_TAKEN_IN =
+      "This node has not been taken in by its cluster: a majority of the nodes that agree on the"
+          + " metadata must run, and reach it. If they are lost for good, keep this node's data"
+          + " directory: `cairn backup salvage` reads it.";
+
+  /** The log has that problem once it has lasted this long. */
+  private static final long NOT_TAKEN_IN_TICKS = 15_000 / TICK_MILLIS;
+
   private static final int BATCH_TICKS = 5;
   private static final long LEVEL_AGAIN_MILLIS = 1_000;
 
@@ -112,6 +121,7 @@ final class Membership {
 
   private int unansweredBatches;
   private int ticksSinceBatch;
+  private long unregisteredTicks;
   private long lastTickNanos = System.nanoTime();
 
   /**
@@ -373,6 +383,10 @@ final class Membership {
     lastTickNanos = now;
     if (!registered && !leaving) {
       register();
+      if (++unregisteredTicks == NOT_TAKEN_IN_TICKS
+          && !directory.identity().clusterName().isEmpty()) {
+        LOG.warn(NOT_TAKEN_IN);
+      }
     }
     if (++ticksSinceBatch >= BATCH_TICKS) {
       maybeProposeGathered();

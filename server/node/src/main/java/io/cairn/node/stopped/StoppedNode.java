@@ -5,6 +5,7 @@ import io.cairn.node.data.DirectoryFormat;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.metadata.QuorumFiles;
+import io.cairn.replication.metadata.SoleMetadata;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -12,6 +13,8 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +81,29 @@ public final class StoppedNode implements Closeable {
   /** The cluster's metadata as the node last knew it; empty unless it was in the quorum. */
   public ClusterMetadata clusterMetadata() throws IOException {
     return QuorumFiles.read(path.resolve(DataDirectory.CLUSTER_METADATA), hashedShards > 0);
+  }
+
+  /** The metadata that the node had without a cluster; empty if it has none. */
+  ClusterMetadata soleMetadata() throws IOException {
+    try (SoleMetadata sole =
+        SoleMetadata.open(identity.nodeId(), path.resolve(DataDirectory.SOLE_METADATA))) {
+      return sole.current();
+    }
+  }
+
+  /** The numbers of the shards that have a folder. */
+  List<Integer> shards() throws IOException {
+    if (Files.notExists(path.resolve("shards"))) {
+      return List.of();
+    }
+    try (Stream<Path> folders = Files.list(path.resolve("shards"))) {
+      return folders
+          .map(folder -> folder.toFile().getName())
+          .filter(name -> name.matches("[0-9]{1,9}"))
+          .map(Integer::valueOf)
+          .sorted()
+          .toList();
+    }
   }
 
   /**

@@ -1,0 +1,208 @@
+package io.cairn.cli.backup;
+
+import io.cairn.cli.rows.Notation;
+import io.cairn.cli.shell.BaseCommand;
+import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.Progress;
+import io.cairn.cli.shell.Units;
+import io.cairn.node.stopped.Salvage;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code cairn backup salvage}. */
+@Command(
+    name = "salvage",
+    description = {
+      "Make a backup from the data directories of stopped nodes, when their cluster cannot start again.",
+      "The directories are only read. Give all that are left. Then restore into a new cluster.",
+      "The exit code is 3 if the backup was made, but is known to lack something."
+    },
+    footer = {
+      "  cairn backup salvage /salvaged --data-dir node3",
+      "  cairn backup salvage /salvaged --data-dir node3 --data-dir node4"
+    })
+final class SalvageCommand extends BaseCommand {
+
+  @Mixin TargetArgument directory;
+
+  @Option(
+      names = "--data-dir",
+      order = 1,
+      required = true,
+      paramLabel = "DIR",
+      description = "The data directory of a stopped node. Give this once for each node.")
+  List<Path> from = new ArrayList<>();
+
+  @Option(
+      names = "--scratch",
+      order = 2,
+      paramLabel = "DIR",
+      description = "A directory with space for the largest shard. Default: the temporary one.")
+  Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Override
+  public Integer call() throws IOException {
+    checkOutside(scratch);
+    if (!Files.isDirectory(scratch)) {
+      throw CliException.usage("--scratch " + scratch + " is not a directory.");
+    }
+    if (!directory.address.contains("://")) {
+      checkOutside(Path.of(directory.address));
+    }
+    try (Target target = directory.open(shell());
+        Writer writer = new Writer(RunWriter.begin(target, System.currentTimeMillis()))) {
+      Salvage.Result result = writer.salvage();
+      say("Salvaged " + Units.count(writer.keys) + " keys into " + target.place("") + ".");
+      return report(result);
+    }
+  }
+
+  private void checkOutside(Path written) throws IOException {
+    for (Path source : from) {
+      if (canonical(written).startsWith(canonical(source))) {
+        throw CliException.usage(written + " lies in " + source + ", which must not change.");
+      }
+    }
+  }
+
+  private static Path canonical(Path path) throws IOException {
+    return path.toFile().getCanonicalFile().toPath();
+  }
+
+  private int report(Salvage.Result result) {
+    for (Range keys : result.missing().ranges()) {
+      say("MISSING: " + text(keys) + ". Restore this range from an older backup.");
+    }
+    for (Range keys : result.inDoubt().ranges()) {
+      say(
+          "IN DOUBT: "
+              + text(keys)
+              + ". A write is left out, because the shard that decided its transaction is missing.");
+    }
+    for (int shard : result.behind()) {
+      say(
+          "BEHIND: shard "
+              + shard
+              + ". Its replica was not in sync, so it may lack confirmed writes and parts of"
+              + " transactions.");
+    }
+    if (!result.hasAllNodes()) {
+      say(
+          "Not all nodes were given. Writes that the others confirmed while these were stopped or"
+              + " cut off are not in the backup, and nothing here would show it.");
+    }
+    say(
+        "Next: `cairn restore %1$s --prepare DATA-DIR`, start a cluster with a new name on that, then `cairn restore %1$s`."
+            .formatted(directory.address));
+    return result.missing().isEmpty() && result.inDoubt().isEmpty() && result.behind().isEmpty()
+        ? ExitCode.OK
+        : ExitCode.UNHEALTHY;
+  }
+
+  private static String text(Range keys) {
+    if (keys.isSingleKey()) {
+      return "the key " + text(keys.start());
+    }
+    return "the keys"
+        + (keys.start().length() == 0 ? "" : " from " + text(keys.start()))
+        + (keys.end().length() == 0 ? " on" : " below " + text(keys.end()));
+  }
+
+  private static String text(Key key) {
+    return "'"
+        + new String(Notation.ESCAPED.write(key.toByteArray()), StandardCharsets.UTF_8)
+        + "'";
+  }
+
+  private void say(String sentence) {
+    if (shell().errorsAreTerminal()) {
+      shell().redraw("");
+    }
+    shell().err().println(sentence);
+  }
+
+  /** Writes the run, with a line for each replica and on a terminal a bar below it. */
+  private final class Writer implements Salvage.Sink, AutoCloseable {
+    private final RunWriter run;
+    private Progress progress = new Progress(shell(), "salvage");
+    private long keys;
+    private long keysBefore;
+    private long keysOfReplica;
+
+    Writer(RunWriter run) {
+      this.run = run;
+    }
+
+    Salvage.Result salvage() throws IOException {
+      Salvage.Result result;
+      try {
+        say("Checking the logs.");
+        result = Salvage.run(from, scratch, this);
+      } catch (IOException failed) {
+        run.discard();
+        throw failed;
+      }
+      run.cut(
+          new StoredCut(
+              System.currentTimeMillis(),
+              result.identity().clusterId(),
+              result.identity().randomId(),
+              result.bounds()),
+          RunWriter.NO_CURSOR);
+      return result;
+    }
+
+    @Override
+    public void put(byte[] key, byte[] value, long version, long expiresMillis) throws IOException {
+      run.add(StoredChange.entry(key, value, version, expiresMillis));
+      run.maybeEndPart(RunWriter.NO_CURSOR);
+      keys++;
+      progress.update(keys - keysBefore, keys - keysBefore, keysOfReplica);
+    }
+
+    @Override
+    public void delete(Range range, long version) throws IOException {
+      byte[] start = range.start().toByteArray();
+      run.add(
+          range.isSingleKey()
+              ? new StoredChange(StoredChange.Kind.DELETE, start, new byte[0], version, 0)
+              : new StoredChange(
+                  StoredChange.Kind.RANGE_DELETE, start, range.end().toByteArray(), version, 0));
+    }
+
+    @Override
+    public void onReplica(int shard, int nodeId, int shardsLeft, long estimate) {
+      say(
+          "Reading shard "
+              + shard
+              + " from node "
+              + nodeId
+              + " ("
+              + shardsLeft
+              + " more to come).");
+      progress = new Progress(shell(), "salvage");
+      keysBefore = keys;
+      keysOfReplica = estimate;
+    }
+
+    @Override
+    public void onTrouble(String sentence) {
+      say(sentence);
+    }
+
+    @Override
+    public void close() {
+      progress.close();
+    }
+  }
+}
