@@ -12,6 +12,7 @@ import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -92,7 +93,8 @@ record Heartbeat(
             new Placement.Disk(wire.getDiskTotalBytes(), wire.getDiskFreeBytes()),
             wire.getBusy(),
             wire.getLogEndsList().stream()
-                .collect(Collectors.toMap(io.cairn.peer.v1.LogEnd::getShard, Heartbeat::usage))),
+                .collect(Collectors.toMap(io.cairn.peer.v1.LogEnd::getShard, Heartbeat::usage)),
+            Set.copyOf(wire.getCopiedShardsList())),
         new MetadataDigests.Digest(wire.getMetadataVersion(), wire.getMetadataCrc()));
   }
 
@@ -112,6 +114,7 @@ record Heartbeat(
             .setLeaving(leaving)
             .setDiskFull(diskFull)
             .setBusy(usage.busy())
+            .addAllCopiedShards(usage.copied())
             .setDiskTotalBytes(usage.disk().totalBytes())
             .setDiskFreeBytes(usage.disk().freeBytes())
             .setMetadataVersion(metadata.version())

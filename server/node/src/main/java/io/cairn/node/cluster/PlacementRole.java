@@ -41,6 +41,9 @@ final class PlacementRole {
    */
   private static final long BALANCED_TICKS = 120_000 / Shards.TICK_MILLIS;
 
+  /** A feed's copy counts as advancing for this many ticks after it was reported. */
+  private static final long COPY_TICKS = 5_000 / Shards.TICK_MILLIS;
+
   private record Led(long epoch, long sinceTick) {}
 
   private final Map<Integer, Placement.Disk> disks = new HashMap<>();
@@ -52,6 +55,9 @@ final class PlacementRole {
 
   /** By shard, the tick since which it has had no writes and almost no reads. */
   private final Map<Integer, Long> unusedSince = new HashMap<>();
+
+  /** By shard, the tick at which a change feed was last reported to copy its entries. */
+  private final Map<Integer, Long> copiedAt = new HashMap<>();
 
   /** Shards in which a lost node is being replaced. */
   private final Set<Integer> repaired = new HashSet<>();
@@ -93,6 +99,7 @@ final class PlacementRole {
     disks.put(nodeId, heartbeat.usage().disk());
     note(full, nodeId, heartbeat.diskFull());
     note(busy, nodeId, heartbeat.usage().busy());
+    heartbeat.usage().copied().forEach(shard -> copiedAt.put(shard, now));
     heartbeat
         .usage()
         .shards()
@@ -143,7 +150,7 @@ final class PlacementRole {
                 longerThan(ClusterSetting.REPAIR_AFTER, REPAIR_MILLIS, awaySince, metadata),
                 repaired,
                 restless(),
-                longerThan(ClusterSetting.MERGE_AFTER, MERGE_MILLIS, unusedSince, metadata)));
+                mergeable(metadata)));
     plan.changes().forEach(change -> tell(change, metadata));
     unanswered = plan.changes().size();
     obstacles = plan.obstacles();
@@ -199,6 +206,25 @@ final class PlacementRole {
           }
         });
     return longer;
+  }
+
+  /**
+   * Returns the unused shards, except where a feed copies the shard or a neighbour. A place has one
+   * key from which the copy continues, so such a feed could not follow the merge.
+   */
+  private Set<Integer> mergeable(ClusterMetadata metadata) {
+    Set<Integer> unused =
+        longerThan(ClusterSetting.MERGE_AFTER, MERGE_MILLIS, unusedSince, metadata);
+    copiedAt.values().removeIf(at -> now - at >= COPY_TICKS);
+    List<ShardMetadata> inOrder = metadata.shardsByKey();
+    for (int i = 0; i < inOrder.size(); i++) {
+      if (copiedAt.containsKey(inOrder.get(i).shard())) {
+        inOrder
+            .subList(Math.max(0, i - 1), Math.min(inOrder.size(), i + 2))
+            .forEach(near -> unused.remove(near.shard()));
+      }
+    }
+    return unused;
   }
 
   private Set<Integer> restless() {

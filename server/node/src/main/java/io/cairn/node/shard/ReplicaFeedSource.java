@@ -8,12 +8,14 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The log and the store of a running replica, as its change feeds see them. */
 final class ReplicaFeedSource implements FeedSource {
   private final ReplicaStatus status;
   private final ReplicaLog log;
   private final KeyValueStore store;
+  private final AtomicBoolean isCopied = new AtomicBoolean();
 
   ReplicaFeedSource(ReplicaStatus status, ReplicaLog log, KeyValueStore store) {
     this.status = status;
@@ -38,8 +40,14 @@ final class ReplicaFeedSource implements FeedSource {
 
   @Override
   public Copy copy(KeySelection.Range range) {
+    isCopied.set(true);
     return new StoreCopy(
         store.scan(
             new ScanRange(range.start().toByteArray(), range.end().toByteArray(), false, false)));
+  }
+
+  /** True if a feed has copied entries since the last call. */
+  boolean takeCopied() {
+    return isCopied.getAndSet(false);
   }
 }

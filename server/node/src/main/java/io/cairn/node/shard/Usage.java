@@ -3,19 +3,22 @@ package io.cairn.node.shard;
 import io.cairn.replication.core.placement.Placement.Disk;
 import io.cairn.replication.core.placement.Placement.ShardUsage;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The free space of the node, and the size and load of its shards.
  *
  * @param busy true if the node uses most of its processors' time
  * @param shards the shards that were measured, by number
+ * @param copied the shards whose entries a change feed has copied since the measurement before
  */
-public record Usage(Disk disk, boolean busy, Map<Integer, ShardUsage> shards) {
+public record Usage(Disk disk, boolean busy, Map<Integer, ShardUsage> shards, Set<Integer> copied) {
   /** Before anything was measured. */
-  public static final Usage UNKNOWN = new Usage(new Disk(0, 0), false, Map.of());
+  public static final Usage UNKNOWN = new Usage(new Disk(0, 0), false, Map.of(), Set.of());
 
   public Usage {
     shards = Map.copyOf(shards);
+    copied = Set.copyOf(copied);
   }
 
   /** Returns the usage of a shard; zeros if it was not measured. */

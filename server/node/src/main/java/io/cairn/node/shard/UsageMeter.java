@@ -10,8 +10,10 @@ import io.cairn.storage.StoreClosedException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,7 +74,7 @@ final class UsageMeter {
   /** Measures the disk at once, because the first heartbeat reports its size. */
   UsageMeter(Engines engines) {
     this.engines = engines;
-    measure(false, Map.of());
+    measure(false, Map.of(), Set.of());
   }
 
   /** Returns what was measured last. */
@@ -92,7 +94,11 @@ final class UsageMeter {
     Map<Integer, Load> newer = new HashMap<>();
     Map<Integer, ShardUsage> shards = new HashMap<>();
     Map<Integer, Look> newerLooks = new HashMap<>();
+    Set<Integer> copied = new HashSet<>();
     for (Shard shard : held) {
+      if (shard.feedSourceOrNull() instanceof ReplicaFeedSource feeds && feeds.takeCopied()) {
+        copied.add(shard.number());
+      }
       Load load = loads.getOrDefault(shard.number(), Load.NONE).next(shard, now);
       newer.put(shard.number(), load);
       Look look = look(shard, load);
@@ -109,7 +115,7 @@ final class UsageMeter {
     }
     loads = newer;
     looks = newerLooks;
-    measure(busy, shards);
+    measure(busy, shards, copied);
     listeners.forEach(Runnable::run);
   }
 
@@ -153,9 +159,9 @@ final class UsageMeter {
     return null;
   }
 
-  private void measure(boolean busy, Map<Integer, ShardUsage> shards) {
+  private void measure(boolean busy, Map<Integer, ShardUsage> shards, Set<Integer> copied) {
     try {
-      usage = new Usage(engines.disk(), busy, shards);
+      usage = new Usage(engines.disk(), busy, shards, copied);
     } catch (IOException failed) {
       LOG.warn("The free space of the disk cannot be measured: {}", failed.toString());
     }

@@ -9,6 +9,7 @@ import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +30,8 @@ class HeartbeatTest {
                 true,
                 Map.of(
                     0, new Placement.ShardUsage(7, 900, Key.of(new byte[] {'g'}), 50, false),
-                    1, new Placement.ShardUsage(0, 0, null, 3, true))),
+                    1, new Placement.ShardUsage(0, 0, null, 3, true)),
+                Set.of(1)),
             new MetadataDigests.Digest(17, -5));
     assertThat(Heartbeat.of(7, heartbeat.toMessage().getHeartbeat())).isEqualTo(heartbeat);
   }
