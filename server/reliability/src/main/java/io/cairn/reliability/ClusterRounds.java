@@ -27,6 +27,7 @@ final class ClusterRounds implements AutoCloseable {
   private static final long FAULTS_OF_A_ROUND_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final int WHOLE_AGAIN_SECONDS = 120;
 
+  private final Experiment experiment;
   private final Path directory;
   private final long seed;
   private final Random random;
@@ -37,11 +38,13 @@ final class ClusterRounds implements AutoCloseable {
   private final ClusterReport report = new ClusterReport();
   private final ColdKeys cold;
   private @Nullable Reshaper reshaper;
+  private @Nullable Backups backups;
 
   /**
    * @param withDisks true if each node gets its own file system
    */
   ClusterRounds(Experiment experiment, int nodes, long seed, boolean withDisks) throws IOException {
+    this.experiment = experiment;
     directory = experiment.directory();
     this.seed = seed;
     random = experiment.random();
@@ -69,10 +72,17 @@ final class ClusterRounds implements AutoCloseable {
    * Runs rounds with random faults from this list, until the time has passed or a round has failed.
    *
    * @param reshapes true if a {@link Reshaper} runs beside the faults
+   * @param backsUp true if {@link Backups} do
    */
-  ClusterReport run(List<String> names, boolean reshapes, Duration duration) throws Exception {
+  ClusterReport run(List<String> names, boolean reshapes, boolean backsUp, Duration duration)
+      throws Exception {
     long begin = System.nanoTime();
     start();
+    if (backsUp) {
+      backups =
+          new Backups(
+              experiment, cluster, new Clients(clients, cluster::yieldToStartingNode), cold);
+    }
     reshaper = reshapes ? new Reshaper(cluster, new Random(random.nextLong())) : null;
     while (report.good() && System.nanoTime() - begin < duration.toNanos()) {
       long faultsEnd = System.nanoTime() + FAULTS_OF_A_ROUND_NANOS;
@@ -106,6 +116,9 @@ final class ClusterRounds implements AutoCloseable {
       try {
         cluster.awaitSound(WHOLE_AGAIN_SECONDS, false);
         out.println("all replicas are sound and equal");
+        if (backups != null) {
+          complaints.addAll(backups.check());
+        }
       } catch (FaultyCluster.NotInTimeException unsound) {
         complaints.add(String.valueOf(unsound.getMessage()));
       }
@@ -238,6 +251,9 @@ final class ClusterRounds implements AutoCloseable {
     }
     report.addFault(name);
     nemesis.strike(stage);
+    if (backups != null) {
+      backups.maybeKill(stage);
+    }
   }
 
   /** Reads all keys as part of the history, so that a lost write fails the history's check. */
@@ -289,6 +305,9 @@ final class ClusterRounds implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    if (backups != null) {
+      backups.close();
+    }
     clients.forEach(CairnClient::close);
     cluster.close();
     disks.close();

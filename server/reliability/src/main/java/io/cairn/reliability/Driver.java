@@ -51,12 +51,13 @@ public final class Driver {
       names.addAll(Nemeses.possible());
     }
     boolean reshapes = names.remove(Reshaper.NAME);
+    boolean backsUp = names.remove(Backups.NAME);
     if (all && reshapes) {
       // These wait for a shape of the cluster that the reshaper would undo.
       names.removeAll(List.of("split", "merge", "membership"));
     }
     if (names.isEmpty()) {
-      throw new IllegalArgumentException(Reshaper.NAME + " runs beside faults: name one too.");
+      throw new IllegalArgumentException("reshape and backup run beside faults: name one too.");
     }
     names.forEach(Nemeses::named);
     long seed = args.length > 6 ? Long.parseLong(args[6]) : new Random().nextLong();
@@ -70,7 +71,7 @@ public final class Driver {
     Experiment experiment = new Experiment(cairn, directory, new Random(seed), System.out);
     try (ClusterRounds rounds =
         new ClusterRounds(experiment, nodes, seed, Nemeses.needDisks(names))) {
-      ClusterReport report = rounds.run(names, reshapes, duration);
+      ClusterReport report = rounds.run(names, reshapes, backsUp, duration);
       System.out.println("cluster: " + report);
       return report.good();
     }
