@@ -39,7 +39,9 @@ public enum Capability {
   /** Settings by name, feature levels, splits and the draining of nodes. */
   CLUSTER_CHANGES("This change of the cluster"),
   KEPT_EXPIRY("A put that keeps the key's expiry"),
-  CUTS("A backup");
+  CUTS("A backup"),
+  /** No request needs it, because a node that does not forward answers NOT_LEADER. */
+  FORWARDING("Forwarding");
 
   /** Release 01994544 names no capabilities. It has these, and release 149962e has none. */
   private static final Set<Capability> UNANNOUNCED =

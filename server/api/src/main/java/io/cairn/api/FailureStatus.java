@@ -38,6 +38,11 @@ public record FailureStatus(
   /** {@code ErrorInfo.domain} of every answer of a Cairn node. */
   public static final String DOMAIN = "cairn";
 
+  // Plain trailers, for clients that do not decode the details of a status
+  private static final Metadata.Key<String> REASON = trailer("cairn-reason");
+  private static final Metadata.Key<String> OUTCOME = trailer("cairn-outcome");
+  private static final Metadata.Key<String> LEADER = trailer("cairn-leader");
+
   /** Clients take 8 KiB of headers. Those have the message twice: escaped, and in Base64. */
   private static final int MAX_MESSAGE_BYTES = 1_400;
 
@@ -86,7 +91,22 @@ public record FailureStatus(
 
   /** Returns the exception that a service passes to {@code StreamObserver.onError}. */
   public StatusRuntimeException toException() {
-    return StatusProto.toStatusRuntimeException(withMessage(shortMessage()).toStatus());
+    Metadata trailers = new Metadata();
+    if (failure.isOnTheWire()) {
+      trailers.put(REASON, failure.name());
+    }
+    if (writeOutcome != WriteOutcome.WRITE_OUTCOME_UNSPECIFIED) {
+      trailers.put(OUTCOME, writeOutcome.name().substring("WRITE_OUTCOME_".length()));
+    }
+    String leader = metadata.get("leader");
+    if (leader != null) {
+      trailers.put(LEADER, leader);
+    }
+    return StatusProto.toStatusRuntimeException(withMessage(shortMessage()).toStatus(), trailers);
+  }
+
+  private static Metadata.Key<String> trailer(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
   /** Leaves out the middle of a long message, which usually quotes the request. */

@@ -86,7 +86,7 @@ public final class FeedCursors {
         : KeySelection.of(request.getRangesList().stream().map(FeedCursors::range).toList());
   }
 
-  private static Range range(KeyRange range) {
+  public static Range range(KeyRange range) {
     byte[] prefix = range.getPrefix().toByteArray();
     return prefix.length == 0
         ? Positions.range(range.getStart(), range.getEnd())

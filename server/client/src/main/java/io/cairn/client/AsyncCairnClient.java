@@ -99,7 +99,7 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<List<@Nullable VersionedValue>> multiGet(
       List<byte[]> keys, ConsistencyLevel level) {
-    return new MultiGet(client, keys, client.cluster().levelOfRead(level)).start(mayWait);
+    return MultiGet.of(client, keys, client.cluster().levelOfRead(level)).start(mayWait);
   }
 
   /** Returns true if a key exists. */

@@ -21,6 +21,7 @@ public final class CairnClientBuilder {
   private @Nullable EmbeddedNode embedded;
   private ChannelCredentials credentials = InsecureChannelCredentials.create();
   private ClientOptions options = ClientOptions.DEFAULTS;
+  private boolean onlyEndpoints;
   private boolean ownThread;
   private @Nullable CallListener listener;
 
@@ -35,6 +36,16 @@ public final class CairnClientBuilder {
    */
   public CairnClientBuilder endpoints(String newEndpoints) {
     endpoints = newEndpoints;
+    return this;
+  }
+
+  /**
+   * True if the client calls only its {@link #endpoints}, because they lead to a load balancer or a
+   * forwarded port. The node that it reaches passes each request on, which costs a round trip.
+   * Default: false, the client calls each node at the address that the cluster lists.
+   */
+  public CairnClientBuilder onlyEndpoints(boolean only) {
+    onlyEndpoints = only;
     return this;
   }
 
@@ -222,6 +233,10 @@ public final class CairnClientBuilder {
    *     credentials cannot be used
    */
   public CairnClient build() {
+    return new CairnClient(buildState());
+  }
+
+  ClientState buildState() {
     Timer timer = new SystemTimer();
     // Preloads the classes for failures. Delayed, because a program that makes a single call does
     // not need them.
@@ -237,7 +252,7 @@ public final class CairnClientBuilder {
     if (embedded != null) {
       state.endBefore(embedded);
     }
-    return new CairnClient(state);
+    return state;
   }
 
   private Nodes nodes(Timer timer) {
@@ -266,7 +281,10 @@ public final class CairnClientBuilder {
 
   private Node node(Endpoints.Endpoint endpoint, Timer timer, Network network) {
     ChannelCredentials asSetNow = credentials;
-    return new Node(new NodeAddress(endpoint, spelt -> network.open(spelt, asSetNow)), timer);
+    return new Node(
+        new NodeAddress(endpoint, spelt -> network.open(spelt, asSetNow)),
+        onlyEndpoints && embedded == null,
+        timer);
   }
 
   private @Nullable Node nodeOrNull(String address, Timer timer, Network network) {

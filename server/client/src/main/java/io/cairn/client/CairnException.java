@@ -72,6 +72,11 @@ public class CairnException extends RuntimeException {
         getCause());
   }
 
+  FailureStatus status() {
+    return new FailureStatus(
+        reason, String.valueOf(getMessage()), writeOutcome, retryAfter, details());
+  }
+
   /** The reason of the failure. {@code docs/reference/errors.md} explains each. */
   public Failure reason() {
     return reason;

@@ -42,6 +42,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   private final @Nullable Write write;
   private final Function<WriteId, Q> request;
   private final long startNanos;
+  private long deadlineNanos;
 
   private int attempts;
   private int timeouts;
@@ -78,6 +79,13 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     this.write = write;
     this.request = request;
     this.startNanos = startNanos;
+    deadlineNanos = startNanos + client.options().deadline().toNanos();
+  }
+
+  /** Gives a call that is not started yet this much time, instead of the client's deadline. */
+  Call<Q, A, R> within(long nanos) {
+    deadlineNanos = startNanos + nanos;
+    return this;
   }
 
   /**
@@ -197,8 +205,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   /** The time left until the call's deadline, at least 1 ns. */
   private long leftNanos() {
-    long spentNanos = client.timer().nanoTime() - startNanos;
-    return Math.max(1, client.options().deadline().toNanos() - spentNanos);
+    return Math.max(1, deadlineNanos - client.timer().nanoTime());
   }
 
   /** Handles the answer to the attempt under way. */
@@ -302,6 +309,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   private boolean mayRetry(FailureStatus failure) {
     return attempts < client.options().maxAttempts()
         && !route.fallsApart(failure)
+        && (write == null || write.mayOvercome(failure))
         && rpc.retryRule().allows(failure, maybeApplied, attempts >= client.nodes().size());
   }
 

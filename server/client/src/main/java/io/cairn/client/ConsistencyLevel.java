@@ -22,6 +22,14 @@ public enum ConsistencyLevel implements WriteOption {
    */
   SESSION;
 
+  static ConsistencyLevel fromWire(Consistency level) {
+    return switch (level) {
+      case CONSISTENCY_EVENTUAL -> EVENTUAL;
+      case CONSISTENCY_SESSION -> SESSION;
+      case CONSISTENCY_STRONG, CONSISTENCY_UNSPECIFIED, UNRECOGNIZED -> STRONG;
+    };
+  }
+
   Consistency toWire() {
     return switch (this) {
       case STRONG -> Consistency.CONSISTENCY_STRONG;

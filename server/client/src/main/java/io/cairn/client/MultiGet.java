@@ -4,14 +4,16 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.OptionalValue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,24 +24,62 @@ import org.jspecify.annotations.Nullable;
  * Call}. If a node no longer leads all shards of its part, the part is replaced by one call for
  * each shard, which looks up that shard's leader.
  */
-final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
+final class MultiGet<R> extends CompletableFuture<R> {
+
   private final ClientState client;
-  private final ConsistencyLevel level;
   private final boolean toLeaders;
   private final List<byte[]> keys;
+  private final Function<Route, MultiGetRequest.Builder> request;
+  private final Function<MultiGetResponse, R> result;
   private final long startNanos;
-  private final @Nullable VersionedValue[] values; // guarded by this
+  private final long timeoutNanos;
+
+  private final OptionalValue[] values; // guarded by this
+  private final MultiGetResponse.Builder joined = MultiGetResponse.newBuilder(); // guarded by this
   private final List<CompletableFuture<?>> parts = new ArrayList<>(); // guarded by this
   private int outstanding; // guarded by this
   private @Nullable Throwable failure; // guarded by this
 
-  MultiGet(ClientState client, List<byte[]> keys, ConsistencyLevel level) {
+  /**
+   * @param keys not copied
+   * @param request makes the request of a part, without its keys
+   */
+  MultiGet(
+      ClientState client,
+      List<byte[]> keys,
+      boolean toLeaders,
+      Function<Route, MultiGetRequest.Builder> request,
+      Function<MultiGetResponse, R> result,
+      long timeoutNanos) {
     this.client = client;
-    this.level = level;
-    this.toLeaders = level == ConsistencyLevel.STRONG;
-    this.keys = keys.stream().map(byte[]::clone).toList();
+    this.toLeaders = toLeaders;
+    this.keys = keys;
+    this.request = request;
+    this.result = result;
     this.startNanos = client.timer().nanoTime();
-    this.values = new VersionedValue[keys.size()];
+    this.timeoutNanos = timeoutNanos;
+    this.values = new OptionalValue[keys.size()];
+  }
+
+  static MultiGet<List<@Nullable VersionedValue>> of(
+      ClientState client, List<byte[]> keys, ConsistencyLevel level) {
+    return new MultiGet<>(
+        client,
+        keys.stream().map(byte[]::clone).toList(),
+        level == ConsistencyLevel.STRONG,
+        route -> request(client, level, route),
+        Rpc::fromWire,
+        client.options().deadline().toNanos());
+  }
+
+  private static MultiGetRequest.Builder request(
+      ClientState client, ConsistencyLevel level, Route route) {
+    MultiGetRequest.Builder request = MultiGetRequest.newBuilder().setConsistency(level.toWire());
+    if (level == ConsistencyLevel.SESSION) {
+      request.addAllSeen(route.seen());
+      request.setMaxStalenessMillis(client.options().maxStalenessMillis());
+    }
+    return request;
   }
 
   /**
@@ -47,15 +87,13 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
    *
    * @param mayWait as for {@link ClientState#enterOrRefuse}
    */
-  CompletableFuture<List<@Nullable VersionedValue>> start(boolean mayWait) {
+  CompletableFuture<R> start(boolean mayWait) {
     FailureStatus refusal = client.enterOrRefuse(mayWait);
     ShardMap map = client.cluster().mapOrNull();
     if (refusal != null) {
       refuse(refusal);
     } else if (map == null || hasTooMany(map)) { // an operator may have raised the limit
-      client
-          .cluster()
-          .learn(client.options().deadline().toNanos(), this::sendToNodes, this::refuse);
+      client.cluster().learn(timeoutNanos, this::sendToNodes, this::refuse);
     } else {
       sendToNodes(map);
     }
@@ -82,7 +120,7 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
       return;
     }
     if (keys.isEmpty()) {
-      complete(List.of());
+      finish();
     } else {
       Node preferred = client.nodes().nearest(0);
       Map<@Nullable Node, List<Integer>> byNode = new LinkedHashMap<>();
@@ -107,7 +145,7 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
     for (List<Integer> group : groups) {
       List<byte[]> asked = group.stream().map(keys::get).toList();
       Route route = Route.toShardsOf(client, asked, toLeaders);
-      Call<MultiGetRequest, ?, List<@Nullable VersionedValue>> part =
+      Call<MultiGetRequest, ?, MultiGetResponse> part =
           new Call<>(client, Rpc.MULTI_GET, route, null, id -> request(asked, route), startNanos);
       synchronized (this) {
         parts.add(part);
@@ -117,22 +155,17 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
       if (isCancelled()) {
         part.cancel(true);
       }
-      part.begin();
+      part.within(timeoutNanos).begin();
     }
   }
 
   private MultiGetRequest request(List<byte[]> asked, Route route) {
-    MultiGetRequest.Builder request = MultiGetRequest.newBuilder().setConsistency(level.toWire());
-    asked.forEach(key -> request.addKeys(UnsafeByteOperations.unsafeWrap(key)));
-    if (level == ConsistencyLevel.SESSION) {
-      request.addAllSeen(route.seen());
-      request.setMaxStalenessMillis(client.options().maxStalenessMillis());
-    }
-    return request.build();
+    MultiGetRequest.Builder part = request.apply(route);
+    asked.forEach(key -> part.addKeys(UnsafeByteOperations.unsafeWrap(key)));
+    return part.build();
   }
 
-  private void onPart(
-      List<Integer> group, List<@Nullable VersionedValue> found, @Nullable Throwable error) {
+  private void onPart(List<Integer> group, MultiGetResponse found, @Nullable Throwable error) {
     Collection<List<Integer>> smaller =
         error instanceof CairnException failed && failed.reason() == Failure.NOT_LEADER && !isDone()
             ? byShard(group)
@@ -143,7 +176,11 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
     boolean last;
     synchronized (this) {
       if (error == null) {
-        IntStream.range(0, group.size()).forEach(i -> values[group.get(i)] = found.get(i));
+        IntStream.range(0, group.size()).forEach(i -> values[group.get(i)] = found.getValues(i));
+        joined.addAllSeen(found.getSeenList());
+        if (group.size() == keys.size()) {
+          joined.setHeader(found.getHeader());
+        }
       } else if (smaller.size() <= 1 && failure == null) {
         failure = error;
       }
@@ -167,13 +204,13 @@ final class MultiGet extends CompletableFuture<List<@Nullable VersionedValue>> {
 
   private void finish() {
     Throwable failed;
-    List<@Nullable VersionedValue> found;
+    MultiGetResponse found;
     synchronized (this) {
       failed = failure;
-      found = Collections.unmodifiableList(Arrays.asList(values));
+      found = (failed == null ? joined.addAllValues(Arrays.asList(values)) : joined).build();
     }
     if (failed == null) {
-      complete(found);
+      complete(result.apply(found));
     } else {
       completeExceptionally(failed);
     }

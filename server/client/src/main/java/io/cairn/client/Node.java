@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import com.google.protobuf.MessageLite;
 import io.cairn.api.Capability;
+import io.cairn.api.Forwarding;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.v1.ClusterGrpc;
 import io.grpc.CallOptions;
@@ -9,6 +10,7 @@ import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Set;
@@ -42,6 +44,9 @@ final class Node {
   /** Null for a channel that the client has not made itself. */
   private final @Nullable NodeAddress address;
 
+  /** True if the node is asked to pass requests on, instead of naming the leader. */
+  private final boolean forwards;
+
   private final Timer timer;
   private final Handshake handshake;
   private final AtomicLong lastReconnectNanos;
@@ -70,16 +75,20 @@ final class Node {
    * @param opener called at most once
    */
   Node(String name, Supplier<ManagedChannel> opener, Timer timer) {
-    this(name, 0, opener, null, timer);
+    this(name, 0, opener, null, false, timer);
   }
 
   Node(NodeAddress address, Timer timer) {
-    this(address.toString(), 0, address::open, address, timer);
+    this(address, false, timer);
+  }
+
+  Node(NodeAddress address, boolean forwards, Timer timer) {
+    this(address.toString(), 0, address::open, address, forwards, timer);
   }
 
   /** A node in this process. */
   Node(EmbeddedNode embedded, Timer timer) {
-    this("the node in this process", embedded.nodeId(), embedded::newChannel, null, timer);
+    this("the node in this process", embedded.nodeId(), embedded::newChannel, null, false, timer);
   }
 
   private Node(
@@ -87,7 +96,9 @@ final class Node {
       int embeddedId,
       Supplier<ManagedChannel> opener,
       @Nullable NodeAddress address,
+      boolean forwards,
       Timer timer) {
+    this.forwards = forwards;
     this.address = address;
     this.name = name;
     this.embeddedId = embeddedId;
@@ -99,6 +110,15 @@ final class Node {
 
   String name() {
     return name;
+  }
+
+  boolean forwards() {
+    return forwards;
+  }
+
+  /** Returns the headers for a new call. A node in this process never forwards. */
+  Metadata headers() {
+    return embeddedId == 0 ? Forwarding.headers(forwards) : new Metadata();
   }
 
   Handshake handshake() {
@@ -189,7 +209,7 @@ final class Node {
     if (address != null && !closed && watches.get() >= limit / 2) {
       chosen = siblings.stream().filter(it -> it.watches.get() < limit).findFirst().orElse(null);
       if (chosen == null) {
-        chosen = new Node(address, timer);
+        chosen = new Node(address, forwards, timer);
         siblings.add(chosen);
       }
     }

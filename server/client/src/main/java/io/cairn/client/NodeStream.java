@@ -78,7 +78,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   }
 
   void open() {
-    call.start(this, new Metadata());
+    call.start(this, node.headers());
     call.request(1);
     started = true;
     outgoing.drain();

@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import com.google.common.collect.Maps;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -118,6 +119,9 @@ final class Nodes implements AutoCloseable {
    * @param by the node that named the address; it is assumed not to have named itself
    */
   synchronized @Nullable Node namedOrNull(String address, Node by) {
+    if (by.forwards()) {
+      return null;
+    }
     for (Seed seed : seedOf.values()) {
       if (seed.address.equals(address) && !seed.node.equals(by)) {
         return seed.node;
@@ -147,6 +151,9 @@ final class Nodes implements AutoCloseable {
    * @return the nodes that have a usable address, by node id
    */
   Map<Integer, Node> adopt(Map<Integer, String> addresses, Node from, int fromId) {
+    if (from.forwards()) { // it stands for all nodes, until another seed describes the cluster
+      return Maps.toMap(addresses.keySet(), id -> from);
+    }
     List<Node> left = new ArrayList<>();
     Map<Integer, Node> members = adopt(addresses, from, fromId, left);
     left.forEach(Node::retire); // without the lock, because retiring may run callbacks of calls

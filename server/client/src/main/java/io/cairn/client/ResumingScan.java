@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +64,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private final ScanRpc<Q, A, T> rpc;
   private final ScanOptions options;
   private final ConsistencyLevel level;
+  private final Consumer<A> onHeader;
 
   private final Current<Q, A, T> current = new Current<>();
   private final Cleaner.Cleanable ending;
@@ -84,6 +86,15 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private @Nullable Node brokenNode;
 
   ResumingScan(ClientState client, ScanRpc<Q, A, T> rpc, ScanOptions options) {
+    this(client, rpc, options, header -> {});
+  }
+
+  /**
+   * @param onHeader takes the chunk that precedes the items of a shard, on the reading thread
+   */
+  ResumingScan(
+      ClientState client, ScanRpc<Q, A, T> rpc, ScanOptions options, Consumer<A> onHeader) {
+    this.onHeader = onHeader;
     this.client = client;
     this.rpc = rpc;
     this.options = options;
@@ -135,7 +146,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
 
     void open(Q request) {
-      call.start(this, new Metadata());
+      call.start(this, node.headers());
       call.request(CHUNKS_AHEAD);
       call.sendMessage(request);
       call.halfClose();
@@ -383,6 +394,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       if (part.hasStart()) {
         read.add(Positions.span(part));
       }
+      onHeader.accept(message);
     }
     open.rest = rpc.rest().apply(message);
     open.items = rpc.items().apply(message);

@@ -87,12 +87,12 @@ record Rpc<Q, A, R extends @Nullable Object>(
               PipelineOperation.Builder::setGet,
               answer -> answer.hasGet() ? answer.getGet() : null));
 
-  static final Rpc<MultiGetRequest, MultiGetResponse, List<@Nullable VersionedValue>> MULTI_GET =
+  static final Rpc<MultiGetRequest, MultiGetResponse, MultiGetResponse> MULTI_GET =
       new Rpc<>(
           KvGrpc.getMultiGetMethod(),
           RetryRule.READ,
           MultiGetResponse::getHeader,
-          Rpc::fromWire,
+          Function.identity(),
           new Piped<>(
               PipelineOperation.Builder::setMultiGet,
               answer -> answer.hasMultiGet() ? answer.getMultiGet() : null));
@@ -209,6 +209,11 @@ record Rpc<Q, A, R extends @Nullable Object>(
           ChangeResponse::getVersion,
           null);
 
+  /** Returns this method with the node's whole answer as its result. */
+  Rpc<Q, A, A> whole() {
+    return new Rpc<>(method, retryRule, header, Function.identity(), pipedOrNull);
+  }
+
   /** Returns how far an answer has seen its keys; null if it is of a kind that has one key. */
   static @Nullable List<Seen> positionsOrNull(Object answer) {
     if (answer instanceof TxnResponse txn) {
@@ -242,7 +247,7 @@ record Rpc<Q, A, R extends @Nullable Object>(
         fromWire(answer.getCheckedList()));
   }
 
-  private static List<@Nullable VersionedValue> fromWire(MultiGetResponse answer) {
+  static List<@Nullable VersionedValue> fromWire(MultiGetResponse answer) {
     return fromWire(answer.getValuesList());
   }
 

@@ -57,6 +57,26 @@ record ScanRpc<Q, A, T>(
       List<Seen> seen,
       int maxStalenessMillis) {}
 
+  /** Returns this method with other items, and with the session of another client. */
+  <U> ScanRpc<Q, A, U> relayed(
+      List<Seen> seen,
+      int maxStalenessMillis,
+      Function<A, List<U>> newItems,
+      Function<U, byte[]> newKey) {
+    Function<Rest, Rest> own =
+        it ->
+            new Rest(
+                it.range,
+                it.reverse,
+                it.consistency,
+                it.after,
+                it.limit,
+                it.consistency == Consistency.CONSISTENCY_SESSION ? seen : List.of(),
+                it.consistency == Consistency.CONSISTENCY_SESSION ? maxStalenessMillis : 0);
+    return new ScanRpc<>(
+        method, request.compose(own), header, readOffset, read, newItems, rest, newKey);
+  }
+
   static final ScanRpc<ScanRequest, ScanResponse, KeyValue> SCAN =
       new ScanRpc<>(
           KvGrpc.getScanMethod(),

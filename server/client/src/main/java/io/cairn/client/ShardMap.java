@@ -267,7 +267,7 @@ final class ShardMap {
    */
   Node replica(int shard, Node preferred, int turn) {
     List<Node> holders = replicas(shard);
-    return holders.isEmpty() || holders.contains(preferred)
+    return holders.isEmpty() || holders.contains(preferred) || preferred.forwards()
         ? preferred
         : holders.get(turn % holders.size());
   }

@@ -53,6 +53,17 @@ public final class WatchOptions {
     return new WatchOptions(WatchRequest.getDefaultInstance(), null, false, null, null, false);
   }
 
+  /** The options of a request that a node passes on. Its streams keep their usual heartbeat. */
+  static WatchOptions of(WatchRequest request) {
+    return new WatchOptions(
+        request.toBuilder().clearFrom().clearHeartbeatMillis().build(),
+        request.hasCursor() ? request.getCursor().toByteArray() : null,
+        request.getSnapshot(),
+        null,
+        null,
+        false);
+  }
+
   private static void requireSome(int count) {
     if (count == 0) {
       throw new IllegalArgumentException("nothing to watch: give a key or a range");

@@ -140,7 +140,7 @@ final class WatchStreams implements AutoCloseable {
 
     void start() {
       carrier.reconnect();
-      call.start(this, new Metadata());
+      call.start(this, node.headers());
       call.request(MESSAGES_AHEAD);
       call.sendMessage(request);
       call.halfClose();
@@ -220,6 +220,26 @@ final class WatchStreams implements AutoCloseable {
    * @throws CairnException if the watch has failed for good
    */
   synchronized @Nullable ChangeBatch pollOrNull() {
+    WatchResponse response = pollMessageOrNull();
+    if (response == null) {
+      return null;
+    }
+    List<Change> changes = new ArrayList<>(response.getChangesCount());
+    for (io.cairn.v1.Change change : response.getChangesList()) {
+      Change.Type type = Change.Type.ofOrNull(change.getType());
+      if (type != null) {
+        Change next = new Change(type, change);
+        if (!(options.hidesRenewals() && renewals.isRenewal(next))) {
+          changes.add(next);
+        }
+      }
+    }
+    return new ChangeBatch(
+        List.copyOf(changes), response.getCursor().toByteArray(), response.getCopying());
+  }
+
+  /** Like {@link #pollOrNull}, but returns a node's message with the cursor of the whole watch. */
+  synchronized @Nullable WatchResponse pollMessageOrNull() {
     requireNotFailed();
     while (!closed) {
       Event event = early.isEmpty() ? events.poll() : early.poll();
@@ -227,12 +247,21 @@ final class WatchStreams implements AutoCloseable {
         maybeOpen();
         return null;
       }
-      ChangeBatch batch = handle(event);
-      if (batch != null) {
-        return batch;
+      WatchResponse response = handle(event);
+      if (response != null) {
+        return response;
       }
     }
     return null;
+  }
+
+  /** Puts the position after the last change that was polled into a message. */
+  synchronized WatchResponse withPosition(WatchResponse message) {
+    Cursor cursor = plan.cursor();
+    return message.toBuilder()
+        .setCursor(FeedCursors.write(clusterId, cursor))
+        .setCopying(cursor.isCopying())
+        .build();
   }
 
   /** Returns the cursor just after the last change that was polled. */
@@ -282,7 +311,7 @@ final class WatchStreams implements AutoCloseable {
 
   // Events
 
-  private @Nullable ChangeBatch handle(Event event) {
+  private @Nullable WatchResponse handle(Event event) {
     if (!open.contains(event.stream())) {
       return null; // another stream has taken its place
     }
@@ -295,7 +324,7 @@ final class WatchStreams implements AutoCloseable {
     return null;
   }
 
-  private @Nullable ChangeBatch onMessage(Stream stream, WatchResponse response) {
+  private @Nullable WatchResponse onMessage(Stream stream, WatchResponse response) {
     if (!client.cluster().accepts(response.getHeader(), stream.node, false)) {
       onEnd(stream, client.cluster().foreign());
       return null;
@@ -320,23 +349,10 @@ final class WatchStreams implements AutoCloseable {
     }
     stream.onTaken();
     map().onSeen(response, cursor);
-    List<Change> changes = new ArrayList<>(response.getChangesCount());
-    for (io.cairn.v1.Change change : response.getChangesList()) {
-      Change.Type type = Change.Type.ofOrNull(change.getType());
-      if (type != null) {
-        Change next = new Change(type, change);
-        if (!(options.hidesRenewals() && renewals.isRenewal(next))) {
-          changes.add(next);
-        }
-      }
-    }
-    if (first && changes.isEmpty()) {
+    if (first && response.getChangesCount() == 0) {
       return null;
     }
-    return open.size() == 1 && !plan.lacksStreams()
-        ? new ChangeBatch(
-            List.copyOf(changes), response.getCursor().toByteArray(), response.getCopying())
-        : new ChangeBatch(List.copyOf(changes), cursor(), plan.cursor().isCopying());
+    return open.size() == 1 && !plan.lacksStreams() ? response : withPosition(response);
   }
 
   private Cursor read(ByteString cursor) {

@@ -20,6 +20,10 @@ final class Write {
   private final long sequence;
   private final int keyBytes;
   private final int valueBytes;
+
+  /** The number of the first attempt if somebody else has made the id; otherwise 0. */
+  private final int givenAttempt;
+
   private long seenOffset;
   private int attempt;
 
@@ -34,6 +38,26 @@ final class Write {
     this.sequence = client.nextSequence();
     this.keyBytes = keyBytes;
     this.valueBytes = valueBytes;
+    givenAttempt = 0;
+  }
+
+  /**
+   * A write that a node has checked and passes on.
+   *
+   * @param given the caller's id, whose offset must not change; the default instance for none
+   */
+  Write(ClientState client, WriteId given) {
+    givenAttempt = given.getAttempt();
+    clientId = givenAttempt == 0 ? client.clientId() : given.getClientId();
+    sequence = givenAttempt == 0 ? client.nextSequence() : given.getSequence();
+    seenOffset = given.getSeenOffset();
+    keyBytes = 1;
+    valueBytes = 0;
+  }
+
+  /** False if only the maker of the id can do something about this failure. */
+  boolean mayOvercome(FailureStatus failure) {
+    return givenAttempt == 0 || failure.failure() != Failure.SEEN_OFFSET_TOO_OLD;
   }
 
   /**
@@ -62,7 +86,9 @@ final class Write {
    * @param newestOffset the newest offset of the shard that the client has seen
    */
   WriteId nextId(boolean maybeApplied, long newestOffset) {
-    if (maybeApplied) {
+    if (givenAttempt != 0) {
+      attempt = maybeApplied && givenAttempt == 1 ? 2 : givenAttempt;
+    } else if (maybeApplied) {
       attempt++;
     } else {
       attempt = 1;

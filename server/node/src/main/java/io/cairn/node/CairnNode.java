@@ -12,12 +12,14 @@ import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.data.SelfTest;
 import io.cairn.node.feed.ChangeFeedService;
+import io.cairn.node.forward.Forwarder;
 import io.cairn.node.kv.KvService;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.kv.expiry.Expiry;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.metrics.MetricsServer;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.peer.PeerChannels;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
@@ -193,12 +195,24 @@ public final class CairnNode implements NodeView, AutoCloseable {
     ClusterService service = new ClusterService(this, all, transport.lanes(), metrics);
     parts.add(service::close);
     parts.add(new Scrub(all, opened.shards(), config.storage())::close);
-    List<BindableService> services = services(kv, feed, service);
-    localServer = new LocalServer(services, kv.localCalls(), config.limits().maxMessageBytes());
+    localServer =
+        new LocalServer(
+            services(kv, feed, service), kv.localCalls(), config.limits().maxMessageBytes());
     parts.add(this::stopCalls);
+    Forwarder.Self self =
+        new Forwarder.Self(
+            opened.identity().nodeId(),
+            this::newChannel,
+            PeerChannels.credentials(config.network().tls()));
+    Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
+    parts.add(forwarder::close);
     parts.add(kv::endPipelines);
     parts.add(feed::close);
-    transport.start(services);
+    transport.start(
+        services(
+            kv.forwarding(forwarder, config.limits().maxScans()),
+            feed.forwarding(forwarder),
+            service));
     parts.add(joined::disconnect);
     joined.start(all, clientAddress(), commits);
     if (joined.isAlone()) {
@@ -242,7 +256,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
   private List<BindableService> services(
-      KvService kv, ChangeFeedService feed, ClusterService cluster) {
+      BindableService kv, BindableService feed, ClusterService cluster) {
     return List.of(
         kv,
         feed,

@@ -80,7 +80,7 @@ public final class TestNodes {
   }
 
   /** Returns the failure of a call, which must fail. */
-  static FailureStatus failureOf(ThrowingCallable call) {
+  public static FailureStatus failureOf(ThrowingCallable call) {
     StatusRuntimeException thrown = catchThrowableOfType(StatusRuntimeException.class, call);
     assertThat(thrown).as("the call went well").isNotNull();
     return failureOf(thrown);
@@ -95,7 +95,7 @@ public final class TestNodes {
    *
    * @param series name and labels as on the page
    */
-  static double metric(CairnNode node, String series) throws Exception {
+  public static double metric(CairnNode node, String series) throws Exception {
     String page = http(node, "/metrics").body();
     return page.lines()
         .filter(line -> line.startsWith(series + " "))

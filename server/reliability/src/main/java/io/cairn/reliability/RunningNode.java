@@ -1,5 +1,6 @@
 package io.cairn.reliability;
 
+import io.cairn.api.Forwarding;
 import io.cairn.node.process.LocalNodes;
 import io.cairn.node.process.NodeProcess;
 import io.cairn.v1.Consistency;
@@ -8,6 +9,7 @@ import io.cairn.v1.KvGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +46,13 @@ final class RunningNode implements AutoCloseable {
         Map.of("data-dir", data.toString(), "listen", host + ":" + port, "metrics-listen", "off");
     process = new NodeProcess(command, settings, log);
     this.log = log;
-    channel = NettyChannelBuilder.forAddress(host, port).usePlaintext().directExecutor().build();
+    channel =
+        NettyChannelBuilder.forAddress(host, port)
+            .usePlaintext()
+            .directExecutor()
+            // The checks ask what this very node has.
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false)))
+            .build();
   }
 
   /** Starts a node on a port of the loopback address. */

@@ -29,6 +29,14 @@ public abstract class ClientCommand extends BaseCommand {
   @Nullable String endpoints;
 
   @Option(
+      names = "--only-endpoints",
+      order = 90,
+      description =
+          "Calls no other address, for a load balancer or a forwarded port. Default: true if"
+              + " $CAIRN_CLIENT_ONLY_ENDPOINTS is true.")
+  boolean onlyEndpoints;
+
+  @Option(
       names = "--timeout",
       order = 91,
       paramLabel = "DURATION",
@@ -94,6 +102,9 @@ public abstract class ClientCommand extends BaseCommand {
       return CairnClient.builder()
           .listener(CallListener.NONE)
           .endpoints(hosts)
+          .onlyEndpoints(
+              onlyEndpoints
+                  || Boolean.parseBoolean(shell().environment().get("CAIRN_CLIENT_ONLY_ENDPOINTS")))
           .deadline(deadline)
           .requestTimeout(longestAttempt(deadline))
           .maxAttempts(maxAttempts)

@@ -28,6 +28,7 @@ public final class NodeConfigLoader {
   private static final Set<String> FOREIGN_VARIABLES =
       Set.of(
           "CAIRN_ENDPOINTS",
+          "CAIRN_CLIENT_ONLY_ENDPOINTS",
           "CAIRN_CLIENT_TLS_CA",
           "CAIRN_CLIENT_TLS_CERTIFICATE",
           "CAIRN_CLIENT_TLS_KEY",

@@ -2,6 +2,8 @@ package io.cairn.node.feed;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.forward.Forwarder;
+import io.cairn.node.forward.Routing;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Call;
@@ -12,6 +14,7 @@ import io.cairn.node.shard.FailStop;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
+import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
 
 /** The service for change feeds. Called on event loops; nothing here waits. */
@@ -48,6 +51,26 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
   @Override
   public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
     gate.enter(watch, request, new WatchCaller(observer, watch.timer()));
+  }
+
+  /** Returns this service for the network, where it forwards unless the client routes. */
+  public BindableService forwarding(Forwarder forwarder) {
+    Call<WatchRequest, WatchCaller> forwarding =
+        watch.withAction(
+            (request, bytes, caller) -> {
+              if (request.getShardsCount() == 0) {
+                caller.setSuccessor(failure -> feeds.forward(forwarder, request, caller, failure));
+              }
+              watch.action().begin(request, bytes, caller);
+            });
+    BindableService forwards =
+        new ChangeFeedGrpc.ChangeFeedImplBase() {
+          @Override
+          public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
+            gate.enter(forwarding, request, new WatchCaller(observer, watch.timer()));
+          }
+        };
+    return Routing.choosing(routing -> routing.forwards(false) ? forwards : this);
   }
 
   /** Ends all feeds. Afterwards none uses a log or a store. */

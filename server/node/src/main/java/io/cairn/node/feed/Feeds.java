@@ -2,7 +2,9 @@ package io.cairn.node.feed;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.Relay;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.forward.Forwarder;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
@@ -20,6 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +53,11 @@ final class Feeds implements AutoCloseable {
   private final Counter changes;
   private final NodeMetrics metrics;
   private final Map<Integer, ShardFeeds> byShard = new ConcurrentHashMap<>();
-  private final Set<Subscription> open = ConcurrentHashMap.newKeySet();
+  private final Set<OpenFeed> open = ConcurrentHashMap.newKeySet();
+
+  /** These have a limit of their own, because each may need a subscription on this node too. */
+  private final AtomicInteger forwarded = new AtomicInteger();
+
   private final AtomicLong unsentBytes = new AtomicLong();
   private final Semaphore files = new Semaphore(OPEN_FILES);
   private volatile boolean closed;
@@ -90,25 +97,41 @@ final class Feeds implements AutoCloseable {
         "",
         "Operations of a shard that the change feed furthest behind has yet to read",
         open,
-        all -> all.stream().mapToLong(Subscription::lag).max().orElse(0));
+        all -> all.stream().mapToLong(OpenFeed::lag).max().orElse(0));
   }
 
   /** Begins a subscription whose request has been checked. */
   void begin(WatchRequest request, WatchCaller caller) {
+    begin(new Subscription(request, caller, this, around.answers()), open.size() - forwarded.get());
+  }
+
+  /** Continues a feed through other nodes. Returns false if that cannot help. */
+  boolean forward(
+      Forwarder forwarder, WatchRequest request, WatchCaller caller, FailureStatus failure) {
+    Relay relay = forwarder.mayOvercome(failure) ? forwarder.relayOrNull() : null;
+    if (relay != null) {
+      begin(new ForwardedFeed(relay, request, caller, this, around.answers()), forwarded.get());
+    }
+    return relay != null;
+  }
+
+  private void begin(OpenFeed feed, int ofItsKind) {
     Answers answers = around.answers();
     FailureStatus refused =
         closed
             ? answers.notAdmitted(Failure.SHUTTING_DOWN)
-            : open.size() >= limits.maxSubscriptions() ? tooMany() : null;
+            : ofItsKind >= limits.maxSubscriptions() ? tooMany() : null;
     if (refused != null) {
-      answers.refuseRead(caller, refused);
+      answers.refuseRead(feed.caller, refused);
       return;
     }
-    Subscription subscription = new Subscription(request, caller, this, answers);
-    open.add(subscription);
-    subscription.begin();
+    if (feed instanceof ForwardedFeed) {
+      forwarded.incrementAndGet();
+    }
+    open.add(feed);
+    feed.begin();
     if (closed) {
-      subscription.refuse(answers.notAdmitted(Failure.SHUTTING_DOWN));
+      feed.refuse(answers.notAdmitted(Failure.SHUTTING_DOWN));
     }
   }
 
@@ -152,7 +175,7 @@ final class Feeds implements AutoCloseable {
     }
     long nowNanos = System.nanoTime();
     open.stream()
-        .filter(each -> each.stalledNanos(nowNanos) >= Subscription.STALLED_NANOS)
+        .filter(each -> each.stalledNanos(nowNanos) >= OpenFeed.STALLED_NANOS)
         .max(Comparator.comparingLong(each -> each.stalledNanos(nowNanos)))
         .ifPresent(
             slowest ->
@@ -179,8 +202,11 @@ final class Feeds implements AutoCloseable {
     metrics.refused(failure);
   }
 
-  void onEnded(Subscription subscription) {
-    open.remove(subscription);
+  void onEnded(OpenFeed feed) {
+    open.remove(feed);
+    if (feed instanceof ForwardedFeed) {
+      forwarded.decrementAndGet();
+    }
   }
 
   /** Delivers a tick to all feeds. Does not wait. */

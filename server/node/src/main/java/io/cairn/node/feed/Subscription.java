@@ -1,14 +1,11 @@
 package io.cairn.node.feed;
 
-import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Answers;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.Obstacle;
 import io.cairn.replication.core.feed.Opening;
 import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.position.Place;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WatchRequest;
@@ -17,17 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An open change feed of one client. It uses a thread only while the client takes messages and
- * there is something to send. So a client that is slow or has caught up needs no thread, and memory
- * for at most one message. The work runs on the feed threads in short tasks, called turns, which
- * never overlap.
- */
-final class Subscription {
+/** A change feed from the replicas of this node. */
+final class Subscription extends OpenFeed {
 
   /** The feed of one shard. */
   private static final class Part {
@@ -57,151 +47,35 @@ final class Subscription {
     }
   }
 
-  /** The number of messages after which another feed gets the thread. */
-  private static final int MESSAGES_PER_TURN = 16;
-
-  /**
-   * A client that reads nothing for this time may lose its subscription if others need its memory.
-   */
-  static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   /** The time that a replica gets to learn that the changes before a cursor are committed. */
   private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
-
   private final FeedMessage.Wishes wishes;
-  private final long heartbeatNanos;
-  private final WatchCaller caller;
-  private final Feeds all;
-  private final Answers answers;
-  private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
-
-  /**
-   * Counts the requests to run this subscription since its last run began; see {@link #askForTurn}.
-   */
-  private final AtomicInteger asked = new AtomicInteger();
-
-  /** True if the next tick must run this subscription, because no other event will. */
-  private volatile boolean wantsTick;
-
   private volatile List<Part> parts = List.of();
-  private volatile boolean stalled;
   private volatile boolean keepsFiles;
-  private volatile boolean evicted;
-  private volatile long lastSentNanos;
-  private volatile long stalledSinceNanos;
-
   // Used only in turns
   private @Nullable WatchRequest unanswered;
   private List<Place> waiting = List.of();
   private int nextPart;
-  private long unsentBytes;
-  private boolean toldCopying;
-  private boolean ended;
 
   Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
+    super(request, caller, all, answers);
     unanswered = request;
     wishes = new FeedMessage.Wishes(Set.copyOf(request.getOnlyList()), request.getKeysOnly());
-    int heartbeat = request.getHeartbeatMillis();
-    heartbeatNanos =
-        TimeUnit.MILLISECONDS.toNanos(heartbeat == 0 ? DEFAULT_HEARTBEAT_MILLIS : heartbeat);
-    this.caller = caller;
-    this.all = all;
-    this.answers = answers;
-    lastSentNanos = System.nanoTime();
   }
 
-  /**
-   * Starts the subscription. Runs on the thread that received the request, before the service's
-   * method returns.
-   */
-  void begin() {
-    caller.observer().setOnReadyHandler(this::askForTurn);
-    caller.observer().setOnCancelHandler(this::askForTurn);
-    askForTurn();
-  }
-
-  /** Ends the subscription soon, with this failure. Any thread. */
-  void refuse(FailureStatus status) {
-    refusal.compareAndSet(null, status);
-    askForTurn();
-  }
-
-  /**
-   * Ends the subscription soon, because other clients need the memory of its messages. Any thread.
-   */
-  void evict(FailureStatus status) {
-    evicted = true;
-    refuse(status);
-  }
-
-  /** How long the client has not read any message; 0 if it is reading. Any thread. */
-  long stalledNanos(long nowNanos) {
-    return stalled && !evicted ? nowNanos - stalledSinceNanos : 0;
-  }
-
-  /** The most operations that this subscription has yet to read in any one shard. Any thread. */
+  @Override
   long lag() {
     return parts.stream().mapToLong(Part::lag).max().orElse(0);
   }
 
-  /** Called regularly, by one thread. */
-  void tick(long nowNanos) {
-    boolean mustShowLife = !stalled && nowNanos - lastSentNanos >= heartbeatNanos;
-    boolean mayCloseFiles = keepsFiles && stalledNanos(nowNanos) >= STALLED_NANOS;
-    if (wantsTick || mustShowLife || mayCloseFiles) {
-      askForTurn();
-    }
+  @Override
+  boolean holdsMuch() {
+    return keepsFiles;
   }
 
-  // Turns
-
-  /**
-   * Requests a run of this subscription on a feed thread. The caller that raises {@link #asked}
-   * from 0 schedules the run.
-   */
-  private void askForTurn() {
-    if (asked.getAndIncrement() == 0) {
-      schedule();
-    }
-  }
-
-  private void schedule() {
-    all.threads().execute(this::turn);
-  }
-
-  private void turn() {
-    int seen = asked.get();
-    boolean more = false;
-    try {
-      more = step();
-    } catch (ReplicaLog.LogClosedException closed) {
-      endWith(FailureStatus.ofRead(Failure.NOT_SERVING, "A replica is closing: ask another node."));
-    } catch (RuntimeException failed) {
-      endWith(answers.ofUnread(failed));
-    }
-    if (ended) {
-      return; // the count stays above 0, so no turn follows
-    }
-    maybeCloseFiles();
-    if (more || asked.addAndGet(-seen) != 0) {
-      schedule();
-    }
-  }
-
-  /** Returns true if there is more to do at once. */
-  private boolean step() {
-    wantsTick = false;
-    if (caller.observer().isCancelled()) {
-      end();
-      return false;
-    }
-    FailureStatus refused = refusal.get();
-    if (refused != null) {
-      endWith(refused);
-      return false;
-    }
+  @Override
+  boolean step() {
     if (unanswered != null) {
       return isTaken() && open(unanswered);
     }
@@ -239,8 +113,7 @@ final class Subscription {
   private boolean open(WatchRequest request) {
     FeedOpener.Result result = all.opener().open(request);
     if (result.opening() instanceof FeedRefusal refused) {
-      if (refused.reason() == FeedRefusal.Reason.BEHIND
-          && System.nanoTime() - lastSentNanos < BEHIND_NANOS) {
+      if (refused.reason() == FeedRefusal.Reason.BEHIND && silentNanos() < BEHIND_NANOS) {
         wantsTick = true;
       } else {
         endWith(all.opener().status(refused));
@@ -280,21 +153,6 @@ final class Subscription {
       }
     }
     return null;
-  }
-
-  /** True if the client has taken what was sent, so that more may be sent. */
-  private boolean isTaken() {
-    if (!caller.observer().isReady()) {
-      if (!stalled) {
-        stalledSinceNanos = System.nanoTime();
-        stalled = true;
-      }
-      return false;
-    }
-    stalled = false;
-    all.onTaken(unsentBytes);
-    unsentBytes = 0;
-    return true;
   }
 
   /** Returns the next shard that may have something to send; null if none has. */
@@ -354,7 +212,7 @@ final class Subscription {
    * behind the trimmed log.
    */
   private void maybeShowLife() {
-    if (System.nanoTime() - lastSentNanos >= heartbeatNanos) {
+    if (isHeartbeatDue()) {
       sendCursor(places());
     }
   }
@@ -382,47 +240,31 @@ final class Subscription {
   }
 
   private void send(WatchResponse.Builder message, int keyChanges, List<Place> places) {
-    toldCopying = isCopying(places);
-    WatchResponse response =
-        message.setCursor(all.opener().cursor(keyChanges, places)).setCopying(toldCopying).build();
-    int bytes = response.getSerializedSize();
-    unsentBytes += bytes;
-    all.onSent(response.getChangesCount(), bytes);
-    lastSentNanos = System.nanoTime();
-    caller.observer().onNext(response);
+    send(
+        message
+            .setCursor(all.opener().cursor(keyChanges, places))
+            .setCopying(isCopying(places))
+            .build());
   }
 
   // The end
 
-  private void endWith(FailureStatus status) {
-    end();
-    if (evicted) {
-      all.onRefused(status.failure());
-      caller.reset(status);
-    } else {
-      answers.refuseRead(caller, status);
-    }
-  }
+  @Override
+  void release() {
 
-  private void end() {
-    if (ended) {
-      return;
-    }
-    ended = true;
     for (Part part : parts) {
       part.feeds.remove(part.feed);
       part.feed.release();
     }
     closeFiles();
-    all.onTaken(unsentBytes);
-    all.onEnded(this);
   }
 
   /**
    * Closes the log's files until this subscription runs again. Only a few feeds whose clients read
    * fast may keep them open, which saves searching the log for the position.
    */
-  private void maybeCloseFiles() {
+  @Override
+  void afterTurn() {
     boolean reads = parts.stream().anyMatch(part -> !part.parked && part.feed.isReading());
     boolean mayKeep = stalledNanos(System.nanoTime()) < STALLED_NANOS;
     if (reads && mayKeep && (keepsFiles || all.files().tryAcquire())) {

@@ -1,7 +1,10 @@
 package io.cairn.node.feed;
 
+import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Refusable;
+import io.cairn.node.request.Wakeups;
+import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -9,6 +12,8 @@ import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The client of one subscription. */
 final class WatchCaller implements Refusable {
@@ -16,6 +21,11 @@ final class WatchCaller implements Refusable {
   private final Timer timer;
   private final Context context = Context.current();
   private final long arrivedNanos = System.nanoTime();
+  private final Wakeups wakeups;
+
+  // Used by one sender at a time
+  private @Nullable ByteString lastCursor;
+  private @Nullable Predicate<FailureStatus> successor;
 
   /**
    * Must be created on the thread that received the request, before the service's method returns.
@@ -23,15 +33,47 @@ final class WatchCaller implements Refusable {
   WatchCaller(StreamObserver<WatchResponse> observer, Timer timer) {
     this.observer = (ServerCallStreamObserver<WatchResponse>) observer;
     this.timer = timer;
+    wakeups = new Wakeups(this.observer);
+  }
+
+  Wakeups wakeups() {
+    return wakeups;
+  }
+
+  /**
+   * Sets what is offered the feed if this node cannot continue it. It returns true if it takes
+   * over.
+   */
+  void setSuccessor(Predicate<FailureStatus> newSuccessor) {
+    successor = newSuccessor;
+  }
+
+  /** Returns true if the feed continues elsewhere. It is offered only once. */
+  boolean handOver(FailureStatus failure) {
+    Predicate<FailureStatus> next = successor;
+    successor = null;
+    return next != null && next.test(failure);
+  }
+
+  /** Returns the request that continues after the last message. */
+  WatchRequest continued(WatchRequest request) {
+    return lastCursor == null ? request : request.toBuilder().setCursor(lastCursor).build();
+  }
+
+  void send(WatchResponse response) {
+    lastCursor = response.getCursor();
+    observer.onNext(response);
   }
 
   ServerCallStreamObserver<WatchResponse> observer() {
     return observer;
   }
 
-  /** Called when the first message is sent. */
+  /** Called before a sender's first message. */
   void onAccepted() {
-    timer.record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);
+    if (lastCursor == null) {
+      timer.record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);
+    }
   }
 
   @Override

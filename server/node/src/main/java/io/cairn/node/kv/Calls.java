@@ -3,9 +3,11 @@ package io.cairn.node.kv;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.forward.Forwards;
 import io.cairn.node.kv.commit.CommandCalls;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.kv.read.ForwardedScans;
 import io.cairn.node.kv.read.MultiGetCall;
 import io.cairn.node.kv.read.ReadCall;
 import io.cairn.node.kv.read.ReadPool;
@@ -18,6 +20,7 @@ import io.cairn.node.request.Admission;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Call.Access;
 import io.cairn.node.request.Checks;
+import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.ShardLists;
@@ -40,13 +43,14 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The table of all calls that read or write data. Each is declared once, for single calls and for
  * pipelined streams.
  */
-final class Calls {
+final class Calls implements PipelinePath.Table {
   /**
    * Approximate bytes of the objects that the node makes for each key, besides the key and the
    * value.
@@ -64,10 +68,13 @@ final class Calls {
   final Call<ScanQuery, ScanSink<?>> scan;
   final Call<ScanQuery, ScanSink<?>> keys;
 
+  private final NodeConfig.Limits limits;
+
   Calls(
       Surroundings around, ReadPool pool, NodeMetrics metrics, NodeConfig config, Commits commits) {
-    NodeConfig.Limits limits = config.limits();
+    limits = config.limits();
     Checks checks = new Checks(limits);
+    Call.Check<List<Integer>> lists = named -> ShardLists.problemOrNull(named, around.shards());
     DiskReads diskReads = pool.diskReads();
     CommandCalls commands = new CommandCalls(around, diskReads, commits, config);
     Scans scans = new Scans(around, pool.scanners(), metrics, limits.maxScans());
@@ -179,7 +186,7 @@ final class Calls {
             new Call<>(
                 metrics.call(NodeMetrics.Call.CLEAR),
                 Access.WRITE,
-                request -> clearProblemOrNull(request, checks, around),
+                clearCheck(checks, lists),
                 request ->
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
                         * around.shards().all().size(),
@@ -190,39 +197,58 @@ final class Calls {
         new Call<>(
             metrics.call(NodeMetrics.Call.SCAN),
             Access.READ,
-            query -> scanProblemOrNull(query, checks, around),
+            scanCheck(checks, lists),
             query -> scanBytes,
             scans::begin);
     keys =
         new Call<>(
             metrics.call(NodeMetrics.Call.KEYS),
             Access.READ,
-            query -> scanProblemOrNull(query, checks, around),
+            scanCheck(checks, lists),
             query -> scanBytes,
             scans::begin);
   }
 
-  @SuppressWarnings("deprecation") // old programs still send the list of shards
-  private static @Nullable FailureStatus clearProblemOrNull(
-      ClearRequest request, Checks checks, Surroundings around) {
-    FailureStatus problem = checks.clear(request);
-    return problem != null
-        ? problem
-        : ShardLists.problemOrNull(request.getShardsList(), around.shards());
+  /** The same table, for clients whose requests may be passed on to other nodes. */
+  Calls(Calls own, Forwards via, ForwardedScans scans) {
+    limits = own.limits;
+    Checks checks = new Checks(limits);
+    get = via.get(own.get);
+    multiGet = via.multiGet(own.multiGet, limits.maxMessageBytes());
+    exists = via.exists(own.exists);
+    put = via.put(own.put);
+    delete = via.delete(own.delete);
+    increment = via.increment(own.increment);
+    txn = via.txn(own.txn);
+    clear =
+        via.clear(
+            own.clear.with(own.clear.call().withCheck(clearCheck(checks, via::listProblemOrNull))));
+    scan = scans.addTo(own.scan.withCheck(scanCheck(checks, via::listProblemOrNull)), via);
+    keys = scans.addTo(own.keys.withCheck(scan.check()), via);
   }
 
-  private static @Nullable FailureStatus scanProblemOrNull(
-      ScanQuery query, Checks checks, Surroundings around) {
-    FailureStatus problem = checks.scan(query);
-    return problem != null ? problem : ShardLists.problemOrNull(query.shards(), around.shards());
+  @SuppressWarnings("deprecation") // old programs still send the list of shards
+  private static Call.Check<ClearRequest> clearCheck(
+      Checks checks, Call.Check<List<Integer>> lists) {
+    return request -> {
+      FailureStatus problem = checks.clear(request);
+      return problem != null ? problem : lists.problemOrNull(request.getShardsList());
+    };
+  }
+
+  private static Call.Check<ScanQuery> scanCheck(Checks checks, Call.Check<List<Integer>> lists) {
+    return query -> {
+      FailureStatus problem = checks.scan(query);
+      return problem != null ? problem : lists.problemOrNull(query.shards());
+    };
   }
 
   private static long bytes(ByteString key) {
     return (long) Admission.CALL_BYTES + key.size();
   }
 
-  /** Returns null if the operation has no request, or one that this node does not know. */
-  @Nullable PipelinedCall<?, ?> pipelinedOrNull(PipelineOperation operation) {
+  @Override
+  public @Nullable PipelinedCall<?, ?> callOrNull(PipelineOperation operation) {
     return switch (operation.getRequestCase()) {
       case GET -> get;
       case MULTI_GET -> multiGet;

@@ -1,7 +1,11 @@
 package io.cairn.node.kv;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.forward.Forwarder;
+import io.cairn.node.forward.Forwards;
+import io.cairn.node.forward.Routing;
 import io.cairn.node.kv.commit.Commits;
+import io.cairn.node.kv.read.ForwardedScans;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.kv.read.ScanSink;
 import io.cairn.node.metrics.NodeMetrics;
@@ -37,6 +41,7 @@ import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
+import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
@@ -44,6 +49,7 @@ import java.util.Map;
 /** The key-value service. Called on event loops; nothing here waits. */
 public final class KvService extends KvGrpc.KvImplBase {
   private final Calls calls;
+  private final Calls pipelined;
   private final Gate gate;
   private final PipelinePath pipelines;
   private final int scanChunkBytes;
@@ -52,11 +58,33 @@ public final class KvService extends KvGrpc.KvImplBase {
       Surroundings around, ReadPool pool, NodeMetrics metrics, NodeConfig config, Commits commits) {
     NodeConfig.Limits limits = config.limits();
     calls = new Calls(around, pool, metrics, config, commits);
+    pipelined = calls;
     gate = new Gate(around.admission(), around.answers());
-    pipelines = new PipelinePath(calls::pipelinedOrNull, gate, around.answers(), metrics, limits);
+    pipelines = new PipelinePath(gate, around.answers(), metrics, limits);
     scanChunkBytes = limits.scanChunkBytes();
     around.shards().onTick(pipelines::tick);
     around.shards().onTick(metrics::tick);
+  }
+
+  private KvService(KvService own, Calls calls, Calls pipelined) {
+    this.calls = calls;
+    this.pipelined = pipelined;
+    gate = own.gate;
+    pipelines = own.pipelines;
+    scanChunkBytes = own.scanChunkBytes;
+  }
+
+  /** Returns this service for the network, where it forwards unless the client routes. */
+  public BindableService forwarding(Forwarder forwarder, int maxScans) {
+    ForwardedScans scans = new ForwardedScans(forwarder, maxScans);
+    return Routing.choosing(
+        routing ->
+            routing == Routing.CLIENT
+                ? this
+                : new KvService(
+                    this,
+                    new Calls(calls, new Forwards(forwarder, routing, false), scans),
+                    new Calls(calls, new Forwards(forwarder, routing, true), scans)));
   }
 
   @Override
@@ -122,7 +150,7 @@ public final class KvService extends KvGrpc.KvImplBase {
 
   @Override
   public StreamObserver<PipelineRequest> pipeline(StreamObserver<PipelineResponse> observer) {
-    return pipelines.open(observer);
+    return pipelines.open(pipelined, observer);
   }
 
   /**

@@ -18,6 +18,7 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
+import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
 import java.util.HashMap;
@@ -222,6 +223,30 @@ public final class Answers {
                     ? " has no leader that this node knows of: try again soon."
                     : " is led by node " + leader + " at " + address + "."))
         .withMetadata(metadata);
+  }
+
+  /**
+   * Returns the answer within the limit, if need be with less exact positions; null if it is too
+   * large.
+   */
+  public static @Nullable MultiGetResponse fittedOrNull(MultiGetResponse answer, int maxBytes) {
+    if (answer.getSerializedSize() <= maxBytes) {
+      return answer;
+    }
+    // The keys in the positions must not make an answer too large. The shards say less, safely.
+    MultiGetResponse.Builder smaller = answer.toBuilder();
+    smaller.getSeenBuilderList().forEach(seen -> seen.clearStart().clearEnd());
+    MultiGetResponse built = smaller.build();
+    return built.getSerializedSize() <= maxBytes ? built : null;
+  }
+
+  public static FailureStatus tooLarge(int maxAnswerBytes) {
+    return FailureStatus.ofRead(
+        Failure.ANSWER_TOO_LARGE,
+        "The values have more than "
+            + maxAnswerBytes
+            + " bytes together, which is limits.max-message of this node: ask for fewer keys,"
+            + " or scan.");
   }
 
   public static FailureStatus belowLevel(Shard shard, long offset) {

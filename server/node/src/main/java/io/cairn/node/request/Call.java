@@ -20,6 +20,14 @@ import org.jspecify.annotations.Nullable;
 public record Call<Q, C extends Refusable>(
     Timer timer, Access access, Check<Q> check, ToLongFunction<Q> bytes, Action<Q, C> action) {
 
+  public Call<Q, C> withCheck(Check<Q> newCheck) {
+    return new Call<>(timer, access, newCheck, bytes, action);
+  }
+
+  public Call<Q, C> withAction(Action<Q, C> newAction) {
+    return new Call<>(timer, access, check, bytes, newAction);
+  }
+
   /** Effect of a call on the data. */
   public enum Access {
     READ,

@@ -11,7 +11,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,33 +26,32 @@ public final class PipelinePath {
           Failure.INVALID_OPERATION,
           "The operation has no request, or one that this node does not know.");
 
-  private final Function<PipelineOperation, @Nullable PipelinedCall<?, ?>> callOrNull;
+  /** A table of calls. */
+  public interface Table {
+    /** Returns null if the operation has no request, or one that this node does not know. */
+    @Nullable PipelinedCall<?, ?> callOrNull(PipelineOperation operation);
+  }
+
   private final Gate gate;
   private final Answers answers;
   private final NodeConfig.Limits limits;
   private final Set<PipelineStream> open = ConcurrentHashMap.newKeySet();
   private volatile boolean ending;
 
-  /**
-   * @param callOrNull finds an operation's call in the table; null if this node does not know it
-   */
-  public PipelinePath(
-      Function<PipelineOperation, @Nullable PipelinedCall<?, ?>> callOrNull,
-      Gate gate,
-      Answers answers,
-      NodeMetrics metrics,
-      NodeConfig.Limits limits) {
-    this.callOrNull = callOrNull;
+  public PipelinePath(Gate gate, Answers answers, NodeMetrics metrics, NodeConfig.Limits limits) {
+
     this.gate = gate;
     this.answers = answers;
     this.limits = limits;
     metrics.gauge("cairn.pipelines.open", "", "Pipelined streams that are open", open, Set::size);
   }
 
-  public StreamObserver<PipelineRequest> open(StreamObserver<PipelineResponse> observer) {
+  public StreamObserver<PipelineRequest> open(
+      Table table, StreamObserver<PipelineResponse> observer) {
     PipelineStream stream =
         new PipelineStream(
             this,
+            table,
             (ServerCallStreamObserver<PipelineResponse>) observer,
             limits.maxPipelinedBytes());
     open.add(stream);
@@ -69,7 +67,7 @@ public final class PipelinePath {
   }
 
   void begin(PipelineOperation operation, PipelineStream stream) {
-    PipelinedCall<?, ?> call = callOrNull.apply(operation);
+    PipelinedCall<?, ?> call = stream.table().callOrNull(operation);
     if (call == null) {
       refuse(operation, stream, UNKNOWN);
     } else {
@@ -88,7 +86,7 @@ public final class PipelinePath {
    * Refuses an operation. An unknown kind of request is treated as a write, because it may be one.
    */
   void refuse(PipelineOperation operation, PipelineStream stream, FailureStatus status) {
-    PipelinedCall<?, ?> known = callOrNull.apply(operation);
+    PipelinedCall<?, ?> known = stream.table().callOrNull(operation);
     Call.Access access = known == null ? Call.Access.WRITE : known.call().access();
     answers.refuse(access, stream.refused(operation), status);
   }

@@ -41,6 +41,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
           Failure.DEADLINE_EXCEEDED, "The operation did not finish within its timeout.");
 
   private final PipelinePath path;
+  private final PipelinePath.Table table;
   private final ServerCallStreamObserver<PipelineResponse> network;
   private final long limitBytes;
   private final CombiningQueue<PipelinedCaller<?>> outgoing = new CombiningQueue<>(this::write);
@@ -70,10 +71,18 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   private boolean closed; // used only in turns of the queue
 
   PipelineStream(
-      PipelinePath path, ServerCallStreamObserver<PipelineResponse> network, long limitBytes) {
+      PipelinePath path,
+      PipelinePath.Table table,
+      ServerCallStreamObserver<PipelineResponse> network,
+      long limitBytes) {
     this.path = path;
+    this.table = table;
     this.network = network;
     this.limitBytes = limitBytes;
+  }
+
+  PipelinePath.Table table() {
+    return table;
   }
 
   /** Opens the stream. Called within the service's method. */

@@ -14,4 +14,9 @@ import java.util.function.Function;
 public record PipelinedCall<Q, R>(
     Call<Q, Caller<R>> call,
     Function<PipelineOperation, Q> request,
-    BiConsumer<PipelineAnswer.Builder, R> answer) {}
+    BiConsumer<PipelineAnswer.Builder, R> answer) {
+
+  public PipelinedCall<Q, R> with(Call<Q, Caller<R>> newCall) {
+    return new PipelinedCall<>(newCall, request, answer);
+  }
+}

@@ -3,6 +3,7 @@ package io.cairn.node.cluster;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Forwarding;
 import io.cairn.node.CairnNode;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.v1.Consistency;
@@ -14,11 +15,15 @@ import io.cairn.v1.Value;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Calls to the nodes of a test. The first attempt skips the initial delay of {@code await}. */
+/**
+ * Calls to the nodes of a test, which do not forward them. The first attempt skips the initial
+ * delay of {@code await}.
+ */
 final class TestCalls {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -77,6 +82,7 @@ final class TestCalls {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
             .usePlaintext()
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false)))
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .build();
     try {

@@ -274,7 +274,7 @@ public final class MultiGetCall {
       values[index] = value;
       valueBytes += value.getSerializedSize();
       if (valueBytes > maxAnswerBytes) {
-        refuseAsTooLarge();
+        refuse(Answers.tooLarge(maxAnswerBytes));
       } else if (!share.tryGrow(value.getSerializedSize())) {
         refuse(answers.notAdmitted(Failure.OVERLOADED));
       }
@@ -347,27 +347,12 @@ public final class MultiGetCall {
               : OptionalValue.newBuilder().setValue(value).build());
     }
     parts.values().forEach(part -> response.addSeen(Answers.seen(part.shard, part.keys())));
-    MultiGetResponse built = response.build();
-    if (built.getSerializedSize() > maxAnswerBytes) {
-      // The keys in the positions must not make an answer too large. The shards say less, safely.
-      response.getSeenBuilderList().forEach(seen -> seen.clearStart().clearEnd());
-      built = response.build();
-    }
-    if (built.getSerializedSize() > maxAnswerBytes) {
-      refuseAsTooLarge();
+    MultiGetResponse built = Answers.fittedOrNull(response.build(), maxAnswerBytes);
+    if (built == null) {
+      refuse(Answers.tooLarge(maxAnswerBytes));
     } else if (answered.compareAndSet(false, true)) {
       caller.answer(built);
     }
-  }
-
-  private void refuseAsTooLarge() {
-    refuse(
-        FailureStatus.ofRead(
-            Failure.ANSWER_TOO_LARGE,
-            "The values have more than "
-                + maxAnswerBytes
-                + " bytes together, which is limits.max-message of this node: ask for fewer keys,"
-                + " or scan."));
   }
 
   private void refuse(FailureStatus status) {

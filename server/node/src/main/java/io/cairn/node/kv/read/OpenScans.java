@@ -1,5 +1,7 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,6 +32,12 @@ final class OpenScans {
 
   int count() {
     return limit - free.availablePermits();
+  }
+
+  FailureStatus tooMany() {
+    return FailureStatus.ofRead(
+        Failure.OVERLOADED,
+        limit + " scans are being read, as many as limits.max-scans allows: try again later.");
   }
 
   /** Takes a slot for a new scan. Returns null if all are taken by scans that are being read. */

@@ -114,8 +114,7 @@ final class ScanCall {
    * returns.
    */
   void begin() {
-    sink.observer().setOnReadyHandler(this::askForTurn);
-    sink.observer().setOnCancelHandler(this::askForTurn);
+    sink.wakeups().goTo(this::askForTurn);
     place.onLost(this::askForTurn);
     if (!selection.partial()) {
       refusal.set(problemOrNull());
@@ -210,8 +209,7 @@ final class ScanCall {
     try {
       more = step();
     } catch (RuntimeException failed) {
-      end();
-      answers.refuseRead(sink, answers.ofUnread(failed));
+      refuse(answers.ofUnread(failed));
     }
     if (ended) {
       // The scan's slot in OpenScans may belong to another scan by now, so it must never be
@@ -259,7 +257,7 @@ final class ScanCall {
     return true;
   }
 
-  private static FailureStatus placeLost() {
+  static FailureStatus placeLost() {
     return FailureStatus.ofRead(
         Failure.OVERLOADED,
         "This scan was not read for a second or more, and another one needed its place: continue"
@@ -268,7 +266,9 @@ final class ScanCall {
 
   private void refuse(FailureStatus status) {
     end();
-    answers.refuseRead(sink, status);
+    if (!sink.handOver(status)) {
+      answers.refuseRead(sink, status);
+    }
   }
 
   /**

@@ -3,7 +3,10 @@ package io.cairn.node.kv.read;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Positions;
 import io.cairn.node.request.Refusable;
+import io.cairn.node.request.Wakeups;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.Entry;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KeysResponse;
@@ -14,7 +17,10 @@ import io.cairn.v1.Value;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** Gathers entries into the messages of a scan. One thread at a time. */
 public abstract class ScanSink<R> implements Refusable {
@@ -25,7 +31,15 @@ public abstract class ScanSink<R> implements Refusable {
   private final Timer timer;
   private final int chunkBytes;
   private final long beganNanos = System.nanoTime();
+  private final Wakeups wakeups;
   private long gatheredBytes;
+
+  // The position, from which another node can continue
+  private ByteString lastKey = ByteString.EMPTY;
+  private long entries;
+  private final List<Seen> reads = new ArrayList<>();
+
+  private Predicate<FailureStatus> successor = failure -> false;
 
   /**
    * @param timer counts the scan when it completes
@@ -35,6 +49,39 @@ public abstract class ScanSink<R> implements Refusable {
     this.observer = (ServerCallStreamObserver<R>) observer;
     this.timer = timer;
     this.chunkBytes = chunkBytes;
+    wakeups = new Wakeups(this.observer);
+  }
+
+  /**
+   * Sets what is offered the scan if this node cannot continue it. It returns true if it takes
+   * over.
+   */
+  final void setSuccessor(Predicate<FailureStatus> newSuccessor) {
+    successor = newSuccessor;
+  }
+
+  /** Returns true if the scan continues elsewhere. Its sender must have ended. */
+  final boolean handOver(FailureStatus failure) {
+    return successor.test(failure);
+  }
+
+  final Wakeups wakeups() {
+    return wakeups;
+  }
+
+  /** The last key that was added; empty if there was none. */
+  final ByteString lastKey() {
+    return lastKey;
+  }
+
+  final long entries() {
+    return entries;
+  }
+
+  /** Returns the keys that headers have named. */
+  final KeySelection announced() {
+    return KeySelection.of(
+        reads.stream().filter(Seen::hasStart).map(read -> Positions.span(read).keys()).toList());
   }
 
   @Override
@@ -67,6 +114,7 @@ public abstract class ScanSink<R> implements Refusable {
    * @param read the keys that the scan reads there, and the offset below which it sees everything
    */
   final void sendHeader(ResponseHeader header, Seen read) {
+    reads.add(read);
     observer.onNext(headerMessage(header, read));
   }
 
@@ -80,9 +128,15 @@ public abstract class ScanSink<R> implements Refusable {
 
   /** Adds an entry to the message. The key's array must not change afterwards. */
   final void add(byte[] key, Value value) {
-    addEntry(UnsafeByteOperations.unsafeWrap(key), value);
+    add(UnsafeByteOperations.unsafeWrap(key), value);
+  }
+
+  final void add(ByteString key, Value value) {
+    addEntry(key, value);
+    lastKey = key;
+    entries++;
     gatheredBytes +=
-        ENTRY_OVERHEAD_BYTES + (long) key.length + (keysOnly() ? 0 : value.getData().size());
+        ENTRY_OVERHEAD_BYTES + (long) key.size() + (keysOnly() ? 0 : value.getData().size());
   }
 
   /** Returns true if the message is to be sent before more is added. */

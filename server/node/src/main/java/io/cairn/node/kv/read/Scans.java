@@ -1,7 +1,5 @@
 package io.cairn.node.kv.read;
 
-import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Share;
@@ -17,13 +15,13 @@ import java.util.concurrent.Executor;
 public final class Scans {
   private final Surroundings around;
   private final Executor scanners;
-  private final int maxScans;
+
   private final OpenScans openScans;
 
   public Scans(Surroundings around, Executor scanners, NodeMetrics metrics, int maxScans) {
     this.around = around;
     this.scanners = scanners;
-    this.maxScans = maxScans;
+
     openScans = new OpenScans(maxScans, System::nanoTime);
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
@@ -54,15 +52,7 @@ public final class Scans {
     OpenScans.Place place = openScans.takeOrNull();
     if (place == null) {
       share.end();
-      around
-          .answers()
-          .refuseRead(
-              sink,
-              FailureStatus.ofRead(
-                  Failure.OVERLOADED,
-                  maxScans
-                      + " scans are being read, as many as limits.max-scans allows: try again"
-                      + " later."));
+      around.answers().refuseRead(sink, openScans.tooMany());
       return;
     }
     ScanCall.Selection selection =

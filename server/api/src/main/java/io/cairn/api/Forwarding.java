@@ -1,0 +1,28 @@
+package io.cairn.api;
+
+import io.grpc.Metadata;
+
+/**
+ * The request header that says whether a node passes a call on to other nodes. Without it, a node
+ * does so unless the request shows that its client routes.
+ */
+public final class Forwarding {
+
+  public static final Metadata.Key<String> HEADER =
+      Metadata.Key.of("cairn-forward", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The node passes on even the operations of pipelined streams, and partial requests. */
+  public static final String ON = "on";
+
+  /** The node answers only for its own shards. */
+  public static final String OFF = "off";
+
+  private Forwarding() {}
+
+  /** Returns new headers for a call. */
+  public static Metadata headers(boolean on) {
+    Metadata headers = new Metadata();
+    headers.put(HEADER, on ? ON : OFF);
+    return headers;
+  }
+}

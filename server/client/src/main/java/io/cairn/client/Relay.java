@@ -1,0 +1,270 @@
+package io.cairn.client;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.FailureStatus;
+import io.cairn.api.TxnKeys;
+import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.v1.ClearRequest;
+import io.cairn.v1.ClearResponse;
+import io.cairn.v1.Consistency;
+import io.cairn.v1.DeleteRequest;
+import io.cairn.v1.DeleteResponse;
+import io.cairn.v1.Entry;
+import io.cairn.v1.ExistsRequest;
+import io.cairn.v1.ExistsResponse;
+import io.cairn.v1.GetRequest;
+import io.cairn.v1.GetResponse;
+import io.cairn.v1.IncrementRequest;
+import io.cairn.v1.IncrementResponse;
+import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.PutResponse;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.ScanRequest;
+import io.cairn.v1.ScanResponse;
+import io.cairn.v1.Seen;
+import io.cairn.v1.TxnRequest;
+import io.cairn.v1.TxnResponse;
+import io.cairn.v1.WatchRequest;
+import io.cairn.v1.WatchResponse;
+import io.cairn.v1.WriteId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Internal: the client with which a node passes requests on; programs must not use it. It takes
+ * requests that the node has checked, and returns the answers as they came. Only reading a scan
+ * blocks. Thread-safe.
+ */
+public final class Relay implements AutoCloseable {
+
+  private static final Rpc<GetRequest, GetResponse, GetResponse> GET = Rpc.GET.whole();
+  private static final Rpc<ExistsRequest, ExistsResponse, ExistsResponse> EXISTS =
+      Rpc.EXISTS.whole();
+  private static final Rpc<PutRequest, PutResponse, PutResponse> PUT = Rpc.PUT.whole();
+  private static final Rpc<DeleteRequest, DeleteResponse, DeleteResponse> DELETE =
+      Rpc.DELETE.whole();
+  private static final Rpc<IncrementRequest, IncrementResponse, IncrementResponse> INCREMENT =
+      Rpc.INCREMENT.whole();
+  private static final Rpc<TxnRequest, TxnResponse, TxnResponse> TXN = Rpc.TXN.whole();
+  private static final Rpc<TxnRequest, TxnResponse, TxnResponse> TXN_READ = Rpc.TXN_READ.whole();
+  private static final Rpc<ClearRequest, ClearResponse, ClearResponse> CLEAR = Rpc.CLEAR.whole();
+
+  private final ClientState client;
+
+  /** The node limits the calls under way, by their bytes. */
+  public Relay(EmbeddedNode node) {
+    client =
+        CairnClient.builder()
+            .embedded(node)
+            .listener(CallListener.NONE)
+            .maxOutstanding(Integer.MAX_VALUE)
+            .buildState();
+  }
+
+  /** Returns the failure with which a call, a scan or a watch has ended. */
+  public static FailureStatus statusOf(CairnException failed) {
+    return failed.status();
+  }
+
+  public CompletableFuture<GetResponse> get(GetRequest request, long nanos) {
+    return send(GET, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
+  }
+
+  public CompletableFuture<ExistsResponse> exists(ExistsRequest request, long nanos) {
+    return send(
+        EXISTS, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
+  }
+
+  /** The answer has no header if it is joined from several. */
+  public CompletableFuture<MultiGetResponse> multiGet(MultiGetRequest request, long nanos) {
+    return new MultiGet<MultiGetResponse>(
+            client,
+            request.getKeysList().stream().map(ByteString::toByteArray).toList(),
+            isStrong(request.getConsistency()),
+            route -> request.toBuilder().clearKeys(),
+            Function.identity(),
+            nanos)
+        .start(false);
+  }
+
+  public CompletableFuture<PutResponse> put(PutRequest request, long nanos) {
+    return write(
+        PUT,
+        request.getKey(),
+        request.getWriteId(),
+        id -> request.toBuilder().setWriteId(id).build(),
+        nanos);
+  }
+
+  public CompletableFuture<DeleteResponse> delete(DeleteRequest request, long nanos) {
+    return write(
+        DELETE,
+        request.getKey(),
+        request.getWriteId(),
+        id -> request.toBuilder().setWriteId(id).build(),
+        nanos);
+  }
+
+  public CompletableFuture<IncrementResponse> increment(IncrementRequest request, long nanos) {
+    return write(
+        INCREMENT,
+        request.getKey(),
+        request.getWriteId(),
+        id -> request.toBuilder().setWriteId(id).build(),
+        nanos);
+  }
+
+  public CompletableFuture<TxnResponse> txn(TxnRequest request, long nanos) {
+    ByteString key = TxnKeys.deciding(request);
+    return request.getWritesCount() == 0
+        ? send(TXN_READ, route(key, true), request, nanos)
+        : write(
+            TXN,
+            key,
+            request.getWriteId(),
+            id -> request.toBuilder().setWriteId(id).build(),
+            nanos);
+  }
+
+  /** Asks the leader of the range's first key. The answer names what that node has not cleared. */
+  public CompletableFuture<ClearResponse> clear(
+      io.cairn.v1.KeyRange range, Consistency level, long nanos) {
+    ClearRequest request =
+        ClearRequest.newBuilder().setRange(range).setConsistency(level).setPartial(true).build();
+    return send(
+        CLEAR, Route.toShardOf(client, KeyRange.fromWire(range).start(), true), request, nanos);
+  }
+
+  private static boolean isStrong(Consistency level) {
+    return ConsistencyLevel.fromWire(level) == ConsistencyLevel.STRONG;
+  }
+
+  private Route route(ByteString key, boolean toLeader) {
+    return Route.toShardOf(client, key.toByteArray(), toLeader);
+  }
+
+  private <Q, A> CompletableFuture<A> send(Rpc<Q, A, A> rpc, Route route, Q request, long nanos) {
+    return new Call<>(client, rpc, route, null, id -> request, client.timer().nanoTime())
+        .within(nanos)
+        .start(false);
+  }
+
+  private <Q, A> CompletableFuture<A> write(
+      Rpc<Q, A, A> rpc, ByteString key, WriteId given, Function<WriteId, Q> request, long nanos) {
+    Write write = new Write(client, given);
+    return new Call<>(client, rpc, route(key, true), write, request, client.timer().nanoTime())
+        .within(nanos)
+        .start(false);
+  }
+
+  /**
+   * Opens a scan. Its limit must not be negative.
+   *
+   * @param onHeader takes each header and its {@code read}, on the thread that reads the scan
+   */
+  public CloseableIterator<Entry> scan(
+      ScanRequest request, boolean keysOnly, BiConsumer<ResponseHeader, Seen> onHeader) {
+    Function<Entry, byte[]> key = entry -> entry.getKey().toByteArray();
+    List<Seen> seen = request.getSeenList();
+    int age = request.getMaxStalenessMillis();
+    return keysOnly
+        ? scan(
+            request,
+            ScanRpc.KEYS.relayed(seen, age, chunk -> entries(chunk.getKeysList()), key),
+            onHeader)
+        : scan(
+            request, ScanRpc.SCAN.relayed(seen, age, ScanResponse::getEntriesList, key), onHeader);
+  }
+
+  private static List<Entry> entries(List<ByteString> keys) {
+    return keys.stream().map(key -> Entry.newBuilder().setKey(key).build()).toList();
+  }
+
+  private <Q, A> CloseableIterator<Entry> scan(
+      ScanRequest request, ScanRpc<Q, A, Entry> rpc, BiConsumer<ResponseHeader, Seen> onHeader) {
+    ScanOptions options =
+        new ScanOptions(
+            KeyRange.fromWire(request.getRange()),
+            request.getReverse(),
+            request.getLimit(),
+            ConsistencyLevel.fromWire(request.getConsistency()),
+            request.getAfter().toByteArray());
+    return new ResumingScan<>(
+        client,
+        rpc,
+        options,
+        chunk -> {
+          Seen read = rpc.read().apply(chunk);
+          onHeader.accept(
+              rpc.header().apply(chunk),
+              read.hasStart()
+                  ? read
+                  : Seen.newBuilder().setOffset(rpc.readOffset().applyAsLong(chunk)).build());
+        });
+  }
+
+  /**
+   * Begins a watch.
+   *
+   * @param onNews runs when there may be something to poll, on any thread; must not wait
+   * @throws CairnException if the cursor is invalid
+   */
+  public Feed watch(WatchRequest request, Runnable onNews) {
+    WatchStreams streams = new WatchStreams(client, WatchOptions.of(request), onNews);
+    streams.start();
+    return new Feed(streams);
+  }
+
+  /**
+   * A watch as one stream of messages. Its methods throw {@link CairnException} if it has failed.
+   */
+  public static final class Feed implements AutoCloseable {
+    private final WatchStreams streams;
+
+    private Feed(WatchStreams streams) {
+      this.streams = streams;
+    }
+
+    /** True when no later change can be missed. Call it until then, before any other method. */
+    public boolean hasBegun() {
+      requireNodes();
+      return streams.hasBegun();
+    }
+
+    public @Nullable WatchResponse pollOrNull() {
+      WatchResponse message = streams.pollMessageOrNull();
+      if (message == null) {
+        requireNodes();
+      }
+      return message;
+    }
+
+    private void requireNodes() {
+      FailureStatus lost = streams.lostOrNull();
+      if (lost != null) {
+        throw CairnException.of(lost, null);
+      }
+    }
+
+    /** Returns a message with the position after the last one that was polled. */
+    public WatchResponse heartbeat(ResponseHeader header) {
+      return streams.withPosition(WatchResponse.newBuilder().setHeader(header).build());
+    }
+
+    @Override
+    public void close() {
+      streams.close();
+    }
+  }
+
+  /** Fails the calls under way. */
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,193 @@
+package io.cairn.node.feed;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.request.Answers;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.v1.WatchRequest;
+import io.cairn.v1.WatchResponse;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open change feed of one client. It uses a thread only while the client takes messages and
+ * there is something to send. So a client that is slow or has caught up needs no thread, and memory
+ * for at most one message. The work runs on the feed threads in short tasks, called turns, which
+ * never overlap.
+ */
+abstract class OpenFeed {
+
+  /** The number of messages after which another feed gets the thread. */
+  static final int MESSAGES_PER_TURN = 16;
+
+  /**
+   * A client that reads nothing for this time may lose its subscription if others need its memory.
+   */
+  static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
+
+  final WatchCaller caller;
+  final Feeds all;
+  final Answers answers;
+  private final long heartbeatNanos;
+  private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
+
+  /** Counts the requests to run this feed since its last run began; see {@link #askForTurn}. */
+  private final AtomicInteger asked = new AtomicInteger();
+
+  /** True if the next tick must run this feed, because no other event will. */
+  volatile boolean wantsTick;
+
+  private volatile boolean stalled;
+  private volatile boolean evicted;
+  private volatile long lastSentNanos = System.nanoTime();
+  private volatile long stalledSinceNanos;
+
+  // Used only in turns
+  boolean toldCopying;
+  private long unsentBytes;
+  private boolean ended;
+
+  OpenFeed(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
+    int heartbeat = request.getHeartbeatMillis();
+    heartbeatNanos =
+        TimeUnit.MILLISECONDS.toNanos(heartbeat == 0 ? DEFAULT_HEARTBEAT_MILLIS : heartbeat);
+    this.caller = caller;
+    this.all = all;
+    this.answers = answers;
+  }
+
+  /** Does the work of a turn. Returns true if there is more to do at once. */
+  abstract boolean step();
+
+  /** Frees what the feed may not keep between two turns. */
+  abstract void afterTurn();
+
+  /** True if {@link #afterTurn} has something to free when the client stalls. Any thread. */
+  abstract boolean holdsMuch();
+
+  /** Frees everything, because the feed has ended. */
+  abstract void release();
+
+  /** The most operations that this feed has yet to read in any one shard here. Any thread. */
+  abstract long lag();
+
+  final void begin() {
+    caller.wakeups().goTo(this::askForTurn);
+    askForTurn();
+  }
+
+  /** Ends the feed soon, with this failure. Any thread. */
+  final void refuse(FailureStatus status) {
+    refusal.compareAndSet(null, status);
+    askForTurn();
+  }
+
+  /** Ends the feed soon, because other clients need the memory of its messages. Any thread. */
+  final void evict(FailureStatus status) {
+    evicted = true;
+    refuse(status);
+  }
+
+  /** How long the client has not read any message; 0 if it is reading. Any thread. */
+  final long stalledNanos(long nowNanos) {
+    return stalled && !evicted ? nowNanos - stalledSinceNanos : 0;
+  }
+
+  /** Called regularly, by one thread. */
+  final void tick(long nowNanos) {
+    boolean mustShowLife = !stalled && nowNanos - lastSentNanos >= heartbeatNanos;
+    if (wantsTick || mustShowLife || (holdsMuch() && stalledNanos(nowNanos) >= STALLED_NANOS)) {
+      askForTurn();
+    }
+  }
+
+  /** Requests a run on a feed thread. The caller that raises {@link #asked} from 0 schedules it. */
+  final void askForTurn() {
+    if (asked.getAndIncrement() == 0) {
+      all.threads().execute(this::turn);
+    }
+  }
+
+  private void turn() {
+    int seen = asked.get();
+    boolean more = false;
+    wantsTick = false;
+    FailureStatus refused = refusal.get();
+    try {
+      if (caller.observer().isCancelled()) {
+        end();
+      } else if (refused != null) {
+        endWith(refused);
+      } else {
+        more = step();
+      }
+    } catch (ReplicaLog.LogClosedException closed) {
+      endWith(FailureStatus.ofRead(Failure.NOT_SERVING, "A replica is closing: ask another node."));
+    } catch (RuntimeException failed) {
+      endWith(answers.ofUnread(failed));
+    }
+    if (ended) {
+      return; // the count stays above 0, so no turn follows
+    }
+    afterTurn();
+    if (more || asked.addAndGet(-seen) != 0) {
+      all.threads().execute(this::turn);
+    }
+  }
+
+  /** True if the client has taken what was sent, so that more may be sent. */
+  final boolean isTaken() {
+    if (!caller.observer().isReady()) {
+      if (!stalled) {
+        stalledSinceNanos = System.nanoTime();
+        stalled = true;
+      }
+      return false;
+    }
+    stalled = false;
+    all.onTaken(unsentBytes);
+    unsentBytes = 0;
+    return true;
+  }
+
+  /** The time since the last message, or since the feed began. */
+  final long silentNanos() {
+    return System.nanoTime() - lastSentNanos;
+  }
+
+  final boolean isHeartbeatDue() {
+    return silentNanos() >= heartbeatNanos;
+  }
+
+  final void send(WatchResponse response) {
+    toldCopying = response.getCopying();
+    int bytes = response.getSerializedSize();
+    unsentBytes += bytes;
+    all.onSent(response.getChangesCount(), bytes);
+    lastSentNanos = System.nanoTime();
+    caller.send(response);
+  }
+
+  final void endWith(FailureStatus status) {
+    end();
+    if (evicted) {
+      all.onRefused(status.failure());
+      caller.reset(status);
+    } else if (!caller.handOver(status)) {
+      answers.refuseRead(caller, status);
+    }
+  }
+
+  private void end() {
+    if (!ended) {
+      ended = true;
+      release();
+      all.onTaken(unsentBytes);
+      all.onEnded(this);
+    }
+  }
+}

@@ -1,0 +1,218 @@
+package io.cairn.node.forward;
+
+import com.google.protobuf.MessageLite;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.client.Relay;
+import io.cairn.node.request.Call;
+import io.cairn.node.request.Caller;
+import io.cairn.node.request.Share;
+import io.cairn.v1.ClearRequest;
+import io.cairn.v1.WriteId;
+import io.cairn.v1.WriteOutcome;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call with one answer, from a client that does not route. If this node has the shard, it tries
+ * first, with this object as the caller. Otherwise, or if that fails in a way that a retry may
+ * cure, the {@link Relay} takes over.
+ */
+final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
+
+  /** The Java client's default, for a call without a deadline. */
+  private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  private static final long LONGEST_NANOS = TimeUnit.DAYS.toNanos(1);
+
+  /** A call gives up this much before its deadline, so that the client learns the reason. */
+  private static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final Forwarder forwarder;
+  private final Passage<Q, R> passage;
+  private final Q request;
+  private final long bytes;
+  private final Caller<R> caller;
+  private final @Nullable Deadline deadline = Context.current().getDeadline();
+
+  /** The id that this node has given to its own attempt. */
+  private @Nullable WriteId ownId;
+
+  /** Releases what the present attempt holds. */
+  private @Nullable Runnable release; // guarded by this
+
+  private boolean ended; // guarded by this
+
+  ForwardedCall(
+      Forwarder forwarder, Passage<Q, R> passage, Q request, long bytes, Caller<R> caller) {
+    this.forwarder = forwarder;
+    this.passage = passage;
+    this.request = request;
+    this.bytes = bytes;
+    this.caller = caller;
+  }
+
+  void begin(Call.Action<Q, Caller<R>> local) {
+    caller.whenEnded(this);
+    if (passage.isLocal().test(request)) {
+      local.begin(identified(), bytes, this);
+    } else {
+      forward(request, new Share(forwarder.around().admission(), bytes), false);
+    }
+  }
+
+  /** Only an id lets another leader find out whether this one has applied the write. */
+  private Q identified() {
+    Passage.Ids<Q> ids = passage.ids();
+    if (ids == null
+        || ids.id().apply(request).getAttempt() != 0
+        || !ids.writes().test(request)
+        || forwarder.isAlone()) {
+      return request;
+    }
+    WriteId id =
+        forwarder.newId(forwarder.around().shards().of(ids.key().apply(request).toByteArray()));
+    ownId = id;
+    return ids.withId().apply(request, id);
+  }
+
+  /** This node's own attempt has failed. */
+  @Override
+  public void fail(FailureStatus status) {
+    boolean isCurable =
+        forwarder.mayOvercome(status)
+            || (ownId != null && status.failure() == Failure.SEEN_OFFSET_TOO_OLD);
+    Passage.Ids<Q> ids = passage.ids();
+    boolean maybeApplied =
+        status.writeOutcome() == WriteOutcome.WRITE_OUTCOME_UNKNOWN
+            && (ids == null || ids.writes().test(request));
+    Q next = !isCurable ? null : maybeApplied ? secondAttemptOrNull() : request;
+    Share share = new Share(forwarder.around().admission(), 0);
+    if (next != null && share.tryGrow(bytes)) {
+      forward(next, share, maybeApplied);
+    } else {
+      caller.fail(status);
+    }
+  }
+
+  private @Nullable Q secondAttemptOrNull() {
+    Passage.Ids<Q> ids = passage.ids();
+    if (ids == null) {
+      return null;
+    }
+    WriteId id = ownId != null ? ownId : ids.id().apply(request);
+    return switch (id.getAttempt()) {
+      case 0 -> null;
+      case 1 -> ids.withId().apply(request, id.toBuilder().setAttempt(2).build());
+      default -> request;
+    };
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
+  private void forward(Q next, Share share, boolean maybeApplied) {
+    Relay relay = forwarder.relayOrNull();
+    if (relay == null || caller.isGone()) {
+      share.end();
+      refuse(forwarder.around().answers().notAdmitted(Failure.SHUTTING_DOWN), maybeApplied);
+      return;
+    }
+    CompletableFuture<R> sent = passage.sender().send(relay, next, leftNanos());
+    whenEnded(
+        () -> {
+          sent.cancel(true);
+          share.end();
+        });
+    sent.whenComplete((answer, failure) -> onRelayed(answer, failure, share, maybeApplied));
+  }
+
+  private long leftNanos() {
+    if (deadline == null) {
+      return DEFAULT_NANOS;
+    }
+    long nanos = Math.min(deadline.timeRemaining(TimeUnit.NANOSECONDS), LONGEST_NANOS);
+    return nanos - Math.min(MARGIN_NANOS, nanos / 10);
+  }
+
+  private void onRelayed(R answer, @Nullable Throwable failure, Share share, boolean maybeApplied) {
+    if (failure instanceof CancellationException) {
+      return; // nobody waits any longer
+    }
+    if (failure != null) {
+      refuse(Forwarder.statusOf(failure), maybeApplied);
+    } else if (share.tryGrowByValue(((MessageLite) answer).getSerializedSize()) || isWrite()) {
+      caller.answer(answer);
+    } else {
+      refuse(forwarder.around().answers().notAdmitted(Failure.OVERLOADED), false);
+    }
+    caller.flush();
+  }
+
+  private boolean isWrite() {
+    return passage.ids() != null || request instanceof ClearRequest;
+  }
+
+  private void refuse(FailureStatus status, boolean maybeApplied) {
+    if (caller.isGone()) {
+      return;
+    }
+    WriteOutcome outcome = status.writeOutcome();
+    FailureStatus told = status;
+    if (maybeApplied && outcome != WriteOutcome.WRITE_OUTCOME_APPLIED_BELOW_LEVEL) {
+      told = Forwarder.asUnknown(status);
+    } else if (isWrite() && outcome == WriteOutcome.WRITE_OUTCOME_UNSPECIFIED) {
+      told = status.withWriteOutcome(status.failure().writeOutcome());
+    }
+    forwarder.around().answers().refuseRead(caller, told);
+  }
+
+  /** Ends the attempt before, if there was one. */
+  @Override
+  public void whenEnded(Runnable task) {
+    Runnable due;
+    synchronized (this) {
+      due = ended ? task : release;
+      release = ended ? null : task;
+    }
+    if (due != null) {
+      due.run();
+    }
+  }
+
+  /** The answer has been sent, or the client no longer waits. */
+  @Override
+  public void run() {
+    Runnable due;
+    synchronized (this) {
+      ended = true;
+      due = release;
+      release = null;
+    }
+    if (due != null) {
+      due.run();
+    }
+  }
+
+  @Override
+  public void answer(R response) {
+    caller.answer(response);
+  }
+
+  @Override
+  public long arrivedNanos() {
+    return caller.arrivedNanos();
+  }
+
+  @Override
+  public boolean isGone() {
+    return caller.isGone();
+  }
+
+  @Override
+  public void flush() {
+    caller.flush();
+  }
+}

@@ -1,0 +1,110 @@
+package io.cairn.node.forward;
+
+import com.google.protobuf.ByteString;
+import io.cairn.client.Relay;
+import io.cairn.node.request.Surroundings;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.storage.ScanRange;
+import io.cairn.v1.ClearResponse;
+import io.cairn.v1.Consistency;
+import io.cairn.v1.KeyRange;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Clears keys through the {@link Relay}, one shard after the other. A clear of one shard that a
+ * split or a move interrupts has done nothing, so it can be sent again. One of several cannot.
+ */
+final class ForwardedClear extends CompletableFuture<ClearResponse> {
+
+  /** A failure after other shards were cleared. */
+  static final class PartlyDoneException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    PartlyDoneException(Throwable failure) {
+      super(null, failure, false, false);
+    }
+
+    Throwable failure() {
+      return Objects.requireNonNull(getCause());
+    }
+  }
+
+  private final Surroundings around;
+  private final Relay relay;
+  private final KeySelection keys;
+  private final Consistency level;
+  private final long deadlineNanos;
+  private final ClearResponse.Builder joined = ClearResponse.newBuilder();
+  private int parts;
+  private volatile @Nullable CompletableFuture<?> current;
+
+  ForwardedClear(
+      Surroundings around, Relay relay, KeySelection keys, Consistency level, long timeoutNanos) {
+    this.around = around;
+    this.relay = relay;
+    this.keys = keys;
+    this.level = level;
+    deadlineNanos = System.nanoTime() + timeoutNanos;
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
+  ForwardedClear clearFrom(Key first) {
+    Range rest = keys.restFrom(first);
+    if (rest == null) {
+      finish();
+      return this;
+    }
+    ScanRange part = around.shards().table().firstPart(scanRange(rest)).range();
+    KeyRange asked =
+        KeyRange.newBuilder()
+            .setStart(ByteString.copyFrom(part.start()))
+            .setEnd(ByteString.copyFrom(part.end()))
+            .build();
+    CompletableFuture<ClearResponse> sent =
+        relay.clear(asked, level, deadlineNanos - System.nanoTime());
+    current = sent;
+    if (isCancelled()) {
+      sent.cancel(true);
+    }
+    sent.whenComplete((answer, failure) -> onPart(asked, answer, failure));
+    return this;
+  }
+
+  static ScanRange scanRange(Range range) {
+    return new ScanRange(range.start().toByteArray(), range.end().toByteArray(), false, false);
+  }
+
+  private void onPart(KeyRange asked, ClearResponse answer, @Nullable Throwable failure) {
+    if (failure != null) {
+      completeExceptionally(parts == 0 ? failure : new PartlyDoneException(failure));
+      return;
+    }
+    parts++;
+    joined.setHeader(answer.getHeader()).addAllSeen(answer.getSeenList());
+    ByteString next = answer.hasRest() ? answer.getRest().getStart() : asked.getEnd();
+    if (next.isEmpty()) {
+      finish();
+    } else if (!isDone()) {
+      var unused = clearFrom(Key.of(next.toByteArray())); // it returns this future
+    }
+  }
+
+  private void finish() {
+    complete((parts == 1 ? joined : joined.setHeader(around.answers().header(List.of()))).build());
+  }
+
+  @Override
+  public boolean cancel(boolean mayInterruptIfRunning) {
+    boolean cancelled = super.cancel(mayInterruptIfRunning);
+    CompletableFuture<?> sent = current;
+    if (sent != null) {
+      sent.cancel(mayInterruptIfRunning);
+    }
+    return cancelled;
+  }
+}

@@ -1,0 +1,178 @@
+package io.cairn.node.forward;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.client.CairnException;
+import io.cairn.client.Relay;
+import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
+import io.cairn.node.shard.Shard;
+import io.cairn.v1.WriteId;
+import io.cairn.v1.WriteOutcome;
+import io.grpc.ChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.micrometer.core.instrument.Counter;
+import java.security.SecureRandom;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that all forwarded calls share. Its {@link Relay} is made for the first of them,
+ * because many nodes never forward. It calls other nodes as this node, and with forwarding turned
+ * off. Any thread.
+ */
+public final class Forwarder implements AutoCloseable {
+
+  /** This node, as its relay reaches it. The relay does not own it. */
+  public record Self(int nodeId, Supplier<ManagedChannel> channels, ChannelCredentials credentials)
+      implements EmbeddedNode {
+    @Override
+    public ManagedChannel newChannel() {
+      return channels.get();
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  private final Surroundings around;
+  private final Self self;
+  private final FailStop failStop;
+  private final Counter forwarded;
+  private final ExecutorService threads;
+  private final HashingClients hashingClients;
+  private final long clientId = new SecureRandom().nextLong() | 1;
+  private final AtomicLong lastSequence = new AtomicLong();
+  private volatile @Nullable Relay relay; // written under the lock
+  private volatile boolean closed; // written under the lock
+
+  public Forwarder(Surroundings around, Self self, NodeMetrics metrics, FailStop failStop) {
+    this.around = around;
+    this.self = self;
+    this.failStop = failStop;
+    forwarded =
+        metrics.counter(
+            "cairn.calls.forwarded", "Calls that this node has passed on for its clients");
+    threads = Executors.newCachedThreadPool(NodeThread.factory("cairn-forward-%d", failStop));
+    hashingClients = new HashingClients(around);
+  }
+
+  public Surroundings around() {
+    return around;
+  }
+
+  HashingClients hashingClients() {
+    return hashingClients;
+  }
+
+  /** Runs tasks that block. Their number is limited by those who submit them. */
+  public Executor threads() {
+    return threads;
+  }
+
+  /** True if no other node could take over a shard. */
+  public boolean isAlone() {
+    return around.shards().table().metadata().nodes().size() <= 1;
+  }
+
+  /** Returns the id for a write that came without one, and that this node tries first. */
+  WriteId newId(Shard shard) {
+    return WriteId.newBuilder()
+        .setClientId(clientId)
+        .setSequence(lastSequence.incrementAndGet())
+        .setSeenOffset(shard.status().highWatermark())
+        .setAttempt(1)
+        .build();
+  }
+
+  /** True if this node's failure may pass, or another node may do better. */
+  public boolean mayOvercome(FailureStatus failure) {
+    return !closed
+        && !failStop.hasFailed()
+        && switch (failure.failure()) {
+          case NOT_LEADER, NOT_SERVING, LEADERSHIP_LOST, NOT_ENOUGH_REPLICAS, TRANSACTION_PENDING ->
+              true;
+          case FEED_TRIMMED -> !isAlone();
+          default -> false;
+        };
+  }
+
+  /** Returns the relay for one more call; null if the node has stopped. */
+  public @Nullable Relay relayOrNull() {
+    forwarded.increment();
+    Relay open = relay;
+    return open == null ? openOrNull() : open;
+  }
+
+  private synchronized @Nullable Relay openOrNull() {
+    if (relay == null && !closed) {
+      relay = new Relay(self);
+    }
+    return relay;
+  }
+
+  /**
+   * Returns the failure of a relayed call, with a reason that nodes send and that fits its outcome.
+   */
+  public static FailureStatus statusOf(Throwable thrown) {
+    if (thrown instanceof ForwardedClear.PartlyDoneException partly) {
+      return asUnknown(statusOf(partly.failure()));
+    }
+    if (thrown instanceof StatusRuntimeException own) {
+      return FailureStatus.read(own.getStatus(), own.getTrailers());
+    }
+    if (!(thrown instanceof CairnException failed)) {
+      return Answers.of(thrown);
+    }
+    FailureStatus status = Relay.statusOf(failed);
+    FailureStatus told =
+        switch (status.failure()) {
+          case CLIENT_CLOSED, CANCELLED ->
+              withReason(status, Failure.SHUTTING_DOWN).withMessage("The node is shutting down.");
+          case UNREACHABLE, OTHER_CLUSTER, SHUTTING_DOWN -> withReason(status, Failure.NOT_SERVING);
+          default -> status;
+        };
+    return failed.outcomeUnknown() ? asUnknown(told) : told;
+  }
+
+  /** A reason that asks for a retry must not suggest that nothing was done. */
+  static FailureStatus asUnknown(FailureStatus status) {
+    Failure reason = status.failure();
+    boolean misleads =
+        reason.isRetryable() && reason.writeOutcome() != WriteOutcome.WRITE_OUTCOME_UNKNOWN;
+    return (misleads
+            ? withReason(
+                status, reason == Failure.SHUTTING_DOWN ? Failure.STOPPED : Failure.LEADERSHIP_LOST)
+            : status)
+        .withWriteOutcome(WriteOutcome.WRITE_OUTCOME_UNKNOWN);
+  }
+
+  private static FailureStatus withReason(FailureStatus status, Failure reason) {
+    return new FailureStatus(
+        reason, status.message(), status.writeOutcome(), reason.retryDelay(), status.metadata());
+  }
+
+  /** Fails the forwarded calls that are still under way. */
+  @Override
+  public void close() {
+    Relay open;
+    synchronized (this) {
+      closed = true;
+      open = relay;
+    }
+    if (open != null) {
+      open.close();
+    }
+    threads.shutdownNow();
+    NodeThread.end(threads, 5);
+  }
+}

@@ -1,0 +1,169 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.api.Positions;
+import io.cairn.client.CairnException;
+import io.cairn.client.CloseableIterator;
+import io.cairn.client.Relay;
+import io.cairn.node.forward.Forwarder;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.ScanQuery;
+import io.cairn.node.request.Share;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.Entry;
+import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.ScanRequest;
+import io.cairn.v1.Seen;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rest of a scan, read through the {@link Relay}. It has a thread, which waits while the client
+ * takes no messages. Meanwhile the relay asks for none, so the other nodes wait too.
+ */
+final class ForwardedScan implements Runnable {
+
+  /** Ends a scan whose client is gone, or too slow. */
+  private static final class AbandonedException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private final Relay relay;
+  private final ScanQuery query;
+  private final ScanSink<?> sink;
+  private final Answers answers;
+  private final Share share;
+  private final OpenScans.Place place;
+  private final Semaphore news = new Semaphore(0);
+  private @Nullable Thread thread; // guarded by this
+
+  ForwardedScan(
+      Relay relay,
+      ScanQuery query,
+      ScanSink<?> sink,
+      Answers answers,
+      Share share,
+      OpenScans.Place place) {
+    this.relay = relay;
+    this.query = query;
+    this.sink = sink;
+    this.answers = answers;
+    this.share = share;
+    this.place = place;
+  }
+
+  @Override
+  public void run() {
+    setThread(Thread.currentThread());
+    sink.wakeups().goTo(this::wake);
+    place.onLost(this::wake);
+    FailureStatus failure = null;
+    try {
+      copy();
+    } catch (CairnException failed) {
+      failure = Forwarder.statusOf(failed);
+    } catch (AbandonedException abandoned) {
+      failure = place.isLost() ? ScanCall.placeLost() : answers.notAdmitted(Failure.SHUTTING_DOWN);
+    } catch (RuntimeException failed) {
+      failure = Answers.of(failed);
+    } finally {
+      setThread(null);
+      share.end();
+      place.giveBack();
+    }
+    if (sink.observer().isCancelled()) {
+      return;
+    }
+    if (failure == null) {
+      sink.complete();
+    } else {
+      answers.refuseRead(sink, failure);
+    }
+  }
+
+  private void copy() {
+    awaitClient();
+    long left = query.maxEntries() - sink.entries();
+    if (left > 0) {
+      try (CloseableIterator<Entry> entries =
+          relay.scan(rest(left), sink.keysOnly(), this::onHeader)) {
+        while (entries.hasNext()) {
+          Entry entry = entries.next();
+          sink.add(entry.getKey(), entry.getValue());
+          if (sink.isFull()) {
+            sink.flush();
+            awaitClient();
+          }
+        }
+      }
+    }
+    sink.flush();
+  }
+
+  private ScanRequest rest(long limit) {
+    return ScanRequest.newBuilder()
+        .setRange(query.range())
+        .setReverse(query.reverse())
+        .setAfter(sink.entries() == 0 ? query.after() : sink.lastKey())
+        .setLimit(limit)
+        .setConsistency(query.consistency())
+        .addAllSeen(query.seen())
+        .setMaxStalenessMillis(query.maxStalenessMillis())
+        .build();
+  }
+
+  /**
+   * A transaction refuses positions that overlap. So after a resumption a header names only new
+   * keys. The others keep their older offset, which is safe.
+   */
+  private void onHeader(ResponseHeader header, Seen read) {
+    sink.flush();
+    if (read.hasStart()) {
+      KeySelection keys = KeySelection.of(List.of(Positions.span(read).keys()));
+      for (Range range : keys.without(sink.announced()).ranges()) {
+        sink.sendHeader(
+            header,
+            read.toBuilder()
+                .setStart(Positions.bytes(range.start()))
+                .setEnd(Positions.bytes(range.end()))
+                .build());
+      }
+    } else {
+      sink.sendHeader(header, read);
+    }
+    awaitClient();
+  }
+
+  private void awaitClient() {
+    while (true) {
+      news.drainPermits();
+      if (sink.observer().isCancelled() || place.isLost()) {
+        throw new AbandonedException();
+      }
+      if (sink.observer().isReady()) {
+        place.onRead();
+        return;
+      }
+      place.onIdle();
+      try {
+        news.acquire();
+      } catch (InterruptedException stopped) {
+        throw new AbandonedException();
+      }
+    }
+  }
+
+  private synchronized void setThread(@Nullable Thread running) {
+    thread = running;
+  }
+
+  private synchronized void wake() {
+    news.release();
+    if (thread != null && sink.observer().isCancelled()) {
+      thread.interrupt(); // it may wait for another node
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.Failure;
+import io.cairn.client.Relay;
+import io.cairn.node.forward.Forwarder;
+import io.cairn.node.forward.Forwards;
+import io.cairn.node.request.Call;
+import io.cairn.node.request.ScanQuery;
+import io.cairn.node.request.Share;
+import io.cairn.node.request.Surroundings;
+import io.cairn.v1.Seen;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Continues the scans that this node cannot read, or no longer can. They have slots of their own,
+ * because each may need one of the others for the shards of this node.
+ */
+public final class ForwardedScans {
+
+  private final Forwarder forwarder;
+  private final Surroundings around;
+  private final OpenScans slots;
+
+  public ForwardedScans(Forwarder forwarder, int maxScans) {
+    this.forwarder = forwarder;
+    around = forwarder.around();
+    slots = new OpenScans(maxScans, System::nanoTime);
+  }
+
+  /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
+  public Call<ScanQuery, ScanSink<?>> addTo(Call<ScanQuery, ScanSink<?>> own, Forwards via) {
+    return own.withAction(
+        (query, bytes, sink) -> {
+          if (via.isScannedElsewhere(query.shards())) {
+            around.admission().leave(bytes);
+            sink.sendHeader(around.answers().header(List.of()), Seen.getDefaultInstance());
+            sink.complete();
+            return;
+          }
+          if (via.routing().forwards(query.partial())) {
+            sink.setSuccessor(
+                failure -> forwarder.mayOvercome(failure) && takeOver(query, bytes, sink));
+          }
+          own.action().begin(query, bytes, sink);
+        });
+  }
+
+  private boolean takeOver(ScanQuery query, long bytes, ScanSink<?> sink) {
+    Relay relay = forwarder.relayOrNull();
+    if (relay == null) {
+      return false;
+    }
+    Share share = new Share(around.admission(), 0);
+    if (!share.tryGrow(2 * bytes)) { // the relay reads two messages ahead
+      around.answers().refuseRead(sink, around.answers().notAdmitted(Failure.OVERLOADED));
+      return true;
+    }
+    OpenScans.Place place = slots.takeOrNull();
+    if (place == null) {
+      share.end();
+      around.answers().refuseRead(sink, slots.tooMany());
+      return true;
+    }
+    try {
+      forwarder
+          .threads()
+          .execute(new ForwardedScan(relay, query, sink, around.answers(), share, place));
+      return true;
+    } catch (RejectedExecutionException stopped) {
+      share.end();
+      place.giveBack();
+      return false;
+    }
+  }
+}
