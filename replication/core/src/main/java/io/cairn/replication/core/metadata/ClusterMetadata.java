@@ -379,68 +379,9 @@ public record ClusterMetadata(
         && node.registeredAtVersion() <= shard.checkedAtVersion();
   }
 
-  /**
-   * True if a leader can be elected at once for a shard that has none. One in-sync replica that has
-   * not restarted is enough. A restarted one may run on an old copy of its disk. So if all have
-   * restarted, the log ends of all in-sync replicas, or of a majority of the replicas, must be
-   * known. Then the longest log is among the known ones.
-   */
-  boolean canElect(ShardMetadata shard, List<LogEnd> known) {
-    if (hasCheckedToElect(shard)) {
-      return true;
-    }
-    int members = shard.isr().size();
-    long comparable =
-        shard.isr().stream()
-            .filter(this::isElectable)
-            .filter(member -> members == 1 || hasEnd(shard, member, known))
-            .count();
-    return comparable == members || comparable >= ShardMetadata.majority(shard.replicas().size());
-  }
-
-  private static boolean hasEnd(ShardMetadata shard, IsrMember member, List<LogEnd> known) {
-    return known.stream()
-        .anyMatch(end -> end.shard() == shard.shard() && end.nodeId() == member.nodeId());
-  }
-
-  private boolean hasCheckedToElect(ShardMetadata shard) {
-    return shard.isr().stream().anyMatch(m -> isElectable(m) && isChecked(shard, m));
-  }
-
-  /**
-   * Elects a leader if {@link #canElect} allows it. Otherwise returns the shard unchanged, and the
-   * controller elects a leader later.
-   */
-  ShardMetadata maybeElect(ShardMetadata shard, List<LogEnd> known) {
-    return canElect(shard, known) ? elect(shard, known) : shard;
-  }
-
-  /**
-   * Elects the running in-sync replica with the longest known log, or the first of them if several
-   * are equal. A replica that has restarted since a leader saw its log is elected only if there is
-   * no other. If no in-sync replica runs, the shard stays without a leader.
-   */
-  ShardMetadata elect(ShardMetadata shard, List<LogEnd> known) {
-    IsrMember best = null;
-    LogEnd bestEnd = null;
-    boolean anyChecked = hasCheckedToElect(shard);
-    for (IsrMember member : shard.isr()) {
-      if (isElectable(member) && (!anyChecked || isChecked(shard, member))) {
-        LogEnd end = endOf(shard.shard(), member.nodeId(), known);
-        if (bestEnd == null || LogEnd.SHORTEST_FIRST.compare(end, bestEnd) > 0) {
-          best = member;
-          bestEnd = end;
-        }
-      }
-    }
-    return best == null ? shard : shard.withLeader(best.nodeId());
-  }
-
-  private static LogEnd endOf(int shard, int nodeId, List<LogEnd> known) {
-    return known.stream()
-        .filter(end -> end.shard() == shard && end.nodeId() == nodeId)
-        .findFirst()
-        .orElseGet(() -> new LogEnd(shard, nodeId, -1, -1));
+  /** Returns the rules that give a shard without a leader a new one. */
+  Election election() {
+    return new Election(this);
   }
 
   static Refused refused(Refusal refusal, String sentence) {

@@ -236,7 +236,7 @@ public final class FailureDetector {
             .filter(process -> !process.isInDoubt())
             .flatMap(process -> Stream.ofNullable(process.ends.get(shard.shard())))
             .toList();
-    if ((waited || metadata.canElect(shard, ends)) && maybeProposeLeader(shard)) {
+    if ((waited || metadata.election().canElect(shard, ends)) && maybeProposeLeader(shard)) {
       elections.add(new IsrChange.Elect(shard.shard(), shard.epoch(), ends));
     }
   }

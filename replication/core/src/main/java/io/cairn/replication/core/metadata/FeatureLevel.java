@@ -26,6 +26,9 @@ public final class FeatureLevel {
   /** The level from which the part of a transaction may ask another node to keep an expiry. */
   public static final int KEPT_EXPIRY = 2;
 
+  /** The level from which the shards of a failed node are spread over the other replicas. */
+  public static final int SPREAD_ELECTIONS = 2;
+
   private FeatureLevel() {}
 
   /** Returns the newest level that all of these nodes know. */

@@ -32,7 +32,7 @@ public record IsrBatch(List<IsrChange.AlterIsr> changes, List<IsrChange.Elect> e
     for (IsrChange.Elect election : elections) {
       ShardMetadata shard = before.shards().get(election.shard());
       if (shard != null && election.isDue(shard)) {
-        accepted.putIfAbsent(shard.shard(), before.elect(shard, election.knownEnds()));
+        accepted.putIfAbsent(shard.shard(), before.election().elect(shard, election.knownEnds()));
       }
     }
     return new ChangeResult.Applied(

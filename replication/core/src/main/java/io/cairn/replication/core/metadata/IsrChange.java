@@ -180,7 +180,7 @@ public sealed interface IsrChange extends MetadataChange {
       if (!isDue(old)) {
         return otherEpoch(old, epoch);
       }
-      return new Applied(before.withShard(before.elect(old, knownEnds)));
+      return new Applied(before.withShard(before.election().elect(old, knownEnds)));
     }
 
     boolean isDue(ShardMetadata agreed) {

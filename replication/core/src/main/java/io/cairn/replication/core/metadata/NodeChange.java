@@ -139,7 +139,7 @@ public sealed interface NodeChange extends MetadataChange {
   /**
    * Marks a process as ready, so that it may lead and enter ISRs. It has recovered its logs and has
    * the metadata, or it was wrongly considered failed. A shard without a leader gets one if
-   * {@linkplain ClusterMetadata#canElect enough of its in-sync replicas} run now.
+   * {@linkplain Election#canElect enough of its in-sync replicas} run now.
    */
   record Ready(int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds)
       implements NodeChange {
@@ -162,7 +162,10 @@ public sealed interface NodeChange extends MetadataChange {
             ClusterMetadata after = before.withNode(node.withAlive(true));
             var ends = LogEnd.byShard(knownEnds);
             return after.withEachShard(
-                shard -> shard.hasLeader() ? shard : after.maybeElect(shard, ends.apply(shard)));
+                shard ->
+                    shard.hasLeader()
+                        ? shard
+                        : after.election().maybeElect(shard, ends.apply(shard)));
           });
     }
   }
@@ -266,7 +269,7 @@ public sealed interface NodeChange extends MetadataChange {
     return changed.withEachShard(
         shard ->
             isLedBy(before, shard.shard(), node.nodeId())
-                ? changed.maybeElect(shard, ends.apply(shard)).atVersion(shard.version())
+                ? changed.election().maybeElect(shard, ends.apply(shard)).atVersion(shard.version())
                 : shard);
   }
 

@@ -241,7 +241,7 @@ public sealed interface ReplicaChange extends MetadataChange {
     if (changed.hasLeader() || !old.hasLeader()) {
       return changed;
     }
-    return before.maybeElect(changed, List.of()).atVersion(changed.version());
+    return before.election().maybeElect(changed, List.of()).atVersion(changed.version());
   }
 
   private static ChangeResult changePending(int shard) {

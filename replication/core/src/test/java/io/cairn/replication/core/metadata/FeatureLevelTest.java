@@ -1,10 +1,15 @@
 package io.cairn.replication.core.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import io.cairn.replication.core.metadata.ChangeResult.Refused;
+import io.cairn.replication.core.record.Key;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FeatureLevelTest {
@@ -45,6 +50,35 @@ class FeatureLevelTest {
   void aNewClusterBeginsAtTheNewestLevelThatAllKnow() {
     startThreeWithShards(NEW, OLD, NEW);
     assertThat(cluster.metadata.level()).isEqualTo(2);
+  }
+
+  @Test
+  void fromLevelTwoOnTheShardsOfAFailedNodeAreSpread() {
+    assertThat(ledAfterAFailure(OLD)).containsOnly(entry(2, 12L), entry(3, 12L));
+  }
+
+  /** A node of release 01994544 applies the same change, and must come to the same leaders. */
+  @Test
+  void atLevelOneTheyGoToTheFirstReplica() {
+    assertThat(ledAfterAFailure(Release.UNKNOWN)).containsOnly(entry(2, 24L));
+  }
+
+  private Map<Integer, Long> ledAfterAFailure(Release release) {
+    IntStream.rangeClosed(1, 3).forEach(node -> start(node, 1, release));
+    cluster.apply(
+        new ReplicaChange.CreateShards(
+            IntStream.range(0, 24)
+                .mapToObj(
+                    shard ->
+                        new ReplicaChange.CreateShard(
+                            shard,
+                            shard == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) shard}),
+                            List.of(1, 2, 3),
+                            0))
+                .toList()));
+    cluster.apply(new NodeChange.Failed(1, MetadataFixture.disk(1), 1, List.of()));
+    return cluster.metadata.shards().values().stream()
+        .collect(Collectors.groupingBy(ShardMetadata::leader, Collectors.counting()));
   }
 
   @Test

@@ -1,0 +1,88 @@
+package io.cairn.replication.core.metadata;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The rules by which a shard without a leader gets one. */
+record Election(ClusterMetadata metadata) {
+
+  /**
+   * True if a leader can be elected at once for a shard that has none. One in-sync replica that has
+   * not restarted is enough. A restarted one may run on an old copy of its disk. So if all have
+   * restarted, the log ends of all in-sync replicas, or of a majority of the replicas, must be
+   * known. Then the longest log is among the known ones.
+   */
+  boolean canElect(ShardMetadata shard, List<LogEnd> known) {
+    if (hasCheckedToElect(shard)) {
+      return true;
+    }
+    int members = shard.isr().size();
+    long comparable =
+        shard.isr().stream()
+            .filter(metadata::isElectable)
+            .filter(member -> members == 1 || hasEnd(shard, member, known))
+            .count();
+    return comparable == members || comparable >= ShardMetadata.majority(shard.replicas().size());
+  }
+
+  private static boolean hasEnd(ShardMetadata shard, IsrMember member, List<LogEnd> known) {
+    return known.stream()
+        .anyMatch(end -> end.shard() == shard.shard() && end.nodeId() == member.nodeId());
+  }
+
+  private boolean hasCheckedToElect(ShardMetadata shard) {
+    return shard.isr().stream()
+        .anyMatch(m -> metadata.isElectable(m) && metadata.isChecked(shard, m));
+  }
+
+  /**
+   * Elects a leader if {@link #canElect} allows it. Otherwise returns the shard unchanged, and the
+   * controller elects a leader later.
+   */
+  ShardMetadata maybeElect(ShardMetadata shard, List<LogEnd> known) {
+    return canElect(shard, known) ? elect(shard, known) : shard;
+  }
+
+  /**
+   * Elects the running in-sync replica with the longest known log. A replica that has restarted
+   * since a leader saw its log is elected only if there is no other. If no in-sync replica runs,
+   * the shard stays without a leader.
+   */
+  ShardMetadata elect(ShardMetadata shard, List<LogEnd> known) {
+    List<LogEnd> longest = new ArrayList<>();
+    boolean anyChecked = hasCheckedToElect(shard);
+    for (IsrMember member : shard.isr()) {
+      if (metadata.isElectable(member) && (!anyChecked || metadata.isChecked(shard, member))) {
+        LogEnd end = endOf(shard.shard(), member.nodeId(), known);
+        int order = longest.isEmpty() ? 0 : LogEnd.SHORTEST_FIRST.compare(end, longest.get(0));
+        if (order > 0) {
+          longest.clear();
+        }
+        if (order >= 0) {
+          longest.add(end);
+        }
+      }
+    }
+    return longest.isEmpty()
+        ? shard
+        : shard.withLeader(longest.get(turnOf(shard.shard(), longest.size())).nodeId());
+  }
+
+  /**
+   * Chooses among equal replicas, so that the shards of a failed node do not all go to one other.
+   * The multiples of the golden ratio lie evenly between 0 and 1, also if only every third counts.
+   */
+  private int turnOf(int shard, int candidates) {
+    long fraction = Integer.toUnsignedLong(shard * 0x9E3779B9);
+    return metadata.level() < FeatureLevel.SPREAD_ELECTIONS
+        ? 0
+        : (int) ((fraction * candidates) >> 32);
+  }
+
+  private static LogEnd endOf(int shard, int nodeId, List<LogEnd> known) {
+    return known.stream()
+        .filter(end -> end.shard() == shard && end.nodeId() == nodeId)
+        .findFirst()
+        .orElseGet(() -> new LogEnd(shard, nodeId, -1, -1));
+  }
+}
