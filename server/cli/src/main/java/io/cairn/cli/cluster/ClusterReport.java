@@ -29,7 +29,6 @@ public final class ClusterReport {
    */
   record Report(
       String name,
-      int level,
       Diagnosis.Verdict verdict,
       String headline,
       List<Problem> problems,
@@ -103,8 +102,11 @@ public final class ClusterReport {
   private Report report() {
     DescribeResponse agreed = view.agreed();
     return new Report(
-        agreed.getHeader().getClusterId(),
-        agreed.getLevel(),
+        view.statuses().values().stream()
+            .map(StatusResponse::getClusterName)
+            .filter(name -> !name.isEmpty())
+            .findFirst()
+            .orElse(""),
         diagnosis.verdict(),
         StatusScreen.verdict(diagnosis, agreed.getShardsCount()),
         diagnosis.problems().stream()

@@ -60,6 +60,7 @@ class PageIT {
                 .findFirst()
                 .orElseThrow());
         await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
+        await(() -> assertThat(page.texts("#name")).containsExactly("test"));
         keysStayText(page);
         writesAreDrawn(page, cluster);
         theNextLeaderIsNamed(page, cluster);

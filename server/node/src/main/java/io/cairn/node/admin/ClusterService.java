@@ -118,6 +118,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setDisk(disk());
     NodeConfig.Cluster cluster = node.config().cluster();
     if (cluster != null) {
+      response.setClusterName(cluster.name());
       cluster.members().forEach(member -> response.addConfiguredMembers(member.nodeId()));
     }
     for (Shard shard : shards.held()) {
