@@ -51,7 +51,7 @@ final class DiskEngines implements Engines {
     this.directory = directory;
     room = new DiskRoom(directory.path());
     journal = openJournal(directory, config);
-    storeOptions = storeOptions(config, shards());
+    storeOptions = storeOptions(config);
     this.config = config;
     storeResources = StoreResources.open(storeOptions);
   }
@@ -72,12 +72,12 @@ final class DiskEngines implements Engines {
     return Math.max(1, directory.shardNumbers().size());
   }
 
-  private static StoreOptions storeOptions(NodeConfig config, int shards) {
-    MemoryPlan memory = MemoryPlan.ofThisProcess(config, shards);
+  private static StoreOptions storeOptions(NodeConfig config) {
+    MemoryPlan memory = MemoryPlan.ofThisProcess(config);
     StoreOptions defaults = StoreOptions.defaults();
     return new StoreOptions(
         memory.blockCache(),
-        config.storage().writeMemoryBytes(), // there may soon be more shards
+        memory.writeBuffers(),
         config.storage().writeBufferBytes(),
         defaults.writeBufferNumber(),
         defaults.blockBytes(),

@@ -27,7 +27,7 @@ final class FirstLines {
                 ? ""
                 : ", metrics http://" + new Address(metrics.host(), ports.metrics()) + "/metrics"),
         "Durability  a write is on this node's disk (fsync) before it is confirmed",
-        "Memory      " + MemoryPlan.ofThisProcess(node.config(), node.shards().size()),
+        "Memory      " + MemoryPlan.ofThisProcess(node.config()),
         "Next        cairn put hello world --endpoints "
             + (callable == null ? new Address("localhost", ports.client()) : callable));
   }

@@ -2,7 +2,6 @@ package io.cairn.node;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.storage.StoreOptions;
 import java.lang.management.ManagementFactory;
 
 /**
@@ -24,8 +23,8 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
   static final long LEAST_CACHE_BYTES = 16 * MIB;
   private static final long MOST_EMBEDDED_CACHE_BYTES = 256 * MIB;
 
-  static MemoryPlan ofThisProcess(NodeConfig config, int shards) {
-    return of(machineBytes(), Runtime.getRuntime().maxMemory(), config.storage(), shards);
+  static MemoryPlan ofThisProcess(NodeConfig config) {
+    return of(machineBytes(), Runtime.getRuntime().maxMemory(), config.storage());
   }
 
   /**
@@ -33,15 +32,8 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
    * the memory, but at most half of what the other parts leave, and at most four times the heap: a
    * node with a small heap stays small.
    */
-  static MemoryPlan of(long available, long heap, NodeConfig.Storage storage, int shards) {
-    long writeBuffers =
-        Math.max(
-            MIB,
-            Math.min(
-                storage.writeMemoryBytes(),
-                (long) shards
-                    * StoreOptions.defaults().writeBufferNumber()
-                    * storage.writeBufferBytes()));
+  static MemoryPlan of(long available, long heap, NodeConfig.Storage storage) {
+    long writeBuffers = storage.writeMemoryBytes(); // all of it, because shards split
     long blockCache = Math.max(MIB, storage.blockCacheBytes());
     if (storage.blockCacheBytes() == 0) {
       long left = available - 2 * heap - writeBuffers - JAVA_BYTES;
@@ -89,7 +81,7 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
         + (fits()
             ? ""
             : ". That is too much, the system may end the node: lower CAIRN_HEAP,"
-                + " storage.block-cache or storage.write-buffer");
+                + " storage.block-cache or storage.write-memory");
   }
 
   private static String mib(long bytes) {

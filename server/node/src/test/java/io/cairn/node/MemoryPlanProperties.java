@@ -6,7 +6,6 @@ import io.cairn.node.config.NodeConfig;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
 /** The block cache fits into every machine or container. */
@@ -17,11 +16,10 @@ class MemoryPlanProperties {
   @Property
   void theDefaultFitsWhereverTheRestFits(
       @ForAll @LongRange(min = 64 * MIB, max = 4096 * GIB) long available,
-      @ForAll @LongRange(min = 32 * MIB, max = 64 * GIB) long heap,
-      @ForAll @IntRange(min = 1, max = 256) int shards) {
-    MemoryPlan plan = MemoryPlan.of(available, heap, storage(0), shards);
+      @ForAll @LongRange(min = 32 * MIB, max = 64 * GIB) long heap) {
+    MemoryPlan plan = MemoryPlan.of(available, heap, storage(0));
     assertThat(plan.blockCache()).isGreaterThanOrEqualTo(MemoryPlan.LEAST_CACHE_BYTES);
-    assertThat(plan.writeBuffers()).isLessThanOrEqualTo(256 * MIB);
+    assertThat(plan.writeBuffers()).isEqualTo(256 * MIB);
     boolean restFits = plan.total() - plan.blockCache() + MemoryPlan.LEAST_CACHE_BYTES <= available;
     assertThat(plan.fits()).isEqualTo(restFits);
     assertThat(plan.toString().contains("too much")).isEqualTo(!restFits);
@@ -31,8 +29,8 @@ class MemoryPlanProperties {
   void moreMemoryIsNeverASmallerCache(
       @ForAll @LongRange(min = 64 * MIB, max = 4096 * GIB) long available,
       @ForAll @LongRange(min = 0, max = GIB) long more) {
-    assertThat(MemoryPlan.of(available + more, GIB, storage(0), 1).blockCache())
-        .isGreaterThanOrEqualTo(MemoryPlan.of(available, GIB, storage(0), 1).blockCache());
+    assertThat(MemoryPlan.of(available + more, GIB, storage(0)).blockCache())
+        .isGreaterThanOrEqualTo(MemoryPlan.of(available, GIB, storage(0)).blockCache());
     assertThat(MemoryPlan.embeddedBlockCacheBytes(available))
         .isBetween(MemoryPlan.LEAST_CACHE_BYTES, 256 * MIB);
   }
@@ -41,20 +39,20 @@ class MemoryPlanProperties {
   void whatIsConfiguredHolds(
       @ForAll @LongRange(min = MIB, max = 1024 * GIB) long blockCache,
       @ForAll @LongRange(min = 64 * MIB, max = 4096 * GIB) long available) {
-    assertThat(MemoryPlan.of(available, GIB, storage(blockCache), 1).blockCache())
+    assertThat(MemoryPlan.of(available, GIB, storage(blockCache)).blockCache())
         .isEqualTo(blockCache);
   }
 
   @Example
   void sizesThatPeopleHave() {
-    assertThat(blockCacheMib(1, 256)).isEqualTo(117);
-    assertThat(blockCacheMib(4, 1024)).isEqualTo(885);
+    assertThat(blockCacheMib(1, 256)).isEqualTo(53);
+    assertThat(blockCacheMib(4, 1024)).isEqualTo(821);
     assertThat(blockCacheMib(16, 1024)).isEqualTo(4096);
     assertThat(blockCacheMib(16, 128)).isEqualTo(512);
   }
 
   private static long blockCacheMib(long availableGib, long heapMib) {
-    return MemoryPlan.of(availableGib * GIB, heapMib * MIB, storage(0), 1).blockCache() / MIB;
+    return MemoryPlan.of(availableGib * GIB, heapMib * MIB, storage(0)).blockCache() / MIB;
   }
 
   private static NodeConfig.Storage storage(long blockCacheBytes) {
