@@ -111,6 +111,10 @@
 # 64KiB to 1GiB
 #limits.max-pipelined: 8MiB
 
+# Shards whose metrics include histograms of their own, about 110 series each. Further shards share those with the label shard=other.
+# 0 to 100000
+#limits.max-shard-histograms: 32
+
 # Change feeds that may be open at the same time.
 # 1 to 1000000
 #feed.max-subscriptions: 10000

@@ -83,7 +83,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private final FailStop failStop = new FailStop(this::onFailure);
   private final HealthBoard healthBoard = new HealthBoard();
   private final Admission admission;
-  private final NodeMetrics metrics = new NodeMetrics();
+  private final NodeMetrics metrics;
   private final CountDownLatch terminated = new CountDownLatch(1);
   private final OpenParts parts;
   private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
@@ -96,6 +96,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   private CairnNode(NodeConfig config, BiFunction<NodeConfig, FailStop, Transport> transport) {
     this.config = config;
+    metrics = new NodeMetrics(config.limits().maxShardHistograms());
     this.transport = transport.apply(config, failStop);
     admission = new Admission(config.limits().maxInFlightBytes());
     parts = new OpenParts(config.drainTimeoutMillis());

@@ -128,6 +128,13 @@ final class NodeGauges {
         s -> s.storeStatistics().memoryBytes());
     metrics.shardGauge(
         number,
+        "cairn.store.backlog",
+        "",
+        "Files that wait for a compaction; from 8 on, writers are slowed down",
+        shard,
+        Shard::storeBacklog);
+    metrics.shardGauge(
+        number,
         "cairn.store.keys",
         "",
         "Estimated number of keys in the store",

@@ -72,6 +72,9 @@ class MetricsDocsTest {
 
             A name ends with its unit. End offsets are exclusive.
 
+            Each shard has about 35 series, and 110 more for its histograms (`cairn_stage_*`, `cairn_group_*`). Only
+            `limits.max-shard-histograms` shards get histograms of their own; further ones share those with `shard="other"`.
+
             The write path has five stages (label `stage` of `cairn_stage_seconds`). Each is recorded once for a group of writes:
 
             | stage | time |

@@ -44,7 +44,8 @@ final class ConfigReader {
             integer(Settings.MAX_SCANS),
             integer(Settings.SCAN_CHUNK),
             integer(Settings.MAX_CALLS),
-            number(Settings.MAX_PIPELINED));
+            number(Settings.MAX_PIPELINED),
+            integer(Settings.MAX_SHARD_HISTOGRAMS));
     NodeConfig.Log log =
         new NodeConfig.Log(
             number(Settings.SEGMENT_SIZE),

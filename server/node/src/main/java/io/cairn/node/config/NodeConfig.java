@@ -103,7 +103,8 @@ public record NodeConfig(
       int maxScans,
       int scanChunkBytes,
       int maxCallsPerConnection,
-      long maxPipelinedBytes) {}
+      long maxPipelinedBytes,
+      int maxShardHistograms) {}
 
   public record Log(
       long segmentBytes,

@@ -207,6 +207,14 @@ public final class Settings {
           GIB,
           "Bytes of operations that may be unanswered on one pipelined stream. Beyond it, they"
               + " are refused as OVERLOADED.");
+  public static final Setting MAX_SHARD_HISTOGRAMS =
+      number(
+          "limits.max-shard-histograms",
+          32,
+          0,
+          100_000,
+          "Shards whose metrics include histograms of their own, about 110 series each. Further"
+              + " shards share those with the label shard=other.");
 
   public static final Setting MAX_SUBSCRIPTIONS =
       number(

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -69,6 +70,7 @@ public final class NodeMetrics implements AutoCloseable {
   private final TickingClock clock;
   private final PrometheusMeterRegistry registry;
   private final Map<Integer, ShardMetrics> shards = new ConcurrentHashMap<>();
+  private final Semaphore freeHistograms;
   private final Map<Call, Timer> calls = new EnumMap<>(Call.class);
   private final Map<Failure, Counter> refused = new EnumMap<>(Failure.class);
   private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
@@ -80,10 +82,18 @@ public final class NodeMetrics implements AutoCloseable {
   private final List<Refresh> refreshed = new CopyOnWriteArrayList<>();
 
   public NodeMetrics() {
-    this(System::currentTimeMillis);
+    this(Integer.MAX_VALUE);
   }
 
-  NodeMetrics(LongSupplier wallMillis) {
+  /**
+   * @param maxShardHistograms how many shards get histograms of their own
+   */
+  public NodeMetrics(int maxShardHistograms) {
+    this(maxShardHistograms, System::currentTimeMillis);
+  }
+
+  NodeMetrics(int maxShardHistograms, LongSupplier wallMillis) {
+    freeHistograms = new Semaphore(maxShardHistograms);
     clock = new TickingClock(wallMillis);
     registry =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, new PrometheusRegistry(), clock);
@@ -115,7 +125,8 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   public ShardMetrics shard(int shard) {
-    return shards.computeIfAbsent(shard, number -> new ShardMetrics(registry, number));
+    return shards.computeIfAbsent(
+        shard, number -> new ShardMetrics(registry, number, freeHistograms.tryAcquire()));
   }
 
   public Timer call(Call call) {
@@ -208,7 +219,10 @@ public final class NodeMetrics implements AutoCloseable {
   /** Removes the meters of a shard that this node no longer holds. */
   public synchronized void forget(int shard) {
     refreshed.removeIf(refresh -> refresh.shard == shard);
-    shards.remove(shard);
+    ShardMetrics forgotten = shards.remove(shard);
+    if (forgotten != null && forgotten.hasOwnHistograms()) {
+      freeHistograms.release();
+    }
     String number = Integer.toString(shard);
     registry.getMeters().stream()
         .filter(meter -> number.equals(meter.getId().getTag("shard")))

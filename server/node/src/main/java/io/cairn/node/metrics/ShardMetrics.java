@@ -32,6 +32,7 @@ public final class ShardMetrics {
     Duration.ofSeconds(2)
   };
 
+  private final boolean hasOwnHistograms;
   private final Timer queue;
   private final Timer append;
   private final Timer sync;
@@ -51,13 +52,18 @@ public final class ShardMetrics {
   private final Counter expired;
   private final AtomicLong expiryLagMillis = new AtomicLong();
 
-  ShardMetrics(MeterRegistry registry, int shard) {
+  /**
+   * @param hasOwnHistograms false to share them with other such shards
+   */
+  ShardMetrics(MeterRegistry registry, int shard, boolean hasOwnHistograms) {
+    this.hasOwnHistograms = hasOwnHistograms;
     String number = Integer.toString(shard);
-    queue = stage(registry, number, "queue");
-    append = stage(registry, number, "append");
-    sync = stage(registry, number, "fsync");
-    apply = stage(registry, number, "apply");
-    reply = stage(registry, number, "reply");
+    String histograms = hasOwnHistograms ? number : "other";
+    queue = stage(registry, histograms, "queue");
+    append = stage(registry, histograms, "append");
+    sync = stage(registry, histograms, "fsync");
+    apply = stage(registry, histograms, "apply");
+    reply = stage(registry, histograms, "reply");
     cutOff =
         counter(
             registry,
@@ -92,22 +98,26 @@ public final class ShardMetrics {
     groupOperations =
         DistributionSummary.builder("cairn.group.operations")
             .description("Operations made durable by one sync")
-            .tag("shard", number)
+            .tag("shard", histograms)
             .serviceLevelObjectives(1, 4, 16, 64, 256, 1024, 4096)
             .register(registry);
     groupBytes =
         DistributionSummary.builder("cairn.group.bytes")
             .description("Bytes made durable by one sync")
-            .tag("shard", number)
+            .tag("shard", histograms)
             .baseUnit("bytes")
             .serviceLevelObjectives(1 << 10, 1 << 13, 1 << 16, 1 << 19, 1 << 22)
             .register(registry);
     groupRecords =
         DistributionSummary.builder("cairn.group.records")
             .description("Log records made durable by one sync")
-            .tag("shard", number)
+            .tag("shard", histograms)
             .serviceLevelObjectives(1, 2, 4, 8)
             .register(registry);
+  }
+
+  boolean hasOwnHistograms() {
+    return hasOwnHistograms;
   }
 
   private static Counter counter(

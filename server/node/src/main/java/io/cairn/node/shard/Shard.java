@@ -412,6 +412,15 @@ public final class Shard {
     }
   }
 
+  /** See {@link KeyValueStore#backlog}. Returns 0 while the store is closed. */
+  public int storeBacklog() {
+    try {
+      return store().backlog();
+    } catch (StoreClosedException closed) {
+      return 0;
+    }
+  }
+
   void maybeFlush() {
     RunningReplica own = running;
     if (own != null) {

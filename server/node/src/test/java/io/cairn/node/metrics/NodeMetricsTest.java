@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class NodeMetricsTest {
   private final AtomicLong wallMillis = new AtomicLong(1_000_000);
-  private final NodeMetrics metrics = new NodeMetrics(wallMillis::get);
+  private final NodeMetrics metrics = new NodeMetrics(2, wallMillis::get);
 
   @Test
   void theLongestCallIsForgottenAfterSomeMinutesOfTicks() {
@@ -44,6 +44,25 @@ class NodeMetricsTest {
     assertThat(counts.getReadsList()).startsWith(2L).containsOnlyOnce(2L).containsOnly(0L, 2L);
     assertThat(counts.getWritesList()).startsWith(0L, 1L, 0L).endsWith(0L, 1L).hasSize(13);
     assertThat(counts.getRefused()).isEqualTo(1);
+    metrics.close();
+  }
+
+  @Test
+  void furtherShardsShareTheirHistograms() {
+    for (int shard = 0; shard < 50; shard++) {
+      metrics.shard(shard).synced(1_000);
+    }
+    metrics.forget(0);
+    metrics.forget(7);
+    metrics.shard(50).synced(1_000);
+
+    assertThat(metrics.scrape().lines())
+        .filteredOn(line -> line.startsWith("cairn_stage_seconds_count") && line.contains("fsync"))
+        .containsExactlyInAnyOrder(
+            "cairn_stage_seconds_count{shard=\"1\",stage=\"fsync\"} 1",
+            "cairn_stage_seconds_count{shard=\"50\",stage=\"fsync\"} 1",
+            "cairn_stage_seconds_count{shard=\"other\",stage=\"fsync\"} 48");
+    assertThat(metrics.scrape()).contains("cairn_elections_total{shard=\"49\"}");
     metrics.close();
   }
 
