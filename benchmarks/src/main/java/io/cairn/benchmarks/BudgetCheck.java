@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Measures each benchmark that has a budget, right after its baseline, and reports which budgets
  * are kept. The first round is brief. Later rounds are long, and repeat only two kinds of
- * benchmarks. Those over budget are repeated because other work on the machine disturbs single
- * measurements. Those far faster than their baseline are repeated because the baseline was probably
- * measured wrong.
+ * benchmarks. One that is over budget is repeated, because other work on the machine disturbs
+ * single measurements, until the median of its long measurements keeps the budget or no longer can.
+ * One that is far faster than its baseline is repeated, because the baseline was probably measured
+ * wrong.
  */
 final class BudgetCheck {
 
@@ -23,8 +24,11 @@ final class BudgetCheck {
     Measurement measure(String benchmark) throws Exception;
   }
 
-  /** A budget counts as broken only if one brief round and three long ones all find it broken. */
-  static final int MEASUREMENTS = 4;
+  /** One brief round and five long ones. */
+  static final int MEASUREMENTS = 6;
+
+  /** In this round, and later, even an implausible measurement counts. */
+  private static final int TRUSTED_ROUND = 4;
 
   private static final String ROW = "%-46s %12s %10s %12s %10s %10s  %s%n";
 
@@ -49,32 +53,42 @@ final class BudgetCheck {
    */
   boolean run(List<Budget> budgets) throws Exception {
     out.printf(ROW, "benchmark", "time", "allocated", "baseline", "actual", "budget", "");
-    Round round = measure(budgets, brief);
-    for (int i = 1; i < measurements && !round.again.isEmpty(); i++) {
-      out.println("measuring again, for longer, what was over budget or implausibly fast:");
-      round = measure(round.again, thorough);
+    Map<Budget, Integer> leads = new HashMap<>(); // how often kept, minus how often broken
+    List<Budget> open = budgets;
+    int broken = 0;
+    for (int round = 1; !open.isEmpty(); round++) {
+      if (round > 1) {
+        out.println("measuring again, for longer, what was over budget or implausibly fast:");
+      }
+      Map<Budget, Budget.Verdict> verdicts = measure(open, round == 1 ? brief : thorough);
+      int left = measurements - round;
+      open = new ArrayList<>();
+      for (Map.Entry<Budget, Budget.Verdict> each : verdicts.entrySet()) {
+        Budget.Verdict verdict = each.getValue();
+        boolean isDoubted =
+            verdict.kept()
+                ? verdict.implausible() && round < TRUSTED_ROUND && left > 0
+                : round == 1;
+        int lead =
+            leads.merge(each.getKey(), isDoubted ? 0 : verdict.kept() ? 1 : -1, Integer::sum);
+        if (lead + left <= 0) {
+          broken++;
+        } else if (lead <= 0) {
+          open.add(each.getKey());
+        }
+      }
     }
-    int broken = round.broken;
     out.println(
         broken == 0
             ? budgets.size() + " budgets kept"
-            : broken
-                + " of "
-                + budgets.size()
-                + " budgets BROKEN, measured "
-                + (measurements == 1 ? "once" : measurements + " times"));
+            : broken + " of " + budgets.size() + " budgets BROKEN");
     return broken == 0;
   }
 
-  /**
-   * @param again budgets to measure again
-   */
-  private record Round(List<Budget> again, int broken) {}
-
-  private Round measure(List<Budget> budgets, Measurer measurer) throws Exception {
+  private Map<Budget, Budget.Verdict> measure(List<Budget> budgets, Measurer measurer)
+      throws Exception {
     Map<String, Measurement> known = new HashMap<>();
-    List<Budget> again = new ArrayList<>();
-    int broken = 0;
+    Map<Budget, Budget.Verdict> verdicts = new LinkedHashMap<>();
     for (List<Budget> ofOneSubject : bySubject(budgets)) {
       for (Budget budget : ofOneSubject) {
         Measurement baseline =
@@ -88,13 +102,10 @@ final class BudgetCheck {
           verdict = budget.judge(subject, baseline);
         }
         print(budget, subject, baseline, verdict);
-        broken += verdict.kept() ? 0 : 1;
-        if (!verdict.kept() || verdict.implausible()) {
-          again.add(budget);
-        }
+        verdicts.put(budget, verdict);
       }
     }
-    return new Round(again, broken);
+    return verdicts;
   }
 
   /**

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BudgetCheckTest {
   private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -62,30 +64,28 @@ class BudgetCheckTest {
   @Test
   void whatIsOverItsBudgetIsMeasuredForLongerOnBothSides() throws Exception {
     Measurement raw = new Measurement(100, 0);
-    answer("Raw.put", raw, raw, raw);
-    answer("Ours.put", new Measurement(400, 0), new Measurement(300, 0), new Measurement(110, 0));
+    answer("Raw.put", raw, raw);
+    answer("Ours.put", new Measurement(400, 0), new Measurement(110, 0));
 
     assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
-    assertThat(measured)
-        .containsExactly(
-            "Raw.put",
-            "Ours.put",
-            "long Raw.put",
-            "long Ours.put",
-            "long Raw.put",
-            "long Ours.put");
+    assertThat(measured).containsExactly("Raw.put", "Ours.put", "long Raw.put", "long Ours.put");
     assertThat(output()).contains("BROKEN").contains("1 budgets kept");
   }
 
-  @Test
-  void whatIsOverItsBudgetThreeTimesFails() throws Exception {
-    Measurement raw = new Measurement(100, 0);
-    Measurement ours = new Measurement(151, 0);
-    answer("Raw.put", raw, raw, raw);
-    answer("Ours.put", ours, ours, ours);
+  /** Each digit is a measurement, the first one the brief one. The limit is 5. */
+  @ParameterizedTest
+  @CsvSource({"9911, true", "999111, true", "9999, false", "99199, false", "991919, false"})
+  void theMedianOfTheLongMeasurementsDecides(String bytes, boolean isKept) throws Exception {
+    answer(
+        "Ours.put",
+        bytes
+            .chars()
+            .mapToObj(digit -> new Measurement(1, digit - '0'))
+            .toArray(Measurement[]::new));
 
-    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isFalse();
-    assertThat(output()).contains("1 of 1 budgets BROKEN, measured 3 times");
+    assertThat(check(BudgetCheck.MEASUREMENTS, new Budget("Ours.put", null, 5))).isEqualTo(isKept);
+    assertThat(measured).hasSize(bytes.length());
+    assertThat(output()).contains(isKept ? "1 budgets kept" : "1 of 1 budgets BROKEN");
   }
 
   @Test
