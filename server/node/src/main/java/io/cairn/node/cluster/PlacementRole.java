@@ -32,7 +32,10 @@ final class PlacementRole {
 
   private static final long MERGE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-  /** After a shard's election, its leadership is not moved for this many ticks. */
+  /**
+   * After a shard's election, its leadership is not moved for this many ticks. After a node has
+   * failed or a shard was split, none is moved for balance, because clients wait already.
+   */
   private static final long REST_TICKS = 10_000 / Shards.TICK_MILLIS;
 
   /**
@@ -67,6 +70,7 @@ final class PlacementRole {
 
   private long now;
   private long lastPlan;
+  private long disturbedAt;
 
   /** The number of unanswered proposals. No new plan is made until their outcome is known. */
   private int unanswered;
@@ -170,12 +174,15 @@ final class PlacementRole {
     for (NodeMetadata node : metadata.nodes().values()) {
       if (node.alive()) {
         awaySince.remove(node.nodeId());
-      } else {
-        awaySince.putIfAbsent(node.nodeId(), now);
+      } else if (awaySince.putIfAbsent(node.nodeId(), now) == null) {
+        disturbedAt = now;
       }
     }
     for (ShardMetadata shard : metadata.shards().values()) {
       Led known = leaders.get(shard.shard());
+      if (known == null) {
+        disturbedAt = now;
+      }
       if (known == null || known.epoch != shard.epoch()) {
         leaders.put(shard.shard(), new Led(shard.epoch(), now));
       }
@@ -231,7 +238,7 @@ final class PlacementRole {
     Set<Integer> restless = new TreeSet<>();
     leaders.forEach(
         (shard, led) -> {
-          if (now - led.sinceTick < REST_TICKS) {
+          if (now - Math.max(led.sinceTick, disturbedAt) < REST_TICKS) {
             restless.add(shard);
           }
         });

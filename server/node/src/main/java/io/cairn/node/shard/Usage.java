@@ -8,7 +8,7 @@ import java.util.Set;
 /**
  * The free space of the node, and the size and load of its shards.
  *
- * @param busy true if the node uses most of its processors' time
+ * @param busy true if most of its machine's processor time is used, by the node or by others
  * @param shards the shards that were measured, by number
  * @param copied the shards whose entries a change feed has copied since the measurement before
  */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,10 +33,17 @@ final class UsageMeter {
    */
   private static final double BUSY = 0.7;
 
+  /**
+   * A node can relieve another only if this share of its machine's time is free. Two shards take
+   * more time for the same writes than one, and every replica has to do that work.
+   */
+  private static final double SPARE = 0.5;
+
   /** Operations a second below which a shard is not worth dividing for its load. */
   private static final double LEAST_LOAD = 1_000;
 
   private final Engines engines;
+  private final DoubleSupplier machineLoad;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Usage usage = Usage.UNKNOWN;
 
@@ -46,6 +54,9 @@ final class UsageMeter {
 
   /** The CPU time of this process in nanoseconds, summed over all processors. */
   private Rate processors = Rate.NONE;
+
+  /** The share of the time that all processes of the machine or container use, smoothed. */
+  private double machineShare;
 
   /**
    * How busy a shard is.
@@ -73,6 +84,14 @@ final class UsageMeter {
 
   /** Measures the disk at once, because the first heartbeat reports its size. */
   UsageMeter(Engines engines) {
+    this(engines, UsageMeter::machineLoad);
+  }
+
+  /**
+   * @param machineLoad returns the share of the machine's time that was used since the last call
+   */
+  UsageMeter(Engines engines, DoubleSupplier machineLoad) {
+    this.machineLoad = machineLoad;
     this.engines = engines;
     measure(false, Map.of(), Set.of());
   }
@@ -90,7 +109,8 @@ final class UsageMeter {
   void measure(List<Shard> held, ClusterMetadata metadata) {
     long now = System.nanoTime();
     processors = processors.next(processorNanos(), now);
-    boolean busy = processors.perSecond() > BUSY * 1e9 * Runtime.getRuntime().availableProcessors();
+    double ownShare = processors.perSecond() / 1e9 / Runtime.getRuntime().availableProcessors();
+    machineShare += (machineLoad.getAsDouble() - machineShare) / Rate.SECONDS;
     Map<Integer, Load> newer = new HashMap<>();
     Map<Integer, ShardUsage> shards = new HashMap<>();
     Map<Integer, Look> newerLooks = new HashMap<>();
@@ -103,7 +123,7 @@ final class UsageMeter {
       newer.put(shard.number(), load);
       Look look = look(shard, load);
       newerLooks.put(shard.number(), look);
-      boolean limits = busy || load.worked.perSecond() > BUSY * 1e9;
+      boolean limits = ownShare > BUSY || load.worked.perSecond() > BUSY * 1e9;
       shards.put(
           shard.number(),
           new ShardUsage(
@@ -115,7 +135,7 @@ final class UsageMeter {
     }
     loads = newer;
     looks = newerLooks;
-    measure(busy, shards, copied);
+    measure(Math.max(ownShare, machineShare) > 1 - SPARE, shards, copied);
     listeners.forEach(Runnable::run);
   }
 
@@ -123,6 +143,15 @@ final class UsageMeter {
     return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
         ? system.getProcessCpuTime()
         : 0;
+  }
+
+  /** Returns 0 if it is unknown. */
+  private static double machineLoad() {
+    double load =
+        ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+            ? system.getCpuLoad()
+            : 0;
+    return load > 0 ? load : 0; // also for NaN
   }
 
   private static long bytes(Shard shard, ClusterMetadata metadata) {

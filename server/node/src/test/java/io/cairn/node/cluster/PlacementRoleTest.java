@@ -5,53 +5,108 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.node.shard.Usage;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
+import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
+import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.Release;
+import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.TestMetadata;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/** Healthy shards keep their leaders while clients still wait for others. */
 class PlacementRoleTest {
-  private static final int HOUR_TICKS = 72_000;
+  private static final int SECOND_TICKS = 20;
 
   private final PlacementRole role = new PlacementRole();
-  private final ClusterMetadata metadata =
-      ((ChangeResult.Applied)
-              TestMetadata.alone(TestMetadata.process(1), 1)
-                  .apply(new CreateShard(1, Key.of(new byte[] {'m'}), List.of(1), 0)))
-          .metadata();
+  private ClusterMetadata metadata = ClusterMetadata.empty();
 
-  @Test
-  void noMergeIsPlannedUntilTheCopyOfANeighbourHasEnded() {
-    report(Set.of());
-    report(Set.of());
-    assertThat(role.tick(HOUR_TICKS - 30, metadata)).isEmpty();
-
-    assertThat(report(Set.of(0))).isEmpty();
-
-    assertThat(role.tick(100, metadata)).singleElement().isInstanceOf(PlanMerge.class);
+  /** Each of three nodes has led two quiet shards for a long time. */
+  @BeforeEach
+  void balance() {
+    for (int node = 1; node <= 3; node++) {
+      UUID disk = new UUID(0, node);
+      apply(
+          new NodeChange.Register(
+              node, disk, 1, List.of(), metadata.version(), Release.UNKNOWN, "", false));
+      apply(new NodeChange.Ready(node, disk, 1, List.of()));
+    }
+    for (int shard = 0; shard < 6; shard++) {
+      create(shard, 1 + shard % 3);
+    }
+    for (int node = 1; node <= 3; node++) {
+      report(node, Map.of());
+    }
+    for (int second = 0; second < 30; second++) {
+      assertThat(role.tick(SECOND_TICKS, metadata)).isEmpty();
+    }
   }
 
-  /** Reports a busy shard 0 and an unused shard 1, and lets a second pass. */
-  private List<MetadataChange> report(Set<Integer> copied) {
-    Usage usage =
-        new Usage(
-            new Placement.Disk(1L << 40, 1L << 39),
-            false,
-            Map.of(
-                0, new Placement.ShardUsage(100, 5, null, 90, false),
-                1, new Placement.ShardUsage(100, 0, null, 10, false)),
-            copied);
-    MetadataDigests.Digest digest = new MetadataDigests.Digest(0, 0);
+  @Test
+  void noLeaderMovesJustAfterANodeHasFailed() {
+    apply(new NodeChange.Failed(3, new UUID(0, 3), 1, List.of()));
+    makeNodeOneBusy();
+    assertThat(secondsUntilALeaderMoves()).isEqualTo(10);
+  }
+
+  @Test
+  void norJustAfterAShardWasAdded() {
+    create(6, 1);
+    makeNodeOneBusy();
+    assertThat(secondsUntilALeaderMoves()).isEqualTo(10);
+  }
+
+  @Test
+  void otherwiseOneMovesAtOnce() {
+    makeNodeOneBusy();
+    assertThat(secondsUntilALeaderMoves()).isZero();
+  }
+
+  private void makeNodeOneBusy() {
+    Placement.ShardUsage busy = new Placement.ShardUsage(0, 50_000, null, 0, false);
+    report(1, Map.of(0, busy, 3, busy));
+  }
+
+  private int secondsUntilALeaderMoves() {
+    for (int second = 0; second < 60; second++) {
+      if (role.tick(SECOND_TICKS, metadata).stream()
+          .anyMatch(IsrChange.Transfer.class::isInstance)) {
+        return second;
+      }
+    }
+    throw new AssertionError("no leader moves in " + metadata);
+  }
+
+  private void create(int shard, int leader) {
+    Key start = shard == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) shard});
+    List<Integer> replicas = List.of(leader, leader % 3 + 1, (leader + 1) % 3 + 1);
+    apply(new ReplicaChange.CreateShard(shard, start, replicas, 0));
+    assertThat(Objects.requireNonNull(metadata.shards().get(shard)).leader()).isEqualTo(leader);
+  }
+
+  private void report(int node, Map<Integer, Placement.ShardUsage> shards) {
+    Usage usage = new Usage(new Placement.Disk(1L << 40, 1L << 40), false, shards, Set.of());
     role.onReport(
-        1,
-        new Heartbeat(true, false, false, List.of(), List.of(), List.of(), usage, digest),
+        node,
+        new Heartbeat(
+            true,
+            false,
+            false,
+            List.of(),
+            List.of(),
+            List.of(),
+            usage,
+            MetadataDigests.Digest.NONE),
         metadata);
-    return role.tick(20, metadata);
+  }
+
+  private void apply(MetadataChange change) {
+    metadata = ((ChangeResult.Applied) metadata.apply(change)).metadata();
   }
 }

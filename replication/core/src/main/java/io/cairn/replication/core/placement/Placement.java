@@ -112,7 +112,7 @@ public final class Placement {
    *
    * @param disks each node's disk, by node id
    * @param shards each shard's size and load, by shard number
-   * @param busy nodes that use most of their processors' time
+   * @param busy nodes whose machines have too little processor time left to relieve another
    * @param full nodes that refuse puts. Their leaderships move away, and none moves there.
    * @param lost nodes that have been away for so long that they are replaced
    * @param repaired shards whose pending change replaces a lost node
