@@ -39,6 +39,9 @@
 # Nodes of a cluster show each other their tls.certificate. One of these must have signed it, PEM. Needed with cluster.members and TLS.
 #tls.peer-ca: ""
 
+# The file of users and their rights, the same on all nodes. Empty: every caller may do everything.
+#access.file: ""
+
 # Name of the cluster, the same on all of its nodes and on no others.
 #cluster.name: ""
 
@@ -190,6 +193,10 @@
 # Threads for reads that must go to the disk.
 # 1 to 256
 #storage.read-threads: 4
+
+# Log calls that take this long, at most one a second. 0s: none.
+# 0ms to 1h
+#slow-call: 1s
 
 # Longest time that a stop waits for new leaders, running calls and the stores. Then the node cuts off the rest and ends.
 # 0ms to 10m

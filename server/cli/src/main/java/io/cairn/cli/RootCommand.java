@@ -23,6 +23,7 @@ import io.cairn.cli.log.LogCommand;
 import io.cairn.cli.node.ConfigCommand;
 import io.cairn.cli.node.MigrateCommand;
 import io.cairn.cli.node.StartCommand;
+import io.cairn.cli.node.TokenCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.HelpedCommand;
 import io.cairn.cli.shell.Shell;
@@ -79,6 +80,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("cluster", ClusterCommand.class);
     COMMANDS.put("ui", UiCommand.class);
     COMMANDS.put("config", ConfigCommand.class);
+    COMMANDS.put("token", TokenCommand.class);
     COMMANDS.put("log", LogCommand.class);
     COMMANDS.put("migrate", MigrateCommand.class);
     COMMANDS.put("bench", BenchCommand.class);

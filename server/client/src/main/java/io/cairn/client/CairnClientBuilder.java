@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Tokens;
 import io.cairn.client.spi.EmbeddedNode;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -20,6 +21,7 @@ public final class CairnClientBuilder {
   private @Nullable Supplier<ManagedChannel> channel;
   private @Nullable EmbeddedNode embedded;
   private ChannelCredentials credentials = InsecureChannelCredentials.create();
+  private @Nullable String token;
   private ClientOptions options = ClientOptions.DEFAULTS;
   private boolean onlyEndpoints;
   private boolean ownThread;
@@ -72,6 +74,15 @@ public final class CairnClientBuilder {
   /** TLS or other credentials of gRPC. Default: none, plain text. */
   public CairnClientBuilder credentials(ChannelCredentials newCredentials) {
     credentials = newCredentials;
+    return this;
+  }
+
+  /**
+   * The token of a user, for nodes that have an access file. It is sent with each call, so use TLS
+   * unless the node is on this machine. White space around it is ignored. Default: none.
+   */
+  public CairnClientBuilder token(String newToken) {
+    token = newToken;
     return this;
   }
 
@@ -230,13 +241,18 @@ public final class CairnClientBuilder {
    * Makes the client. It connects with its first call.
    *
    * @throws IllegalArgumentException if there is no endpoint, an endpoint is malformed, or the
-   *     credentials cannot be used
+   *     credentials or the token cannot be used
    */
   public CairnClient build() {
     return new CairnClient(buildState());
   }
 
   ClientState buildState() {
+    if (token != null && (channel != null || embedded != null)) {
+      throw new IllegalArgumentException(
+          "A token needs endpoints: a given channel has its own credentials, and a node in this"
+              + " process has all rights.");
+    }
     Timer timer = new SystemTimer();
     // Preloads the classes for failures. Delayed, because a program that makes a single call does
     // not need them.
@@ -280,7 +296,7 @@ public final class CairnClientBuilder {
   }
 
   private Node node(Endpoints.Endpoint endpoint, Timer timer, Network network) {
-    ChannelCredentials asSetNow = credentials;
+    ChannelCredentials asSetNow = token == null ? credentials : Tokens.add(credentials, token);
     return new Node(
         new NodeAddress(endpoint, spelt -> network.open(spelt, asSetNow)),
         onlyEndpoints && embedded == null,

@@ -9,7 +9,6 @@ import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.LoadedConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.peer.PeerChannels;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
@@ -236,7 +235,7 @@ public final class CairnMember implements EmbeddedNode {
 
   @Override
   public ChannelCredentials credentials() {
-    return PeerChannels.credentials(node.config().network().tls());
+    return node.credentials();
   }
 
   /**

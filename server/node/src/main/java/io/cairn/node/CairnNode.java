@@ -19,7 +19,6 @@ import io.cairn.node.kv.expiry.Expiry;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.metrics.MetricsServer;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.peer.PeerChannels;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
@@ -29,11 +28,14 @@ import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Scrub;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.tls.TlsFiles;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.NodeHealth;
+import io.cairn.v1.SecurityStatus;
 import io.grpc.BindableService;
+import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
@@ -89,6 +91,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
   private @Nullable Shards shards;
   private List<String> warnings = List.of();
+  private @Nullable Security security;
   private @Nullable DataDirectory directory;
   private @Nullable ClusterNode cluster;
   private @Nullable MetricsServer metricsServer;
@@ -153,13 +156,16 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   private void open(BiFunction<DataDirectory, NodeConfig, Engines> engines) throws IOException {
+    Security secured = new Security(config.network(), metrics, failStop);
+    security = secured;
+    parts.add(secured::close);
     DataDirectory opened = DataDirectory.open(config);
     directory = opened;
     parts.add(opened::close);
     warnings = SelfTest.run(opened.path());
     warnings.forEach(LOG::warn);
     startMetricsServer();
-    ClusterNode joined = ClusterNode.open(config, opened, failStop);
+    ClusterNode joined = ClusterNode.open(config, opened, secured.tlsOrNull(), failStop);
     cluster = joined;
     parts.add(joined::close);
     Shards all =
@@ -201,10 +207,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
             services(kv, feed, service), kv.localCalls(), config.limits().maxMessageBytes());
     parts.add(this::stopCalls);
     Forwarder.Self self =
-        new Forwarder.Self(
-            opened.identity().nodeId(),
-            this::newChannel,
-            PeerChannels.credentials(config.network().tls()));
+        new Forwarder.Self(opened.identity().nodeId(), this::newChannel, credentials());
     Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
     parts.add(forwarder::close);
     parts.add(kv::endPipelines);
@@ -213,7 +216,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
         services(
             kv.forwarding(forwarder, config.limits().maxScans()),
             feed.forwarding(forwarder),
-            service));
+            service),
+        secured);
     parts.add(joined::disconnect);
     joined.start(all, clientAddress(), commits);
     if (joined.isAlone()) {
@@ -322,6 +326,16 @@ public final class CairnNode implements NodeView, AutoCloseable {
   /** Opens an in-process channel for the program that embeds this node. */
   ManagedChannel newChannel() {
     return Objects.requireNonNull(localServer, "not started").newChannel();
+  }
+
+  /** Returns the credentials with which this node calls others. They follow each renewal. */
+  ChannelCredentials credentials() {
+    return TlsFiles.ofCalls(Objects.requireNonNull(security, "not started").tlsOrNull());
+  }
+
+  @Override
+  public SecurityStatus securityStatus() {
+    return Objects.requireNonNull(security, "not started").status();
   }
 
   /** Waits until the node is closed or has failed. */
@@ -479,6 +493,9 @@ public final class CairnNode implements NodeView, AutoCloseable {
     ClusterNode opened = cluster;
     if (opened != null) {
       problems.addAll(opened.ownProblems());
+    }
+    if (security != null) {
+      problems.addAll(security.problems());
     }
     return new NodeProblems(problems, opened == null ? Map.of() : opened.unreachable(), warnings);
   }

@@ -1,15 +1,13 @@
 package io.cairn.node;
 
+import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.data.NodeStartException;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.tls.TlsFiles;
 import io.grpc.BindableService;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -21,7 +19,6 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -58,10 +55,12 @@ final class NettyTransport implements Transport {
   }
 
   @Override
-  public void start(List<BindableService> services) throws IOException {
-    NodeConfig.Network network = config.network();
+  public void start(List<BindableService> services, Security security) throws IOException {
+    Access access = security.access();
     NettyServerBuilder builder =
-        builder(network)
+        NettyServerBuilder.forAddress(
+                config.network().listen().resolve(), TlsFiles.ofClientPort(security.tlsOrNull()))
+            .addTransportFilter(access.connections())
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(loops)
             .channelType(channelType)
@@ -72,43 +71,9 @@ final class NettyTransport implements Transport {
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
-    services.forEach(service -> builder.addService(Malformed.refusedBy(service.bindService())));
+    services.forEach(
+        service -> builder.addService(Malformed.refusedBy(access.guard(service.bindService()))));
     server = builder.build().start();
-  }
-
-  private static NettyServerBuilder builder(NodeConfig.Network network) throws IOException {
-    InetSocketAddress address = network.listen().resolve();
-    NodeConfig.Tls tls = network.tls();
-    if (tls == null) {
-      return NettyServerBuilder.forAddress(address, InsecureServerCredentials.create());
-    }
-    try {
-      return NettyServerBuilder.forAddress(address, credentials(tls));
-    } catch (IOException | IllegalArgumentException unusable) {
-      throw new NodeStartException(
-          "The TLS files cannot be used (tls.certificate "
-              + tls.certificate()
-              + ", tls.key "
-              + tls.key()
-              + (tls.clientCa() == null ? "" : ", tls.client-ca " + tls.clientCa())
-              + "): "
-              // The library's messages end with a dot, the file system's do not.
-              + String.valueOf(unusable.getMessage()).replaceAll("\\.$", "")
-              + ".",
-          unusable);
-    }
-  }
-
-  private static ServerCredentials credentials(NodeConfig.Tls tls) throws IOException {
-    TlsServerCredentials.Builder builder =
-        TlsServerCredentials.newBuilder()
-            .keyManager(tls.certificate().toFile(), tls.key().toFile());
-    if (tls.clientCa() != null) {
-      builder
-          .trustManager(tls.clientCa().toFile())
-          .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE);
-    }
-    return builder.build();
   }
 
   @Override

@@ -19,7 +19,7 @@ final class NoNetwork implements Transport {
   }
 
   @Override
-  public void start(List<BindableService> services) {}
+  public void start(List<BindableService> services, Security security) {}
 
   @Override
   public int port() {

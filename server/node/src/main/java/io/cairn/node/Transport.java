@@ -15,7 +15,7 @@ interface Transport {
    *
    * @throws IOException when the address cannot be used
    */
-  void start(List<BindableService> services) throws IOException;
+  void start(List<BindableService> services, Security security) throws IOException;
 
   /** The port on which it listens; 0 if it uses none. */
   int port();

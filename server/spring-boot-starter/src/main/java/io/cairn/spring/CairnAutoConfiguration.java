@@ -8,6 +8,7 @@ import io.cairn.node.CairnMember;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -64,6 +65,9 @@ public class CairnAutoConfiguration {
     }
     if (properties.tls() != null) {
       builder.credentials(credentials(properties.tls()));
+    }
+    if (properties.tokenFile() != null) {
+      builder.token(Files.readString(properties.tokenFile()));
     }
     Optional.ofNullable(properties.consistency()).ifPresent(builder::defaultConsistency);
     Optional.ofNullable(properties.deadline()).ifPresent(builder::deadline);

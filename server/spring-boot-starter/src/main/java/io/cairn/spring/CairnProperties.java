@@ -18,6 +18,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param deadline of a call with all its attempts
  * @param requestTimeout of one attempt
  * @param tls PEM files
+ * @param tokenFile has the token of the program's user, for nodes with an access file
  * @param cache Spring's caches
  * @param shedlock ShedLock's locks
  */
@@ -29,6 +30,7 @@ public record CairnProperties(
     @Nullable Duration deadline,
     @Nullable Duration requestTimeout,
     @Nullable Tls tls,
+    @Nullable Path tokenFile,
     @DefaultValue Caches cache,
     @DefaultValue Shedlock shedlock) {
 

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnMember;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -210,6 +212,26 @@ class StarterTest {
         ShardDescription.newBuilder().setLeader(1).addInSyncReplicas(1).setNeededInSync(2);
     assertThat(CairnHealth.of(DescribeResponse.newBuilder().addShards(alone).build()).status())
         .isEqualTo("DOWN");
+  }
+
+  @Test
+  void theTokenFileNamesTheUser(@TempDir Path folder) throws Exception {
+    Path token = Files.writeString(folder.resolve("token"), "secret\n");
+    Path access =
+        Files.writeString(
+            folder.resolve("access.yaml"),
+            "users: {shop: {roles: admin, tokens: '" + Tokens.hash("secret") + "'}}");
+    try (CairnMember node =
+            CairnMember.builder()
+                .dataDir(folder.resolve("data"))
+                .listen("127.0.0.1:0")
+                .set("access.file", access.toString())
+                .start();
+        ConfigurableApplicationContext program =
+            start("cairn.endpoints=127.0.0.1:" + node.port(), "cairn.token-file=" + token)) {
+      assertThat(program.getBean(CairnClient.class).status().getSecurity().getAccessDigest())
+          .isNotEmpty();
+    }
   }
 
   @Test

@@ -4,6 +4,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,9 +153,8 @@ public record RatisOptions(
   /**
    * Certificates with which members authenticate each other.
    *
-   * @param certificateChain certificates of this member, PEM
-   * @param privateKey key of this member, PEM, PKCS 8
-   * @param certificateAuthorities issuers accepted for the other members' certificates, PEM
+   * @param own gives the certificate of this member
+   * @param trust checks the certificates of the other members
    */
-  public record Tls(Path certificateChain, Path privateKey, Path certificateAuthorities) {}
+  public record Tls(KeyManager own, TrustManager trust) {}
 }

@@ -110,13 +110,7 @@ final class RatisSettings {
         parameters, (server, services) -> server.intercept(check));
     Tls tls = options.tls();
     if (tls != null) {
-      GrpcConfigKeys.TLS.setConf(
-          parameters,
-          new GrpcTlsConfig(
-              tls.privateKey().toFile(),
-              tls.certificateChain().toFile(),
-              tls.certificateAuthorities().toFile(),
-              true));
+      GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.own(), tls.trust(), true));
     }
     return parameters;
   }

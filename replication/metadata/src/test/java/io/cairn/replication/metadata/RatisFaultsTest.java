@@ -11,13 +11,21 @@ import io.cairn.replication.metadata.RatisOptions.Peer;
 import io.cairn.replication.metadata.RatisOptions.Storage;
 import io.cairn.replication.metadata.RatisOptions.Timing;
 import io.cairn.replication.metadata.RatisOptions.Tls;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,6 +33,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,11 +49,7 @@ class RatisFaultsTest {
   private static final Timing SHORT =
       new Timing(Duration.ofMillis(150), Duration.ofMillis(300), Duration.ofMillis(700));
   private static final Path CERTIFICATES = Path.of("src/test/resources/tls");
-  private static final Tls TLS =
-      new Tls(
-          CERTIFICATES.resolve("member.pem"),
-          CERTIFICATES.resolve("member.key"),
-          CERTIFICATES.resolve("ca.pem"));
+  private static final Tls TLS = tls();
 
   @TempDir Path directory;
 
@@ -358,6 +364,35 @@ class RatisFaultsTest {
           .isNotNull();
       await().atMost(LIMIT).until(() -> member.stopped().isCompletedExceptionally());
     }
+  }
+
+  private static Tls tls() {
+    try {
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      CertificateFactory reader = CertificateFactory.getInstance("X.509");
+      store.setCertificateEntry(
+          "ca", reader.generateCertificate(new ByteArrayInputStream(der("ca.pem"))));
+      store.setKeyEntry(
+          "member",
+          KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der("member.key"))),
+          new char[0],
+          new Certificate[] {
+            reader.generateCertificate(new ByteArrayInputStream(der("member.pem")))
+          });
+      KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+      keys.init(store, new char[0]);
+      TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+      trust.init(store);
+      return new Tls(keys.getKeyManagers()[0], trust.getTrustManagers()[0]);
+    } catch (IOException | GeneralSecurityException unusable) {
+      throw new IllegalStateException(unusable);
+    }
+  }
+
+  private static byte[] der(String file) throws IOException {
+    String pem = Files.readString(CERTIFICATES.resolve(file));
+    return Base64.getMimeDecoder().decode(pem.replaceAll("-----.*", ""));
   }
 
   @Test

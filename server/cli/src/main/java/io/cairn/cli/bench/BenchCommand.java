@@ -109,7 +109,7 @@ public final class BenchCommand extends ClientCommand {
 
   @Override
   protected int run(CairnClient client) throws IOException, InterruptedException {
-    data.checkLimits(client.status().getLimits());
+    data.checkLimits(client.describe().getLimits());
     List<CairnClient> clients = new ArrayList<>();
     clients.add(client);
     try {

@@ -1,5 +1,6 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.v1.SecurityStatus;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.StatusResponse;
 import java.util.ArrayList;
@@ -8,6 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The things that an operator should know or correct, but not urgently.
@@ -27,6 +31,10 @@ final class ClusterAdvice {
         .forEach(
             (nodeId, status) -> {
               status
+                  .getSecurity()
+                  .getAdviceList()
+                  .forEach(one -> advice.add("Node " + nodeId + ": " + one));
+              status
                   .getRepairsList()
                   .forEach(repair -> advice.add("Node " + nodeId + ": " + repair));
               List<Integer> configured = status.getConfiguredMembersList();
@@ -42,6 +50,8 @@ final class ClusterAdvice {
                         ClusterView.list(members)));
               }
             });
+    compare(view, advice, "use different access files", ClusterAdvice::accessFile);
+    compare(view, advice, "trust different authorities", ClusterAdvice::authorities);
     if (ClusterUpgradeCommand.isUnderWay(view.agreed())) {
       advice.add(ClusterUpgradeCommand.state(view.agreed()));
     }
@@ -56,6 +66,37 @@ final class ClusterAdvice {
         .map(StatusResponse::getPlacementObstaclesList)
         .forEach(advice::addAll);
     return advice;
+  }
+
+  /** Nodes differ for a while when a file is replaced on one after the other. */
+  private static void compare(
+      ClusterView view,
+      List<String> advice,
+      String difference,
+      Function<SecurityStatus, String> of) {
+    Map<String, List<Integer>> groups = new LinkedHashMap<>();
+    new TreeMap<>(view.statuses())
+        .forEach(
+            (nodeId, status) ->
+                groups
+                    .computeIfAbsent(of.apply(status.getSecurity()), unused -> new ArrayList<>())
+                    .add(nodeId));
+    if (groups.size() > 1) {
+      advice.add(
+          groups.entrySet().stream()
+              .map(group -> group.getKey() + " on " + ClusterView.list(group.getValue()))
+              .collect(Collectors.joining("; ", "The nodes " + difference + ": ", ".")));
+    }
+  }
+
+  private static String accessFile(SecurityStatus status) {
+    return status.getAccessDigest().isEmpty() ? "none (open to all)" : status.getAccessDigest();
+  }
+
+  private static String authorities(SecurityStatus status) {
+    return status.hasTls()
+        ? status.getTls().getAuthoritiesList().stream().sorted().toList().toString()
+        : "not known";
   }
 
   private static List<String> changes(ShardDescription shard) {

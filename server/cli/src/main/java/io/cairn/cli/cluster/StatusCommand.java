@@ -12,8 +12,11 @@ import io.cairn.client.CairnException;
 import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.Limits;
 import io.cairn.v1.NodeHealth;
+import io.cairn.v1.SecurityStatus;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
+import io.cairn.v1.TlsStatus;
+import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -106,10 +109,27 @@ public final class StatusCommand extends ClientCommand {
                 Units.bytes(limits.getMaxValueBytes()),
                 Units.bytes(limits.getMaxMessageBytes()),
                 Units.bytes(limits.getMaxInFlightBytes())));
+    showSecurity(out, status.getSecurity());
     if (all || status.getShardsCount() <= StatusScreen.FEW_SHARDS) {
       showShards(out, status);
     } else {
       sumShards(out, status.getShardsList());
+    }
+  }
+
+  private static void showSecurity(DataOut out, SecurityStatus security) {
+    TlsStatus tls = security.getTls();
+    if (security.hasTls()) {
+      out.println(
+          "  tls      %s, signed by %s, until %s"
+              .formatted(
+                  tls.getSubject(), tls.getIssuer(), Instant.ofEpochMilli(tls.getEndMillis())));
+    }
+    if (tls.getAuthoritiesCount() > 0) {
+      out.println("  trusts   " + String.join("; ", tls.getAuthoritiesList()));
+    }
+    if (!security.getAccessDigest().isEmpty()) {
+      out.println("  access   file with SHA-256 " + security.getAccessDigest() + "...");
     }
   }
 

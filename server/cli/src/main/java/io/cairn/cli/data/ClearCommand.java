@@ -7,7 +7,6 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
-import io.cairn.v1.ShardStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -77,16 +76,15 @@ public final class ClearCommand extends ClientCommand {
   }
 
   private boolean confirmed(CairnClient client) throws IOException {
-    long keys =
-        client.status().getShardsList().stream().mapToLong(ShardStatus::getEstimatedKeys).sum();
+    long keys = keysOnNode(client);
     shell()
         .err()
         .printf(
             Locale.ROOT,
-            "This deletes %s at %s (which has about %,d keys). Type yes to continue: ",
+            "This deletes %s at %s%s. Type yes to continue: ",
             range.isEverything() ? "every key" : "every key of the range",
             endpoints(),
-            keys);
+            keys == 0 ? "" : String.format(Locale.ROOT, " (which has about %,d keys)", keys));
     shell().err().flush();
     return readLine(shell().in()).trim().equals("yes");
   }

@@ -15,7 +15,6 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
-import io.cairn.v1.ShardStatus;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -202,11 +201,7 @@ public final class ExportCommand extends ClientCommand {
 
   private Totals write(CairnClient client, OutputStream out, Progress progress) throws IOException {
     long expectedRows =
-        range.isEverything() && shell().errorsAreTerminal()
-            ? client.status().getShardsList().stream()
-                .mapToLong(ShardStatus::getEstimatedKeys)
-                .sum()
-            : 0;
+        range.isEverything() && shell().errorsAreTerminal() ? keysOnNode(client) : 0;
     RowWriter writer = writer(out);
     if (header) {
       writer.writeHeader();

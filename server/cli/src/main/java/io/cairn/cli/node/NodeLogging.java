@@ -59,6 +59,7 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
     // gRPC warns, with a stack trace, about each answer that comes too late for its client.
     context.getLogger(TRANSPORT).setLevel(Level.ERROR);
     context.getLogger("io.cairn").setLevel(Level.toLevel(level, Level.INFO));
+    context.getLogger("io.cairn.audit").setLevel(Level.INFO);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 

@@ -5,6 +5,7 @@ import io.cairn.api.Failure;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.CallListener;
+import io.cairn.v1.ShardStatus;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
@@ -139,9 +140,26 @@ public abstract class ClientCommand extends BaseCommand {
         .build();
   }
 
+  /** Returns about how many keys the node has; 0 if the user may not ask for its status. */
+  protected static long keysOnNode(CairnClient client) {
+    try {
+      return client.status().getShardsList().stream()
+          .mapToLong(ShardStatus::getEstimatedKeys)
+          .sum();
+    } catch (CairnException e) {
+      if (e.reason() == Failure.PERMISSION_DENIED || e.reason() == Failure.UNAUTHENTICATED) {
+        return 0;
+      }
+      throw e;
+    }
+  }
+
   /** Returns the message for a failed request. */
   public static String explain(CairnException e) {
     String sentence = String.valueOf(e.getMessage());
+    if (e.reason() == Failure.UNAUTHENTICATED) {
+      return sentence + " --token-file or CAIRN_CLIENT_TOKEN_FILE names the file with your token.";
+    }
     return e.reason() == Failure.UNREACHABLE || e.reason() == Failure.DEADLINE_EXCEEDED
         ? sentence
             + " Is a node running there? `cairn start` runs one; --endpoints or CAIRN_ENDPOINTS"

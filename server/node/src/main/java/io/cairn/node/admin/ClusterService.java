@@ -115,6 +115,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.placementObstacles())
             .setCalls(metrics.callCounts())
+            .setSecurity(node.securityStatus())
             .setDisk(disk());
     NodeConfig.Cluster cluster = node.config().cluster();
     if (cluster != null) {

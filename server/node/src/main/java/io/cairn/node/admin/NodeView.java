@@ -4,6 +4,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.v1.NodeHealth;
+import io.cairn.v1.SecurityStatus;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,8 @@ public interface NodeView {
   @Nullable String misplacedOrNull();
 
   long uptimeMillis();
+
+  SecurityStatus securityStatus();
 
   /** The time until the feature level is raised automatically, or -1 if no raise is due. */
   long millisUntilLevelRises();

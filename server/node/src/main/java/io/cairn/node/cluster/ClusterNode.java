@@ -18,6 +18,7 @@ import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.node.snapshot.SnapshotSource;
+import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
@@ -63,7 +64,8 @@ public final class ClusterNode implements AutoCloseable {
   private volatile @Nullable SnapshotFetcher fetcher;
   private @Nullable SnapshotSource snapshots;
 
-  private ClusterNode(NodeConfig config, DataDirectory directory, FailStop failStop) {
+  private ClusterNode(
+      NodeConfig config, DataDirectory directory, @Nullable TlsFiles tls, FailStop failStop) {
     this.config = config;
     this.directory = directory;
     this.failStop = failStop;
@@ -84,15 +86,12 @@ public final class ClusterNode implements AutoCloseable {
       }
       PeerNetwork peers =
           new PeerNetwork(
-              hello,
-              new StrangerCheck(directory, new Acquaintance()),
-              config.network().tls(),
-              timer,
-              router);
+              hello, new StrangerCheck(directory, new Acquaintance()), tls, timer, router);
       network = peers;
       if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
         client = null;
-        member = QuorumMember.open(config, directory, hello, peers::newChannel, timer, failStop);
+        member =
+            QuorumMember.open(config, directory, tls, hello, peers::newChannel, timer, failStop);
         quorum = member.metadata();
       } else {
         member = null;
@@ -128,8 +127,9 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /** Opens the metadata; nothing is sent or registered yet. */
-  public static ClusterNode open(NodeConfig config, DataDirectory directory, FailStop failStop) {
-    return new ClusterNode(config, directory, failStop);
+  public static ClusterNode open(
+      NodeConfig config, DataDirectory directory, @Nullable TlsFiles tls, FailStop failStop) {
+    return new ClusterNode(config, directory, tls, failStop);
   }
 
   /**

@@ -31,7 +31,9 @@ final class ConfigReader {
             text(Settings.ADVERTISE).isEmpty() ? null : address(Settings.ADVERTISE),
             isOff(Settings.METRICS_LISTEN) ? null : address(Settings.METRICS_LISTEN),
             flag(Settings.INSECURE),
-            tlsOrNull());
+            tlsOrNull(),
+            pathOrNull(Settings.ACCESS_FILE),
+            number(Settings.SLOW_CALL));
     NodeConfig.Limits limits =
         new NodeConfig.Limits(
             integer(Settings.MAX_KEY),

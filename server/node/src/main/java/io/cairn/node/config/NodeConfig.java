@@ -37,13 +37,17 @@ public record NodeConfig(
    * @param advertise address that is advertised to clients; null if it is not configured
    * @param metricsListen null for none
    * @param tls null for none
+   * @param accessFile null if every caller may do everything
+   * @param slowCallMillis 0 to log no slow calls
    */
   public record Network(
       Address listen,
       @Nullable Address advertise,
       @Nullable Address metricsListen,
       boolean insecure,
-      @Nullable Tls tls) {}
+      @Nullable Tls tls,
+      @Nullable Path accessFile,
+      long slowCallMillis) {}
 
   /**
    * @param clientCa null when any client may call
@@ -196,6 +200,7 @@ public record NodeConfig(
         storage.writeBufferBytes());
     checkOpenToOthers(problems, network);
     checkPeers(problems, network, cluster);
+    checkAccess(problems, network, cluster);
     checkClientAddress(problems, network, cluster, nodeId);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
@@ -240,6 +245,22 @@ public record NodeConfig(
               + ") can be reached from other machines without TLS: set tls.certificate, tls.key and"
               + " tls.peer-ca, or insecure: true if everybody who reaches it may read and change"
               + " everything.");
+    }
+  }
+
+  private static void checkAccess(
+      List<String> problems, Network network, @Nullable Cluster cluster) {
+    if (network.accessFile() == null) {
+      return;
+    }
+    if (network.insecure()) {
+      problems.add(
+          "access.file cannot be used with insecure: true, because tokens would cross the network"
+              + " in the clear: set up TLS instead.");
+    } else if (cluster != null && network.tls() == null) {
+      problems.add(
+          "access.file needs TLS in a cluster, because nodes know each other by their certificates:"
+              + " set tls.certificate, tls.key and tls.peer-ca.");
     }
   }
 

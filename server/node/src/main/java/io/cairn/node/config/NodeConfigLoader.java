@@ -32,6 +32,7 @@ public final class NodeConfigLoader {
           "CAIRN_CLIENT_TLS_CA",
           "CAIRN_CLIENT_TLS_CERTIFICATE",
           "CAIRN_CLIENT_TLS_KEY",
+          "CAIRN_CLIENT_TOKEN_FILE",
           "CAIRN_CONFIG",
           "CAIRN_HOME",
           "CAIRN_HEAP",

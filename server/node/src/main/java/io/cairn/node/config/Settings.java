@@ -87,6 +87,14 @@ public final class Settings {
           "Nodes of a cluster show each other their tls.certificate. One of these must have"
               + " signed it, PEM. Needed with cluster.members and TLS.");
 
+  public static final Setting ACCESS_FILE =
+      text(
+          "access.file",
+          Kind.PATH,
+          "",
+          "The file of users and their rights, the same on all nodes. Empty: every caller may do"
+              + " everything.");
+
   public static final Setting CLUSTER_NAME =
       text(
           "cluster.name",
@@ -346,6 +354,13 @@ public final class Settings {
   public static final Setting READ_THREADS =
       number("storage.read-threads", 4, 1, 256, "Threads for reads that must go to the disk.");
 
+  public static final Setting SLOW_CALL =
+      duration(
+          "slow-call",
+          1_000,
+          0,
+          3_600_000,
+          "Log calls that take this long, at most one a second. 0s: none.");
   public static final Setting DRAIN_TIMEOUT =
       duration(
           "drain-timeout",

@@ -1,18 +1,15 @@
 package io.cairn.node.peer;
 
 import io.cairn.node.config.Address;
-import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.grpc.BindableService;
 import io.grpc.Channel;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.util.HashSet;
@@ -59,7 +56,7 @@ public final class PeerNetwork implements AutoCloseable {
    */
   static final long ANSWER_SECONDS = 8;
 
-  private final NodeConfig.@Nullable Tls tls;
+  private final @Nullable TlsFiles tls;
   private final StrangerCheck strangers;
   private final PeerChannels channels;
   private final ScheduledExecutorService timer;
@@ -78,7 +75,7 @@ public final class PeerNetwork implements AutoCloseable {
   public PeerNetwork(
       Hello hello,
       StrangerCheck strangers,
-      NodeConfig.@Nullable Tls tls,
+      @Nullable TlsFiles tls,
       ScheduledExecutorService timer,
       Listener listener) {
     this.hello = hello;
@@ -97,7 +94,7 @@ public final class PeerNetwork implements AutoCloseable {
   public Address listen(Address address, BindableService service) {
     try {
       Server started =
-          NettyServerBuilder.forAddress(address.resolve(), serverCredentials())
+          NettyServerBuilder.forAddress(address.resolve(), TlsFiles.ofPeerPort(tls))
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES)
               .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
@@ -119,17 +116,6 @@ public final class PeerNetwork implements AutoCloseable {
               + ". Is another node running there? Choose another peer-listen.",
           unusable);
     }
-  }
-
-  private ServerCredentials serverCredentials() throws IOException {
-    if (tls == null || tls.peerCa() == null) {
-      return InsecureServerCredentials.create();
-    }
-    return TlsServerCredentials.newBuilder()
-        .keyManager(tls.certificate().toFile(), tls.key().toFile())
-        .trustManager(tls.peerCa().toFile())
-        .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-        .build();
   }
 
   /**

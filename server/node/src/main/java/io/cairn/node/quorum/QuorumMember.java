@@ -4,6 +4,7 @@ import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** This node as a member of the metadata quorum. Any thread may call it. */
 public final class QuorumMember {
@@ -59,6 +61,7 @@ public final class QuorumMember {
   public static QuorumMember open(
       NodeConfig config,
       DataDirectory directory,
+      @Nullable TlsFiles tls,
       Hello hello,
       Function<String, ManagedChannel> newChannel,
       ScheduledExecutorService timer,
@@ -67,7 +70,7 @@ public final class QuorumMember {
     NodeConfig.Cluster cluster = Objects.requireNonNull(config.cluster());
     RatisMetadata metadata =
         RatisMetadata.waiting(
-            options(config, cluster, directory),
+            options(cluster, directory, tls),
             () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
     NewestStarts starts = new NewestStarts(directory.newestStarts());
@@ -88,7 +91,7 @@ public final class QuorumMember {
   }
 
   private static RatisOptions options(
-      NodeConfig config, NodeConfig.Cluster cluster, DataDirectory directory) {
+      NodeConfig.Cluster cluster, DataDirectory directory, @Nullable TlsFiles tls) {
     List<RatisOptions.Peer> founders =
         cluster.members().stream()
             .map(m -> new RatisOptions.Peer(m.nodeId(), m.peer().host(), m.metadataPort()))
@@ -102,10 +105,9 @@ public final class QuorumMember {
         RatisOptions.of(
                 self, founders, directory.identity().clusterId(), directory.clusterMetadata())
             .withListenHost(cluster.peerListen().host());
-    NodeConfig.Tls tls = config.network().tls();
-    return tls == null || tls.peerCa() == null
+    return tls == null
         ? options
-        : options.withTls(new RatisOptions.Tls(tls.certificate(), tls.key(), tls.peerCa()));
+        : options.withTls(new RatisOptions.Tls(tls.ownKey(), tls.trustInNodes()));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.cairn.api.CombiningQueue;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
+import io.cairn.node.access.Origin;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineLimits;
 import io.cairn.v1.PipelineOperation;
@@ -44,6 +45,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   private final PipelinePath.Table table;
   private final ServerCallStreamObserver<PipelineResponse> network;
   private final long limitBytes;
+  private final @Nullable Origin origin = Origin.currentOrNull();
   private final CombiningQueue<PipelinedCaller<?>> outgoing = new CombiningQueue<>(this::write);
 
   // Used only by gRPC's callbacks
@@ -180,7 +182,12 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
     } else if (isLate(operation, nowNanos)) {
       refused(operation).fail(LATE);
     } else {
-      path.begin(operation, this);
+      FailureStatus denied = origin == null ? null : origin.admitOrRefuse(operation);
+      if (denied == null) {
+        path.begin(operation, this);
+      } else {
+        path.refuse(operation, this, denied);
+      }
     }
   }
 
@@ -213,7 +220,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
     PipelinedCaller<R> caller =
         new PipelinedCaller<>(
             this,
-            operation.getId(),
+            operation,
             Pipelining.bytesOf(operation),
             arrivedNanos,
             deadlineNanos,
@@ -260,7 +267,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
       }
       forget(leaving); // first, because the client may reuse an id as soon as it has the answer
       long nowNanos = System.nanoTime();
-      leaving.forEach(caller -> caller.count(nowNanos));
+      leaving.forEach(caller -> caller.count(nowNanos, origin));
       network.onNext(response.build());
       leaving.forEach(PipelinedCaller::end);
       leaving.clear();

@@ -1,7 +1,9 @@
 package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Origin;
 import io.cairn.v1.PipelineAnswer;
+import io.cairn.v1.PipelineOperation;
 import io.micrometer.core.instrument.Timer;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** The caller of one operation in a {@link PipelineStream}. Lives until its answer is sent. */
 final class PipelinedCaller<R> implements Caller<R> {
   private final PipelineStream stream;
-  private final long id;
+  private final PipelineOperation operation;
   private final long bytes;
   private final long arrivedNanos;
   private final long deadlineNanos;
@@ -31,14 +33,14 @@ final class PipelinedCaller<R> implements Caller<R> {
    */
   PipelinedCaller(
       PipelineStream stream,
-      long id,
+      PipelineOperation operation,
       long bytes,
       long arrivedNanos,
       long deadlineNanos,
       @Nullable Timer timer,
       BiConsumer<PipelineAnswer.Builder, R> setter) {
     this.stream = stream;
-    this.id = id;
+    this.operation = operation;
     this.bytes = bytes;
     this.arrivedNanos = arrivedNanos;
     this.deadlineNanos = deadlineNanos;
@@ -49,7 +51,7 @@ final class PipelinedCaller<R> implements Caller<R> {
   @Override
   public void answer(R response) {
     if (answered.compareAndSet(false, true)) {
-      PipelineAnswer.Builder made = PipelineAnswer.newBuilder().setId(id);
+      PipelineAnswer.Builder made = PipelineAnswer.newBuilder().setId(id());
       setter.accept(made, response);
       leave(made.build());
     }
@@ -58,7 +60,7 @@ final class PipelinedCaller<R> implements Caller<R> {
   @Override
   public void fail(FailureStatus status) {
     if (answered.compareAndSet(false, true)) {
-      leave(PipelineAnswer.newBuilder().setId(id).setFailure(status.toAnswer()).build());
+      leave(PipelineAnswer.newBuilder().setId(id()).setFailure(status.toAnswer()).build());
     }
   }
 
@@ -95,7 +97,7 @@ final class PipelinedCaller<R> implements Caller<R> {
   }
 
   long id() {
-    return id;
+    return operation.getId();
   }
 
   long bytes() {
@@ -112,9 +114,16 @@ final class PipelinedCaller<R> implements Caller<R> {
   }
 
   /** Records the operation's latency, unless it failed. Called when its answer is sent. */
-  void count(long nowNanos) {
-    if (timer != null && !Objects.requireNonNull(answer).hasFailure()) {
+  void count(long nowNanos, @Nullable Origin origin) {
+    if (timer == null) {
+      return;
+    }
+    PipelineAnswer sent = Objects.requireNonNull(answer);
+    if (!sent.hasFailure()) {
       timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);
+    }
+    if (origin != null) {
+      origin.onAnswer(operation, sent, nowNanos - arrivedNanos);
     }
   }
 

@@ -1,0 +1,20 @@
+package io.cairn.cli.node;
+
+import io.cairn.cli.shell.BaseCommand;
+import io.cairn.cli.shell.ExitCode;
+import picocli.CommandLine.Command;
+
+/** {@code cairn token}: the group of its subcommands. */
+@Command(
+    name = "token",
+    description = "The tokens of users.",
+    subcommands = TokenNewCommand.class,
+    footer = "  cairn token new billing.token")
+public final class TokenCommand extends BaseCommand {
+
+  @Override
+  public Integer call() {
+    spec.commandLine().usage(shell().err());
+    return ExitCode.USAGE;
+  }
+}

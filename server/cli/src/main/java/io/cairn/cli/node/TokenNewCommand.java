@@ -1,0 +1,55 @@
+package io.cairn.cli.node;
+
+import io.cairn.api.Tokens;
+import io.cairn.cli.shell.BaseCommand;
+import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ExitCode;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code cairn token new}: makes a token. It asks no node. */
+@Command(
+    name = "new",
+    description = "Make a token for a user, and print its hash for the access file.",
+    footer = {
+      "  cairn token new billing.token      write the token to a file, print its hash",
+      "  cairn token new                    print the token, then its hash"
+    })
+final class TokenNewCommand extends BaseCommand {
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "FILE",
+      description = "A new file for the token, which only you can read. Default: print the token.")
+  @Nullable Path file;
+
+  @Override
+  public Integer call() {
+    String token = Tokens.create();
+    if (file == null) {
+      shell().out().println(token);
+    } else {
+      write(file, token);
+    }
+    shell().out().println(Tokens.hash(token));
+    return ExitCode.OK;
+  }
+
+  private static void write(Path file, String token) {
+    try {
+      Files.createFile(
+          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      Files.writeString(file, token + "\n");
+    } catch (FileAlreadyExistsException e) {
+      throw CliException.failed(file + " exists already: choose another name.", e);
+    } catch (IOException e) {
+      throw CliException.failed(file + " cannot be written: check its folder and your rights.", e);
+    }
+  }
+}

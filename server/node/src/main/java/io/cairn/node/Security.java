@@ -1,0 +1,93 @@
+package io.cairn.node;
+
+import io.cairn.node.access.Access;
+import io.cairn.node.config.ConfigException;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.NodeStartException;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.NodeThread;
+import io.cairn.node.tls.TlsFiles;
+import io.cairn.v1.SecurityStatus;
+import io.micrometer.core.instrument.Counter;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The node's TLS files and access file, and the thread that reads them again. Any thread. */
+final class Security implements AutoCloseable {
+  private static final long LOOK_MILLIS = 1_000;
+
+  private final @Nullable TlsFiles tls;
+  private final Access access;
+  private final NodeThread thread;
+
+  /**
+   * @throws NodeStartException if a file cannot be used
+   */
+  Security(NodeConfig.Network network, NodeMetrics metrics, FailStop failStop) {
+    boolean hasUsers = network.accessFile() != null;
+    Counter denied = metrics.counter("cairn.denied", "Calls that were refused for lack of rights");
+    try {
+      tls = network.tls() == null ? null : new TlsFiles(network.tls(), hasUsers);
+      access = new Access(network, tls, denied::increment);
+    } catch (ConfigException unusable) {
+      throw new NodeStartException(String.valueOf(unusable.getMessage()), unusable);
+    }
+    metrics.gauge(
+        "cairn.certificate.expiry",
+        "seconds",
+        "Time until the node's certificate or an authority that it needs ends; NaN without TLS",
+        this,
+        Security::secondsLeft);
+    thread = new NodeThread("cairn-security", failStop);
+    if (tls != null) {
+      thread.every(LOOK_MILLIS, tls::look);
+    }
+    if (hasUsers) {
+      thread.every(LOOK_MILLIS, access::look);
+    }
+  }
+
+  @Nullable TlsFiles tlsOrNull() {
+    return tls;
+  }
+
+  Access access() {
+    return access;
+  }
+
+  private double secondsLeft() {
+    return tls == null ? Double.NaN : (double) tls.timeLeft(Instant.now()).toSeconds();
+  }
+
+  /** Returns the files that are not in use, and a certificate that has ended. */
+  List<String> problems() {
+    return Stream.of(
+            access.problemOrNull(),
+            tls == null ? null : tls.problemOrNull(),
+            secondsLeft() < 0 ? endingOrNull() : null)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private @Nullable String endingOrNull() {
+    return tls == null ? null : tls.endingOrNull(Instant.now());
+  }
+
+  SecurityStatus status() {
+    SecurityStatus.Builder status = SecurityStatus.newBuilder().setAccessDigest(access.digest());
+    String ending = endingOrNull();
+    if (ending != null && secondsLeft() >= 0) {
+      status.addAdvice(ending);
+    }
+    return (tls == null ? status : status.setTls(tls.status())).build();
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,156 @@
+package io.cairn.node.access;
+
+import io.cairn.api.FailureStatus;
+import io.cairn.api.Tokens;
+import io.cairn.node.config.ConfigException;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.Settings;
+import io.cairn.node.config.WatchedFiles;
+import io.cairn.node.tls.TlsFiles;
+import io.cairn.v1.KvGrpc;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The guard of the client port. It stands before every service, so a call is checked by its {@link
+ * Rules rule} before the node serves or forwards it. Calls of this process do not pass here. One
+ * thread calls {@link #look}; any thread may call the rest.
+ */
+public final class Access {
+
+  /** The origin of a connection's latest call. Keeping it saves hashing the token for each call. */
+  private static final Attributes.Key<AtomicReference<Origin>> LATEST =
+      Attributes.Key.create("cairn-origin");
+
+  private final @Nullable WatchedFiles<Users> file;
+  private final @Nullable TlsFiles tls;
+  private final CallLog log;
+  private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param onRefusal counts a refused call
+   * @throws ConfigException if the access file cannot be used
+   */
+  public Access(NodeConfig.Network network, @Nullable TlsFiles tls, Runnable onRefusal) {
+    Path path = network.accessFile();
+    boolean hasClientAuthority = network.tls() != null && network.tls().clientCa() != null;
+    file = path == null ? null : watch(path, hasClientAuthority);
+    this.tls = path == null ? null : tls;
+    log = new CallLog(path != null, network.slowCallMillis(), onRefusal);
+  }
+
+  private static WatchedFiles<Users> watch(Path path, boolean hasClientAuthority) {
+    return new WatchedFiles<>(
+        "The access file",
+        Map.of(Settings.ACCESS_FILE, path),
+        (contents, former) ->
+            AccessFile.parse(
+                path,
+                Objects.requireNonNull(contents.get(Settings.ACCESS_FILE)),
+                hasClientAuthority));
+  }
+
+  /** Takes a file that has changed, and ends the streams that it no longer allows. */
+  public void look() {
+    if (file != null && file.look()) {
+      log.reloaded(file.value());
+      streams.forEach(GuardedStream::check);
+    }
+  }
+
+  /** Returns the filter that a server with guarded services needs. */
+  public ServerTransportFilter connections() {
+    return new ServerTransportFilter() {
+      @Override
+      public Attributes transportReady(Attributes transport) {
+        Origin first = new Origin(Access.this, Connection.of(transport, tls), null);
+        return transport.toBuilder().set(LATEST, new AtomicReference<>(first)).build();
+      }
+    };
+  }
+
+  public ServerServiceDefinition guard(ServerServiceDefinition service) {
+    if (Rules.isOpen(service.getServiceDescriptor().getName())) {
+      return service;
+    }
+    ServerServiceDefinition.Builder guarded =
+        ServerServiceDefinition.builder(service.getServiceDescriptor());
+    service.getMethods().forEach(method -> guarded.addMethod(guard(method)));
+    return guarded.build();
+  }
+
+  private <Q, R> ServerMethodDefinition<Q, R> guard(ServerMethodDefinition<Q, R> method) {
+    Rules.Rule<Q> rule = Rules.of(method.getMethodDescriptor());
+    return method.withServerCallHandler(
+        (call, headers) -> begin(call, headers, rule, method.getServerCallHandler()));
+  }
+
+  private <Q, R> ServerCall.Listener<Q> begin(
+      ServerCall<Q, R> call,
+      Metadata headers,
+      Rules.Rule<Q> rule,
+      ServerCallHandler<Q, R> service) {
+    Origin origin = originOf(call, headers);
+    FailureStatus refusal = origin.refusalOrNull(GuardedCall.name(call), rule, null);
+    if (refusal != null) {
+      GuardedCall.refuse(call, refusal);
+      return new ServerCall.Listener<>() {};
+    }
+    if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
+      GuardedCall<Q, R> guarded = new GuardedCall<>(call, origin, rule, log);
+      return guarded.guard(service.startCall(guarded, headers));
+    }
+    if (GuardedCall.name(call).equals(KvGrpc.getPipelineMethod().getFullMethodName())) {
+      // Ending this stream would leave the outcome of its writes unknown. It refuses operations.
+      return Contexts.interceptCall(
+          Context.current().withValue(Origin.CURRENT, origin), call, headers, service);
+    }
+    if (file == null) {
+      return service.startCall(call, headers);
+    }
+    GuardedStream<Q, R> guarded = new GuardedStream<>(call, origin, rule);
+    return guarded.guard(service.startCall(guarded, headers), streams);
+  }
+
+  private Origin originOf(ServerCall<?, ?> call, Metadata headers) {
+    AtomicReference<Origin> latest = Objects.requireNonNull(call.getAttributes().get(LATEST));
+    Origin origin =
+        Objects.requireNonNull(latest.get()).with(file == null ? null : headers.get(Tokens.HEADER));
+    latest.lazySet(origin);
+    return origin;
+  }
+
+  /** Returns null if the node has no access file. */
+  @Nullable Users usersOrNull() {
+    return file == null ? null : file.value();
+  }
+
+  CallLog log() {
+    return log;
+  }
+
+  /** Returns the start of the SHA-256 of the access file in use; empty if there is none. */
+  public String digest() {
+    return file == null ? "" : file.value().digest();
+  }
+
+  /** Returns why the file on disk is not in use, or null. */
+  public @Nullable String problemOrNull() {
+    return file == null ? null : file.problemOrNull();
+  }
+}

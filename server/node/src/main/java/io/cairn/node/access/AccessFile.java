@@ -1,0 +1,133 @@
+package io.cairn.node.access;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.cairn.api.Tokens;
+import io.cairn.node.config.ConfigException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * Reads the access file. It refuses whatever is in doubt, because a guess could grant a right. Its
+ * messages quote no value, which might be a token in the wrong place.
+ */
+final class AccessFile {
+  private static final Pattern HASH = Pattern.compile(Tokens.HASH + "[0-9a-f]{64}");
+
+  private final YamlText yaml;
+  private final boolean hasClientAuthority;
+  private final Map<String, Role> roles = new HashMap<>(Role.BUILT_IN);
+  private final Map<String, User> byToken = new HashMap<>();
+  private final Map<String, User> byCertificate = new HashMap<>();
+  private User anonymous = User.of(User.ANONYMOUS, List.of());
+
+  private AccessFile(YamlText yaml, boolean hasClientAuthority) {
+    this.yaml = yaml;
+    this.hasClientAuthority = hasClientAuthority;
+  }
+
+  /**
+   * @param hasClientAuthority true if the node has {@code tls.client-ca}
+   * @throws ConfigException with the first problem
+   */
+  static Users parse(Path path, byte[] contents, boolean hasClientAuthority) {
+    YamlText yaml = new YamlText(path, contents);
+    AccessFile file = new AccessFile(yaml, hasClientAuthority);
+    Map<String, Node> parts = yaml.fields(yaml.root(), "roles", "users");
+    yaml.entries(parts.get("roles")).forEach(file::addRole);
+    Map<String, Node> users = yaml.entries(parts.get("users"));
+    if (users.isEmpty()) {
+      throw yaml.problem(yaml.root(), "the file has no users, so nobody could call");
+    }
+    users.forEach(file::addUser);
+    String digest = Hashing.sha256().hashBytes(contents).toString().substring(0, 12);
+    return new Users(file.byToken, file.byCertificate, file.anonymous, digest);
+  }
+
+  private void addRole(String name, Node node) {
+    Map<String, Node> fields = yaml.fields(node, "read", "write");
+    Role role =
+        new Role(
+            yaml.list(fields.get("read")).stream().map(this::prefix).toList(),
+            yaml.list(fields.get("write")).stream().map(this::prefix).toList(),
+            Set.of());
+    if (roles.put(name, role) != null) {
+      throw yaml.problem(node, "the role " + name + " is built in; choose another name");
+    }
+  }
+
+  private ByteString prefix(ScalarNode node) {
+    if (node.getTag().equals(Tag.BINARY)) {
+      try {
+        byte[] prefix = Base64.getDecoder().decode(node.getValue().strip());
+        if (prefix.length > 0) {
+          return ByteString.copyFrom(prefix);
+        }
+      } catch (IllegalArgumentException malformed) {
+        // refused below
+      }
+      throw yaml.problem(node, "a !!binary prefix must be Base64");
+    }
+    if (node.getValue().endsWith("*")) {
+      throw yaml.problem(node, "a prefix needs no * at its end; \"\" stands for every key");
+    }
+    return ByteString.copyFromUtf8(node.getValue());
+  }
+
+  private void addUser(String name, Node node) {
+    Map<String, Node> fields = yaml.fields(node, "roles", "tokens", "certificate");
+    List<Role> own = new ArrayList<>();
+    for (ScalarNode named : yaml.list(fields.get("roles"))) {
+      Role role = roles.get(named.getValue());
+      if (role == null) {
+        throw yaml.problem(named, name + " has a role that is neither under roles nor built in");
+      }
+      own.add(role);
+    }
+    User user = User.of(name, own);
+    List<ScalarNode> tokens = yaml.list(fields.get("tokens"));
+    List<ScalarNode> certificates = yaml.list(fields.get("certificate"));
+    if (user.isAnonymous()) {
+      if (!tokens.isEmpty() || !certificates.isEmpty()) {
+        throw yaml.problem(node, "anonymous stands for callers without a token or certificate");
+      }
+      anonymous = user;
+    }
+    for (ScalarNode token : tokens) {
+      String hash = token.getValue().toLowerCase(Locale.ROOT);
+      if (!HASH.matcher(hash).matches()) {
+        throw yaml.problem(
+            token, "give a token's hash, not the token: sha256: and 64 hex digits, with no space");
+      }
+      add(byToken, hash, user, token);
+    }
+    for (ScalarNode certificate : certificates) {
+      if (!hasClientAuthority) {
+        throw yaml.problem(
+            certificate, "a user with a certificate needs the setting tls.client-ca");
+      }
+      if (certificate.getValue().matches("/?CN ?=.*")) {
+        throw yaml.problem(certificate, "give the certificate's common name without CN=");
+      }
+      add(byCertificate, certificate.getValue(), user, certificate);
+    }
+  }
+
+  private void add(Map<String, User> users, String credential, User user, Node node) {
+    User other = users.put(credential, user);
+    if (other != null && !other.equals(user)) {
+      throw yaml.problem(
+          node, other.name() + " and " + user.name() + " have the same token or certificate");
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package io.cairn.node.access;
+
+import io.cairn.node.config.Address;
+import io.cairn.node.tls.TlsFiles;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The other end of a connection to the client port. Its certificate is judged once, because a
+ * connection outlives the renewal of certificates and authorities.
+ *
+ * @param commonName the name in the certificate of a client; null if it has shown none
+ */
+record Connection(String address, boolean isNode, @Nullable String commonName) {
+
+  /**
+   * @param tls null if certificates do not matter
+   */
+  static Connection of(Attributes transport, @Nullable TlsFiles tls) {
+    String address =
+        transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote
+            ? new Address(remote.getAddress().getHostAddress(), remote.getPort()).toString()
+            : "this process";
+    SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (tls != null && session != null) {
+      try {
+        List<X509Certificate> chain =
+            Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
+        return tls.isOfNode(chain)
+            ? new Connection(address, true, null)
+            : new Connection(
+                address, false, tls.isOfClient(chain) ? commonNameOrNull(chain.get(0)) : null);
+      } catch (SSLPeerUnverifiedException noCertificate) {
+        // it may still send a token
+      }
+    }
+    return new Connection(address, false, null);
+  }
+
+  /** Returns null unless the certificate has exactly one common name. */
+  @SuppressWarnings("BanJNDI") // only parses text
+  private static @Nullable String commonNameOrNull(X509Certificate certificate) {
+    List<Object> names = new ArrayList<>();
+    try {
+      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+        Attribute found = part.toAttributes().get("CN");
+        for (int i = 0; found != null && i < found.size(); i++) {
+          names.add(found.get(i));
+        }
+      }
+    } catch (NamingException malformed) {
+      return null;
+    }
+    return names.size() == 1 && names.get(0) instanceof String name ? name : null;
+  }
+}

@@ -1,0 +1,19 @@
+package io.cairn.node.access;
+
+/** The rights that do not concern single keys. Each call needs one. */
+enum Duty {
+  /** Learn where the shards are, and make calls whose keys are checked. */
+  USE("a role"),
+  MONITOR("the role monitor, operator, backup or admin"),
+  OPERATE("the role operator or admin"),
+  BACK_UP("the role backup or admin"),
+  /** Make calls that have no rule. */
+  ADMINISTER("the role admin");
+
+  /** Those who have it, for a refusal. */
+  final String holders;
+
+  Duty(String holders) {
+    this.holders = holders;
+  }
+}

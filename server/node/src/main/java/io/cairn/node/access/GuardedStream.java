@@ -1,0 +1,118 @@
+package io.cairn.node.access;
+
+import io.cairn.api.FailureStatus;
+import io.cairn.v1.WatchResponse;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call with many answers. It is checked when its request arrives, and again with each new access
+ * file. If it is refused, the client gets the reason, and the service sees a cancelled call. The
+ * lock keeps that refusal apart from the service's messages.
+ */
+final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private final Origin origin;
+  private final Rules.Rule<Q> rule;
+  private volatile @Nullable Q request;
+  private volatile boolean isRefused;
+  private boolean isClosed; // guarded by this
+  private @Nullable User admitted; // guarded by this
+
+  GuardedStream(ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule) {
+    super(call);
+    this.origin = origin;
+    this.rule = rule;
+  }
+
+  /**
+   * @param open has this stream until it ends
+   */
+  Listener<Q> guard(Listener<Q> service, Set<GuardedStream<?, ?>> open) {
+    open.add(this);
+    check(); // the file may have changed since the call began
+    return new SimpleForwardingServerCallListener<>(service) {
+      @Override
+      public void onMessage(Q message) {
+        request = message;
+        check();
+        if (!isRefused) {
+          super.onMessage(message);
+        }
+      }
+
+      @Override
+      public void onHalfClose() {
+        if (!isRefused) {
+          super.onHalfClose();
+        }
+      }
+
+      @Override
+      public void onCancel() {
+        open.remove(GuardedStream.this);
+        super.onCancel();
+      }
+
+      @Override
+      public void onComplete() {
+        open.remove(GuardedStream.this);
+        if (isRefused) {
+          super.onCancel();
+        } else {
+          super.onComplete();
+        }
+      }
+    };
+  }
+
+  /** Ends the call unless the user has the rights for it. Any thread. */
+  synchronized void check() {
+    admitted = origin.user();
+    FailureStatus refusal =
+        isClosed ? null : origin.refusalOrNull(GuardedCall.name(this), rule, request);
+    if (refusal != null) {
+      isRefused = true;
+      GuardedCall.refuse(this, refusal);
+    }
+  }
+
+  @Override
+  public synchronized void sendHeaders(Metadata headers) {
+    if (!isClosed) {
+      super.sendHeaders(headers);
+    }
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // R is WatchResponse
+  public synchronized void sendMessage(R message) {
+    R clipped =
+        message instanceof WatchResponse changes
+            ? (R) KeyRights.clipRangeDeletes(origin.user(), changes)
+            : message;
+    if (!origin.user().equals(admitted)) {
+      check(); // a new file is in use, and its turn of checks has not reached this stream yet
+    }
+    if (!isClosed) {
+      super.sendMessage(clipped);
+    }
+  }
+
+  @Override
+  public synchronized void close(Status status, Metadata trailers) {
+    if (!isClosed) {
+      isClosed = true;
+      super.close(status, trailers);
+    }
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return isRefused || super.isCancelled();
+  }
+}

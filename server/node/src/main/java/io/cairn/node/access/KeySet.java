@@ -1,0 +1,111 @@
+package io.cairn.node.access;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.KeyRanges;
+import io.cairn.v1.KeyRange;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** The keys that have one of some prefixes. Immutable; its questions allocate nothing. */
+final class KeySet {
+  // Ranges in key order that neither overlap nor touch. An empty end means no upper bound.
+  private final byte[][] starts;
+  private final byte[][] ends;
+
+  private KeySet(List<byte[]> starts, List<byte[]> ends) {
+    this.starts = starts.toArray(byte[][]::new);
+    this.ends = ends.toArray(byte[][]::new);
+  }
+
+  static KeySet of(Collection<ByteString> prefixes) {
+    List<byte[]> starts = new ArrayList<>();
+    List<byte[]> ends = new ArrayList<>();
+    for (ByteString prefix :
+        prefixes.stream().sorted(ByteString.unsignedLexicographicalComparator()).toList()) {
+      int last = ends.size() - 1;
+      int order = last < 0 ? 1 : compareToEnd(prefix, ends.get(last));
+      byte[] end = KeyRanges.endOfPrefix(prefix.toByteArray());
+      if (order > 0) {
+        starts.add(prefix.toByteArray());
+        ends.add(end);
+      } else if (order == 0) {
+        ends.set(last, end);
+      } // else it extends a shorter prefix
+    }
+    return new KeySet(starts, ends);
+  }
+
+  boolean has(ByteString key) {
+    int index = indexAtOrBefore(key);
+    return index >= 0 && compareToEnd(key, ends[index]) < 0;
+  }
+
+  /** True if the set has every possible key of the range, whether it exists or not. */
+  boolean has(KeyRange range) {
+    ByteString prefix = range.getPrefix();
+    ByteString start = prefix.isEmpty() ? range.getStart() : prefix;
+    int index = indexAtOrBefore(start);
+    if (index < 0 || compareToEnd(start, ends[index]) >= 0) {
+      return false;
+    }
+    byte[] end = ends[index];
+    if (end.length == 0) {
+      return true;
+    }
+    return prefix.isEmpty()
+        ? !range.getEnd().isEmpty() && compare(range.getEnd(), end) <= 0
+        : sharedBytes(prefix, end) < prefix.size();
+  }
+
+  /** Narrows a range that has keys of the set, so that its ends tell nothing about other keys. */
+  KeyRange clip(ByteString start, ByteString end) {
+    KeyRange.Builder clipped = KeyRange.newBuilder().setStart(start).setEnd(end);
+    int next = indexAtOrBefore(start) + 1;
+    if (!has(start) && next < starts.length) {
+      clipped.setStart(ByteString.copyFrom(starts[next]));
+    }
+    int last = end.isEmpty() ? starts.length - 1 : indexAtOrBefore(end);
+    if (last >= 0 && !end.isEmpty() && compare(end, starts[last]) == 0) {
+      last--;
+    }
+    if (last >= 0 && (end.isEmpty() || compareToEnd(end, ends[last]) > 0)) {
+      clipped.setEnd(ByteString.copyFrom(ends[last]));
+    }
+    return clipped.build();
+  }
+
+  private int indexAtOrBefore(ByteString key) {
+    int low = -1;
+    int high = starts.length;
+    while (high - low > 1) {
+      int middle = (low + high) >>> 1;
+      if (compare(key, starts[middle]) >= 0) {
+        low = middle;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  private static int compareToEnd(ByteString key, byte[] end) {
+    return end.length == 0 ? -1 : compare(key, end);
+  }
+
+  private static int compare(ByteString key, byte[] bound) {
+    int shared = sharedBytes(key, bound);
+    return shared == key.size() || shared == bound.length
+        ? key.size() - bound.length
+        : Byte.compareUnsigned(key.byteAt(shared), bound[shared]);
+  }
+
+  private static int sharedBytes(ByteString key, byte[] bound) {
+    int most = Math.min(key.size(), bound.length);
+    int shared = 0;
+    while (shared < most && key.byteAt(shared) == bound[shared]) {
+      shared++;
+    }
+    return shared;
+  }
+}

@@ -1,0 +1,20 @@
+package io.cairn.node.access;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The rights that one role gives: prefixes to read, prefixes to write, and duties. */
+record Role(List<ByteString> read, List<ByteString> write, Set<Duty> duties) {
+  private static final List<ByteString> EVERY_KEY = List.of(ByteString.EMPTY);
+
+  static final Role ADMIN = new Role(EVERY_KEY, EVERY_KEY, Set.of(Duty.values()));
+
+  static final Map<String, Role> BUILT_IN =
+      Map.of(
+          "monitor", new Role(List.of(), List.of(), Set.of(Duty.MONITOR)),
+          "operator", new Role(List.of(), List.of(), Set.of(Duty.MONITOR, Duty.OPERATE)),
+          "backup", new Role(EVERY_KEY, List.of(), Set.of(Duty.MONITOR, Duty.BACK_UP)),
+          "admin", ADMIN);
+}

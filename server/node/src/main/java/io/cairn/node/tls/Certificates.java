@@ -1,0 +1,166 @@
+package io.cairn.node.tls;
+
+import io.cairn.api.Printable;
+import io.cairn.node.config.ConfigException;
+import io.cairn.node.config.Setting;
+import io.cairn.node.config.Settings;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** The contents of the TLS files at one moment, checked against each other. Immutable. */
+final class Certificates {
+  private static final Comparator<X509Certificate> BY_END =
+      Comparator.comparing(X509Certificate::getNotAfter);
+
+  /** Counts the renewals since the start. */
+  final int number;
+
+  final List<X509Certificate> chain;
+  final PrivateKey key;
+  final @Nullable Authorities clients;
+  final @Nullable Authorities peers;
+  final SslContext clientPort;
+  final SslContext peerPort;
+
+  /** The first to end of the certificates that the node cannot do without. */
+  final X509Certificate firstToEnd;
+
+  private final Map<Setting, Path> files;
+
+  /**
+   * @param hasUsers true if the node has an access file
+   * @param former those in use; null at the start
+   * @throws ConfigException if the files cannot be used
+   */
+  Certificates(
+      Map<Setting, Path> files,
+      Map<Setting, byte[]> contents,
+      boolean hasUsers,
+      @Nullable Certificates former) {
+    this.files = files;
+    number = former == null ? 0 : former.number + 1;
+    chain = read(Settings.TLS_CERTIFICATE, contents, Pem::certificates);
+    X509Certificate own = chain.get(0);
+    key = read(Settings.TLS_KEY, contents, file -> Pem.key(file, own));
+    clients = authoritiesOrNull(Settings.TLS_CLIENT_CA, contents);
+    peers = authoritiesOrNull(Settings.TLS_PEER_CA, contents);
+    if (hasUsers) {
+      checkClientsAreNoNodes();
+    }
+    if (former != null) {
+      checkRenewal(former);
+    }
+    // Nodes also call each other's client port. With users, they must show there who they are.
+    ClientAuth asked = hasUsers && peers != null ? ClientAuth.OPTIONAL : ClientAuth.NONE;
+    clientPort = context(clients != null ? ClientAuth.REQUIRE : asked, clients, peers);
+    peerPort = peers == null ? clientPort : context(ClientAuth.REQUIRE, peers);
+    firstToEnd = needed().stream().min(BY_END).orElseThrow();
+  }
+
+  private interface Reader<T> {
+    T read(byte[] file) throws GeneralSecurityException;
+  }
+
+  private <T> T read(Setting setting, Map<Setting, byte[]> contents, Reader<T> reader) {
+    try {
+      return reader.read(Objects.requireNonNull(contents.get(setting)));
+    } catch (GeneralSecurityException unusable) {
+      throw refusal(setting, String.valueOf(unusable.getMessage()));
+    }
+  }
+
+  private @Nullable Authorities authoritiesOrNull(Setting setting, Map<Setting, byte[]> contents) {
+    return files.containsKey(setting)
+        ? read(setting, contents, file -> Authorities.of(Pem.certificates(file)))
+        : null;
+  }
+
+  private void checkClientsAreNoNodes() {
+    Authorities ofNodes = peers;
+    if (clients != null
+        && ofNodes != null
+        && clients.certificates().stream().noneMatch(ca -> ofNodes.above(ca).isEmpty())) {
+      throw refusal(
+          Settings.TLS_CLIENT_CA,
+          "has only authorities of tls.peer-ca, so every client would be a node and have all"
+              + " rights; with access.file, clients need an authority of their own");
+    }
+  }
+
+  /** Refuses files with which the node would cut itself off. A start takes them, as it must. */
+  private void checkRenewal(Certificates former) {
+    X509Certificate own = chain.get(0);
+    Instant from = own.getNotBefore().toInstant();
+    Instant now = Instant.now();
+    if (!own.equals(former.chain.get(0)) && (now.isBefore(from) || now.isAfter(end(own)))) {
+      throw refusal(Settings.TLS_CERTIFICATE, "is valid only from " + from + " to " + end(own));
+    }
+    if (former.isNode() && !isNode()) {
+      throw refusal(
+          Settings.TLS_CERTIFICATE,
+          "is not signed for servers and clients by an authority of tls.peer-ca; add a new"
+              + " authority on all nodes first, and remove the old one last");
+    }
+  }
+
+  private boolean isNode() {
+    return peers != null && peers.acceptNode(chain);
+  }
+
+  private SslContext context(ClientAuth asked, @Nullable Authorities... trusted) {
+    SslContextBuilder builder = SslContextBuilder.forServer(key, chain);
+    if (asked != ClientAuth.NONE) {
+      builder.trustManager(all(trusted));
+    }
+    try {
+      return GrpcSslContexts.configure(builder).clientAuth(asked).build();
+    } catch (SSLException | IllegalArgumentException unusable) {
+      throw refusal(Settings.TLS_CERTIFICATE, "is refused by the TLS library (" + unusable + ")");
+    }
+  }
+
+  static List<X509Certificate> all(@Nullable Authorities... files) {
+    return Stream.of(files)
+        .filter(Objects::nonNull)
+        .flatMap(file -> file.certificates().stream())
+        .distinct()
+        .toList();
+  }
+
+  /** An authority that has a successor in its file is not needed. */
+  private List<X509Certificate> needed() {
+    List<X509Certificate> needed = new ArrayList<>(chain);
+    if (peers != null) {
+      peers.above(chain.get(chain.size() - 1)).stream().max(BY_END).ifPresent(needed::add);
+    }
+    all(clients).stream().max(BY_END).ifPresent(needed::add);
+    return needed;
+  }
+
+  static Instant end(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
+  }
+
+  static String name(X509Certificate certificate) {
+    return Printable.line(certificate.getSubjectX500Principal().getName());
+  }
+
+  private ConfigException refusal(Setting setting, String why) {
+    return new ConfigException(List.of(setting.key() + " " + files.get(setting) + " " + why));
+  }
+}

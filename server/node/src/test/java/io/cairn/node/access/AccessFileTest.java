@@ -1,0 +1,91 @@
+package io.cairn.node.access;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.Tokens;
+import io.cairn.node.config.ConfigException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AccessFileTest {
+  private static final String HASH = Tokens.hash("secret");
+  private static final String FILE =
+      """
+      roles:
+        orders: {read: [prices/, 010, no, !!binary /w==], write: orders/}
+      users:
+        billing:
+          roles: [orders, monitor]
+          tokens: [%s]
+        alice: {roles: admin, certificate: "Alice Smith"}
+      """
+          .formatted(HASH);
+
+  private static Users parse(byte[] file) {
+    return AccessFile.parse(Path.of("access.yaml"), file, true);
+  }
+
+  @Test
+  void rightsAddUpAndPrefixesStayText() {
+    String windows = "\ufeff" + FILE.replace("\n", "\r\n");
+    for (byte[] file :
+        List.of(FILE.getBytes(UTF_8), windows.getBytes(UTF_8), FILE.getBytes(UTF_16))) {
+      Users users = parse(file);
+      User billing = Objects.requireNonNull(users.byToken().get(HASH));
+      assertThat(List.of("prices/1", "orders/1", "010", "no", "8", "false", "orders"))
+          .filteredOn(key -> billing.read().has(ByteString.copyFromUtf8(key)))
+          .containsExactly("prices/1", "orders/1", "010", "no");
+      assertThat(billing.read().has(ByteString.fromHex("ff01"))).isTrue();
+      assertThat(billing.write().has(ByteString.copyFromUtf8("prices/1"))).isFalse();
+      assertThat(billing.duties()).containsExactly(Duty.USE, Duty.MONITOR);
+      assertThat(users.byCertificate()).containsOnlyKeys("Alice Smith");
+      assertThat(users.anonymous().duties()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          write: orders/    | write: [~]                 | line 2: expected text
+          write: orders/    | write: [!!str ]            | line 2: expected text
+          write: orders/    | write: [!secret/ ]         | line 2: expected text
+          write: orders/    | write: orders/*            | line 2: a prefix needs no *
+          write: orders/    | write: [orders/ locks/]    | line 2: write a list as [a, b]
+          write: orders/    | write: “orders/”           | line 2: write a list as [a, b]
+          write: orders/    | wrote: orders/             | line 2: only these names
+          write: orders/    | read: orders/              | line 2: read stands here twice
+          orders: {         | admin: {                   | line 2: the role admin is built in
+          [orders, monitor] | [order]                    | line 5: billing has a role that is neither
+          tokens: [         | tokens: [cairn_plain,      | line 6: give a token's hash
+          tokens: [         | tokens: cairn_plain: [     | line 6: not valid YAML
+          alice:            | billing:                   | line 7: billing stands here twice
+          alice:            | anonymous:                 | line 7: anonymous stands for callers
+          Alice Smith       | CN=alice                   | line 7: give the certificate's common name
+          certificate: "A   | tokens: HASH, certificate: "A | line 7: billing and alice have the same
+          """)
+  void aMistakeIsNamedWithItsLineAndQuotesNoToken(String good, String bad, String message) {
+    byte[] file = FILE.replace(good, bad.replace("HASH", HASH)).getBytes(UTF_8);
+    assertThatThrownBy(() -> parse(file))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("access.yaml, " + message)
+        .hasMessageNotContaining("cairn_plain");
+  }
+
+  @Test
+  void aFileThatAdmitsNobodyIsAMistake() {
+    assertThatThrownBy(() -> parse(new byte[0])).hasMessageContaining("is empty");
+    assertThatThrownBy(() -> parse("users:\n".getBytes(UTF_8))).hasMessageContaining("no users");
+    assertThatThrownBy(() -> AccessFile.parse(Path.of("a"), FILE.getBytes(UTF_8), false))
+        .hasMessageContaining("needs the setting tls.client-ca");
+  }
+}

@@ -1,0 +1,361 @@
+package io.cairn.node.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.Tokens;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.WatchOptions;
+import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
+import io.cairn.v1.Change;
+import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.FeedCursor;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.RemoveNode;
+import io.cairn.v1.ScanRequest;
+import io.cairn.v1.ScanResponse;
+import io.cairn.v1.WatchRequest;
+import io.cairn.v1.WatchResponse;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status.Code;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** One node with users. The token of a user is its name after "token-of-". */
+@Timeout(180)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("NullAway.Init")
+class RightsTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final List<String> LOGGERS = List.of("io.cairn.audit", "io.cairn.slow");
+
+  private final List<Runnable> toClose = new ArrayList<>();
+  private final List<String> log = new CopyOnWriteArrayList<>();
+  private Path file;
+  private CairnNode node;
+  private CairnClient root;
+
+  @BeforeAll
+  void start(@TempDir Path folder) throws IOException {
+    LOGGERS.forEach(this::listenTo);
+    file = folder.resolve("access.yaml");
+    writeUsers("[kept/, lost/]");
+    node =
+        TestNodes.start(
+            folder.resolve("data"), Map.of("access.file", file.toString(), "slow-call", "1ms"));
+    root = client("root");
+    for (String key : List.of("customers/anna", "orders/1", "users/bert")) {
+      root.put(bytes(key), bytes("value of " + key));
+    }
+  }
+
+  private void listenTo(String name) {
+    Logger logger = (Logger) LoggerFactory.getLogger(name);
+    AppenderBase<ILoggingEvent> appender =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            log.add(event.getFormattedMessage());
+          }
+        };
+    appender.start();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(appender);
+    toClose.add(() -> logger.setLevel(null));
+    toClose.add(() -> logger.detachAppender(appender));
+  }
+
+  private void writeUsers(String prefixesOfTemp) throws IOException {
+    StringBuilder text = new StringBuilder("roles:\n  orders: {write: [orders/]}\n");
+    text.append("  temp: {write: ").append(prefixesOfTemp).append("}\nusers:\n");
+    for (String role : List.of("orders", "temp", "monitor", "operator", "backup", "admin")) {
+      String name = role.equals("admin") ? "root" : role;
+      text.append(
+          "  %s: {roles: [%s], tokens: ['%s']}\n"
+              .formatted(name, role, Tokens.hash("token-of-" + name)));
+    }
+    Files.writeString(file, text);
+  }
+
+  @AfterAll
+  void stop() {
+    toClose.forEach(Runnable::run);
+    node.close();
+    assertThat(log).noneMatch(line -> line.contains("token-of") || line.contains("value of"));
+  }
+
+  private CairnClient client(String user) {
+    CairnClient client =
+        CairnClient.builder()
+            .endpoints("127.0.0.1:" + node.ports().client())
+            .token("token-of-" + user + "\n")
+            .build();
+    toClose.add(client::close);
+    return client;
+  }
+
+  private ManagedChannel channel(@Nullable String user) {
+    ChannelCredentials plain = InsecureChannelCredentials.create();
+    ManagedChannel channel =
+        Grpc.newChannelBuilderForAddress(
+                "127.0.0.1",
+                node.ports().client(),
+                user == null ? plain : Tokens.add(plain, "token-of-" + user))
+            .build();
+    toClose.add(channel::shutdownNow);
+    return channel;
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  private static KeyRange prefix(String prefix) {
+    return KeyRange.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).build();
+  }
+
+  private static RawCall<WatchRequest, WatchResponse> watch(
+      ManagedChannel channel, WatchRequest.Builder request) {
+    return new RawCall<>(channel, ChangeFeedGrpc.getWatchMethod(), request.build(), 1);
+  }
+
+  private static Change nextChange(RawCall<?, WatchResponse> feed) throws InterruptedException {
+    WatchResponse response = feed.next();
+    return response.getChangesCount() > 0 ? response.getChanges(0) : nextChange(feed);
+  }
+
+  private static void assertDenied(ThrowingCallable call, String message) {
+    assertThatThrownBy(call)
+        .hasMessageContaining(message)
+        .isInstanceOfSatisfying(
+            CairnException.class,
+            denied -> {
+              assertThat(denied.reason()).isEqualTo(Failure.PERMISSION_DENIED);
+              assertThat(denied.outcomeUnknown()).isFalse();
+            });
+  }
+
+  @Test
+  void noCallReachesAnotherKey() throws Exception {
+    RawCall.assertOutOfReach(channel("orders"), "users/bert", "orders/none");
+    RawCall.assertOutOfReach(channel("orders"), "", "orders/none");
+    assertThat(watch(channel("orders"), WatchRequest.newBuilder()).end().getCode())
+        .isEqualTo(Code.PERMISSION_DENIED);
+    assertThat(root.exists(bytes("users/bert"))).isTrue();
+    assertThat(log).anyMatch(line -> line.matches("orders at 127.0.0.1:\\d+ may not .*"));
+  }
+
+  @Test
+  void theJavaClientWorksWithinItsPrefix() {
+    CairnClient orders = client("orders");
+    orders.lock(bytes("orders/lock"), PATIENCE).close();
+    orders.watch(WatchOptions.prefix("orders/").cursorIn("orders/cursor")).close();
+    assertThat(orders.increment(bytes("orders/count"), 2)).isEqualTo(2);
+    assertDenied(
+        () -> orders.put(bytes("users/\033[2J"), bytes("x")),
+        "The user orders may not write the key \"users/\\x1b[2J\".");
+    assertDenied(orders::clear, "may not clear all keys.");
+    assertDenied(() -> orders.transact(txn -> txn.get(bytes("users/bert"))), "users/bert");
+    assertDenied(orders::status, "needs the role monitor");
+  }
+
+  @Test
+  void strangersMayOnlyAskForHealth() throws Exception {
+    for (ManagedChannel channel : List.of(channel(null), channel("nobody"))) {
+      for (MethodDescriptor<?, ?> method : AccessRulesTest.methods().toList()) {
+        assertThat(RawCall.code(channel, method, Probe.empty(method)))
+            .isEqualTo(Code.UNAUTHENTICATED);
+      }
+      assertThat(
+              RawCall.code(
+                  channel, HealthGrpc.getCheckMethod(), HealthCheckRequest.getDefaultInstance()))
+          .isEqualTo(Code.OK);
+    }
+  }
+
+  @Test
+  void eachBuiltInRoleHasItsCallsAndNoOthers() throws Exception {
+    Map<String, List<String>> allowed =
+        Map.of(
+            "orders", List.of("Describe"),
+            "monitor", List.of("Describe", "Status"),
+            "operator", List.of("Describe", "Status", "Change", "Digest"),
+            "backup", List.of("Describe", "Status", "Cut"));
+    for (var user : allowed.entrySet()) {
+      ManagedChannel channel = channel(user.getKey());
+      for (MethodDescriptor<?, ?> method : ClusterGrpc.getServiceDescriptor().getMethods()) {
+        assertThat(RawCall.code(channel, method, Probe.empty(method)) != Code.PERMISSION_DENIED)
+            .as("%s calls %s", user.getKey(), method.getBareMethodName())
+            .isEqualTo(user.getValue().contains(method.getBareMethodName()));
+      }
+    }
+    RawCall.assertOutOfReach(channel("operator"), "users/bert", "orders/none");
+    CairnClient backup = client("backup");
+    assertThat(backup.exists(bytes("users/bert"))).isTrue();
+    assertDenied(() -> backup.delete(bytes("users/bert")), "may not write");
+  }
+
+  @Test
+  void positionsOutsideTheRangeSelectNoOtherKeys() throws Exception {
+    ManagedChannel orders = channel("orders");
+    WatchRequest.Builder all = WatchRequest.newBuilder().setSnapshot(true);
+    FeedCursor.Builder cursor =
+        FeedCursor.parseFrom(watch(channel("root"), all).next().getCursor()).toBuilder();
+    cursor.getPlacesBuilder(0).setCopyFrom(ByteString.EMPTY);
+    var feed =
+        watch(
+            orders,
+            WatchRequest.newBuilder()
+                .addRanges(prefix("orders/"))
+                .setCursor(cursor.build().toByteString()));
+    List<String> keys = new ArrayList<>();
+    WatchResponse response;
+    do {
+      response = feed.next();
+      response.getChangesList().forEach(change -> keys.add(change.getKey().toStringUtf8()));
+    } while (response.getCopying());
+    for (boolean reverse : new boolean[] {false, true}) {
+      KvGrpc.newBlockingStub(orders)
+          .scan(
+              ScanRequest.newBuilder()
+                  .setRange(prefix("orders/"))
+                  .setReverse(reverse)
+                  .setAfter(ByteString.copyFromUtf8(reverse ? "z" : "a"))
+                  .build())
+          .forEachRemaining(
+              part ->
+                  part.getEntriesList().forEach(entry -> keys.add(entry.getKey().toStringUtf8())));
+    }
+    assertThat(keys).allMatch(key -> key.startsWith("orders/"));
+    assertThat(keys).filteredOn("orders/1"::equals).hasSize(3);
+  }
+
+  @Test
+  void theEndsOfAWiderClearAreHiddenAndTheClearIsLogged() throws Exception {
+    var feed = watch(channel("temp"), WatchRequest.newBuilder().addRanges(prefix("kept/")));
+    feed.next();
+    root.clear(
+        io.cairn.client.KeyRange.between(bytes("invoices/carl"), bytes("letters/dora")),
+        ConsistencyLevel.STRONG);
+    Change cleared = nextChange(feed);
+    assertThat(cleared.getKey().toStringUtf8()).isEqualTo("kept/");
+    assertThat(cleared.getEnd().toStringUtf8()).isEqualTo("kept0");
+    assertThat(log)
+        .anyMatch(
+            line ->
+                line.matches("root at \\S+ asked to clear all keys from \"invoices/carl.*: OK"));
+  }
+
+  @Test
+  void aChangeOfTheClusterIsLoggedWithItsOutcome() {
+    ChangeRequest forget =
+        ChangeRequest.newBuilder().setRemoveNode(RemoveNode.newBuilder().setNodeId(1)).build();
+    assertThatThrownBy(() -> client("operator").change(forget)).isInstanceOf(CairnException.class);
+    assertThat(log)
+        .anyMatch(
+            line -> line.matches("operator at \\S+ asks to change the cluster, remove_node.*"))
+        .anyMatch(
+            line -> line.matches("operator at \\S+ asked .*node_id: 1.*: FAILED_PRECONDITION"));
+  }
+
+  @Test
+  void slowCallsAreLoggedWithShardAndUser() {
+    CairnClient orders = client("orders");
+    for (int size : new int[] {4_000, 1 << 20}) { // on the pipelined stream, and as a single call
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () -> {
+                int before = log.size();
+                List<CompletableFuture<Long>> puts = new ArrayList<>();
+                for (int bytes = 0; bytes < 1 << 20; bytes += size) {
+                  puts.add(orders.async().put(bytes("orders/slow"), new byte[size]));
+                }
+                puts.forEach(CompletableFuture::join);
+                return log.stream()
+                    .skip(before)
+                    .anyMatch(
+                        line ->
+                            line.matches(
+                                "Slow call: Put on shard 0 by orders at \\S+ took \\d+ ms: OK.*"));
+              });
+    }
+    orders.delete(bytes("orders/slow"));
+  }
+
+  @Test
+  void aWithdrawnRightEndsItsStreamsAndNoOthers() throws Exception {
+    CairnClient temp = client("temp");
+    for (int i = 0; i < 24; i++) { // more than the network buffers of a scan that nobody reads
+      temp.put(bytes("lost/" + i), new byte[1 << 20]);
+    }
+    temp.put(bytes("lost/small"), bytes("x"));
+    ManagedChannel channel = channel("temp");
+    var kept = watch(channel, WatchRequest.newBuilder().addRanges(prefix("kept/")));
+    var lost = watch(channel, WatchRequest.newBuilder().addRanges(prefix("lost/")));
+    RawCall<ScanRequest, ScanResponse> scan =
+        new RawCall<>(
+            channel("temp"),
+            KvGrpc.getScanMethod(),
+            ScanRequest.newBuilder().setRange(prefix("lost/")).build(),
+            1);
+    kept.next();
+    lost.next();
+    scan.next();
+
+    Files.writeString(file, "users: [");
+    await().atMost(PATIENCE).until(() -> node.problems().toString().contains("not valid YAML"));
+    assertThat(temp.exists(bytes("lost/small"))).isTrue();
+
+    writeUsers("[kept/]");
+    assertThat(lost.end().getDescription())
+        .isEqualTo("The user temp may not read all keys with the prefix \"lost/\".");
+    assertThat(scan.end().getCode()).isEqualTo(Code.PERMISSION_DENIED);
+    assertDenied(() -> temp.exists(bytes("lost/small")), "may not read");
+    temp.put(bytes("kept/1"), bytes("x"));
+    assertThat(nextChange(kept).getKey().toStringUtf8()).isEqualTo("kept/1");
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> {
+              assertThat(node.problems()).noneMatch(problem -> problem.contains("access file"));
+              assertThat(TestNodes.inFlightBytes(node)).isZero();
+            });
+  }
+}

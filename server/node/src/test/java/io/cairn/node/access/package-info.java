@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.access;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,136 @@
+package io.cairn.node.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.cairn.node.config.NodeConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@SuppressWarnings("NullAway.Init")
+class TlsFilesTest {
+  @TempDir Path folder;
+  private TestCertificate authority;
+  private TlsFiles files;
+
+  @BeforeEach
+  void start() throws Exception {
+    authority = TestCertificate.authority("nodes");
+    write("peers", authority.pem());
+    write("clients", TestCertificate.authority("clients").pem());
+    install(authority.sign("first"));
+    files = open(true);
+  }
+
+  private TlsFiles open(boolean hasUsers) {
+    return new TlsFiles(
+        new NodeConfig.Tls(
+            folder.resolve("chain"),
+            folder.resolve("key"),
+            folder.resolve("clients"),
+            folder.resolve("peers")),
+        hasUsers);
+  }
+
+  private void write(String name, String text) throws IOException {
+    Files.writeString(folder.resolve(name), text);
+  }
+
+  private void install(TestCertificate certificate) throws IOException {
+    write("chain", certificate.pem());
+    write("key", certificate.keyPem());
+  }
+
+  private void assertUses(String name) {
+    files.look();
+    files.look();
+    assertThat(files.status().getSubject()).isEqualTo("CN=" + name);
+  }
+
+  private void assertRefused(String why) {
+    assertUses("first");
+    assertThat(files.problemOrNull()).contains(why).contains("continues with what it read before");
+  }
+
+  @Test
+  void filesCountOnceTheyAreAtRest() throws Exception {
+    TestCertificate second = authority.sign("second");
+    write("chain", second.pem());
+    files.look();
+    write("key", second.keyPem());
+    files.look();
+    assertThat(files.problemOrNull()).isNull();
+    assertThat(files.status().getSubject()).isEqualTo("CN=first");
+    assertUses("second");
+  }
+
+  @Test
+  void badFilesKeepTheOldOnesUntilTheyAreMended() throws Exception {
+    TestCertificate second = authority.sign("second");
+    write("chain", second.pem());
+    assertRefused("is not the key of tls.certificate");
+    write("chain", second.pem() + second.pem().substring(0, 100));
+    assertRefused("cut off");
+    Files.delete(folder.resolve("chain"));
+    assertRefused("does not exist");
+    install(authority.sign("ended", Duration.ofDays(-1)));
+    assertRefused("is valid only from");
+    install(TestCertificate.authority("strangers").sign("stranger"));
+    assertRefused("add a new authority on all nodes first");
+
+    install(second);
+    assertUses("second");
+    assertThat(files.problemOrNull()).isNull();
+  }
+
+  @Test
+  void theAuthorityOfTheOwnCertificateStays() throws Exception {
+    write("peers", TestCertificate.authority("next").pem());
+    assertRefused("remove the old one last");
+  }
+
+  @Test
+  void oneFileMayHoldKeyChainAndComments() throws Exception {
+    TestCertificate between = authority.signAuthority("between");
+    TestCertificate own = between.sign("second");
+    String all = "Bag Attributes\n" + own.keyPem() + "subject=x\n" + own.pem() + between.pem();
+    write("chain", all);
+    write("key", all);
+    assertUses("second");
+  }
+
+  @Test
+  void clientsThatWouldAllBeNodesAreRefusedOnceThereAreUsers() throws Exception {
+    for (TestCertificate same :
+        new TestCertificate[] {authority, authority.signAuthority("below")}) {
+      write("clients", same.pem());
+      assertRefused("every client would be a node");
+      assertThatThrownBy(() -> open(true)).hasMessageContaining("every client would be a node");
+      assertThat(open(false).problemOrNull()).isNull();
+    }
+  }
+
+  @Test
+  void theEndIsAnnounced14DaysBefore() throws Exception {
+    Instant now = Instant.now();
+    install(authority.sign("brief", Duration.ofDays(20)));
+    assertUses("brief");
+    assertThat(files.timeLeft(now)).isBetween(Duration.ofDays(19), Duration.ofDays(21));
+    assertThat(files.endingOrNull(now.plus(Duration.ofDays(5)))).isNull();
+    assertThat(files.endingOrNull(now.plus(Duration.ofDays(7)))).contains("CN=brief ends at");
+    assertThat(files.endingOrNull(now.plus(Duration.ofDays(21)))).contains("CN=brief ended at");
+  }
+
+  @Test
+  void anAuthorityThatEndsFirstIsAnnounced() throws Exception {
+    write("clients", TestCertificate.authority("clients").sign("old", Duration.ofDays(3)).pem());
+    assertUses("first");
+    assertThat(files.endingOrNull(Instant.now())).contains("CN=old ends at");
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.tls;
+
+import org.jspecify.annotations.NullMarked;
