@@ -31,6 +31,7 @@ import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -56,11 +57,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Digests digests;
   private final Lanes lanes;
   private final AtomicLong cuts = new AtomicLong();
+  private final Timer cutPauses;
 
   public ClusterService(NodeView node, Shards shards, Lanes lanes, NodeMetrics metrics) {
     this.node = node;
     this.shards = shards;
     this.lanes = lanes;
+    cutPauses =
+        metrics.timer(
+            "cairn.cut.pause",
+            "Time for which the cut of a backup has asked this node to hold writes back");
     this.metrics = metrics;
     digests = new Digests(shards, node.config().replication().snapshotBytesPerSecond());
     statusThread =
@@ -167,6 +173,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         shards::held,
         lanes.current(),
         header(),
+        cutPauses,
         (ServerCallStreamObserver<CutResponse>) observer);
   }
 

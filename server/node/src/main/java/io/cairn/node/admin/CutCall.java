@@ -15,7 +15,9 @@ import io.cairn.v1.ResponseHeader;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.micrometer.core.instrument.Timer;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -36,11 +38,13 @@ final class CutCall implements StreamObserver<CutRequest> {
   private final ReplyLane lane;
   private final ServerCallStreamObserver<CutResponse> caller;
   private final CutResponse.Builder answer;
+  private final Timer pauses;
 
   // All guarded by this: a call from this process does not arrive on the lane's thread.
   private State state = State.NEW;
   private List<Shard> leaders = List.of();
   private int silent;
+  private long pausedNanos;
 
   /**
    * @param cut a number that no other cut has in this process
@@ -50,11 +54,13 @@ final class CutCall implements StreamObserver<CutRequest> {
       Supplier<List<Shard>> held,
       ReplyLane lane,
       ResponseHeader header,
+      Timer pauses,
       ServerCallStreamObserver<CutResponse> caller) {
     this.cut = cut;
     this.held = held;
     this.lane = lane;
     this.caller = caller;
+    this.pauses = pauses;
     answer = CutResponse.newBuilder().setHeader(header);
     caller.setOnCancelHandler(() -> {});
     caller.onNext(answer.build());
@@ -64,6 +70,7 @@ final class CutCall implements StreamObserver<CutRequest> {
   public synchronized void onNext(CutRequest request) {
     if (state == State.NEW && request.getStep() == CutStep.CUT_STEP_PAUSE) {
       state = State.PAUSING;
+      pausedNanos = System.nanoTime();
       leaders = held.get().stream().filter(one -> one.status().role() == Role.LEADER).toList();
       silent = leaders.size();
       leaders.forEach(this::pause);
@@ -71,7 +78,7 @@ final class CutCall implements StreamObserver<CutRequest> {
     } else if (state == State.PAUSED && request.getStep() == CutStep.CUT_STEP_RESUME) {
       state = State.RESUMING;
       silent = leaders.size();
-      leaders.forEach(this::resume);
+      resumeAll();
       maybeAnswer();
     } else if (end()) {
       caller.onError(
@@ -101,6 +108,11 @@ final class CutCall implements StreamObserver<CutRequest> {
                 });
           }
         });
+  }
+
+  private void resumeAll() {
+    leaders.forEach(this::resume);
+    pauses.record(System.nanoTime() - pausedNanos, TimeUnit.NANOSECONDS);
   }
 
   private void resume(Shard shard) {
@@ -175,7 +187,7 @@ final class CutCall implements StreamObserver<CutRequest> {
     State before = state;
     state = State.ENDED;
     if (before == State.PAUSING || before == State.PAUSED) {
-      leaders.forEach(this::resume);
+      resumeAll();
     }
     return before != State.ENDED;
   }

@@ -166,6 +166,14 @@ public final class NodeMetrics implements AutoCloseable {
     return Arrays.stream(sums).boxed().toList();
   }
 
+  /** Registers a histogram of durations. */
+  public Timer timer(String name, String meaning) {
+    return Timer.builder(name)
+        .description(meaning)
+        .serviceLevelObjectives(LATENCIES)
+        .register(registry);
+  }
+
   /** Registers a counter of the node. */
   public Counter counter(String name, String meaning) {
     return Counter.builder(name).description(meaning).register(registry);
