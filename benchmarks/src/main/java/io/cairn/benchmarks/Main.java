@@ -38,6 +38,9 @@ public final class Main {
                                                        measure what programs notice while a shard of so many MB (500) is
                                                        divided, nodes join and leave, and all are restarted, under so
                                                        many calls a second (1000)
+             java -jar benchmarks.jar backup [MB]      compare backup with export and restore with import at so many MB
+                                                       (1000; 0: not), then puts with and without `backup follow`, in
+                                                       -Drounds=N (3) of -Dturn=SECONDS (10). Runs server/cli/target/cairn
              java -jar benchmarks.jar report BASE.json... -- HEAD.json...
                                                        compare what JMH wrote with -rf json of two builds, round by round
       """
@@ -115,6 +118,9 @@ public final class Main {
       new ClusterChanges(megabytes, calls, System.out).run();
       return 0;
     }
+    if (command.equals("backup") && String.join(" ", rest).matches("\\d{0,6}")) {
+      return runBackup(rest.isEmpty() ? 1000 : Integer.parseInt(rest.get(0)));
+    }
     int separator = rest.indexOf("--");
     if (command.equals("report") && separator >= 0) {
       ComparisonReport.ofFiles(
@@ -156,6 +162,19 @@ public final class Main {
     int nodes = numbers.isEmpty() ? 1 : numbers.get(0).intValue();
     long values = numbers.size() < 2 ? 7_500_000 : numbers.get(1);
     return new BulkLoad(System.out).run(nodes, values, settings) ? 0 : 1;
+  }
+
+  private static int runBackup(int megabytes) throws IOException, InterruptedException {
+    JvmFlags.setProperties();
+    BackupCosts costs = new BackupCosts(System.out);
+    if (megabytes > 0) {
+      costs.runCommands(megabytes);
+    }
+    int rounds = Integer.getInteger("rounds", 3);
+    if (rounds > 0) {
+      costs.runFollow(rounds, Integer.getInteger("turn", 10));
+    }
+    return 0;
   }
 
   private static int runYcsb(List<String> args) throws Exception {
