@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -48,6 +47,7 @@ final class DirectoryTarget implements Target {
     } catch (FileAlreadyExistsException | AccessDeniedException named) {
       throw named;
     } catch (IOException failed) {
+      deleteIfEmpty(folder);
       String reason = failed instanceof FileSystemException e ? e.getReason() : failed.getMessage();
       throw new IOException(
           place(name) + " cannot be written: " + (reason == null ? failed : reason), failed);
@@ -112,10 +112,14 @@ final class DirectoryTarget implements Target {
   public void delete(String name) throws IOException {
     Path file = directory.resolve(name);
     Files.deleteIfExists(file);
+    deleteIfEmpty(file.resolveSibling(""));
+  }
+
+  private static void deleteIfEmpty(Path folder) {
     try {
-      Files.deleteIfExists(file.resolveSibling(""));
-    } catch (DirectoryNotEmptyException inUse) {
-      // The folder goes with its last file.
+      Files.deleteIfExists(folder);
+    } catch (IOException inUse) {
+      // A run's folder goes with its last file.
     }
   }
 

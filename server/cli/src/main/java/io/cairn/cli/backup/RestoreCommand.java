@@ -244,7 +244,7 @@ public final class RestoreCommand extends ClientCommand {
     if (cluster.getNodesCount() > 1) {
       try (Progress progress = new Progress(shell(), "split")) {
         if (!new Destination(client, selection.keys())
-            .splitAt(spans, done -> progress.update(done, done, spans.size()))) {
+            .splitAt(spans, done -> progress.updateSteps(done, spans.size()))) {
           say("The cluster did not make all shards of the backup. It splits them as they grow.");
         }
       }

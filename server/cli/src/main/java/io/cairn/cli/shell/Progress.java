@@ -54,6 +54,13 @@ public final class Progress implements AutoCloseable {
     }
   }
 
+  /** As {@link #update}, for a few steps of equal length. */
+  public void updateSteps(int done, int total) {
+    if (isDue()) {
+      shell.redraw(line(done + " of " + total, done, total));
+    }
+  }
+
   private boolean isDue() {
     if (!shell.errorsAreTerminal()) {
       return false;
