@@ -73,6 +73,11 @@ class LibraryWallsTest {
   }
 
   @Test
+  void onlyBackupsCallTheAwsSdk() {
+    onlyIn("io.cairn.cli.backup..", "software.amazon..").check(PRODUCT);
+  }
+
+  @Test
   void theClientUsesOnlyKeysAndPositionsOfTheCore() {
     noClasses()
         .that()

@@ -44,7 +44,7 @@ public abstract class ClientCommand extends BaseCommand {
       converter = DurationConverter.class,
       description =
           "How long a request may take, with all its retries: 500ms, 5s, 2m. Default: 5s; 60s for"
-              + " import, export and clear.")
+              + " import, export, clear, backup and restore.")
   protected @Nullable Duration timeout;
 
   @Mixin TlsOptions tls;
