@@ -81,8 +81,7 @@ function nodeCard({id, state, controller, draining, zone, address, version, stat
   const used = status ? 1 - status.freeBytes / Math.max(1, status.diskBytes) : 0;
   return styled(el(`div.card.${status ? 'answers' : 'bad'}`,
     el('div.heading', el('h3', dot(nodeHue(id), `Node ${id}`)),
-      controller && el('span.pill', 'controller'), draining && el('span.pill', 'draining'),
-      el(`span.pill.${tone}`, state.replace('alive, ', ''))),
+      el(`span.pill.${tone}`, state.replace('alive, ', '') + (draining ? ', draining' : ''))),
     el('p', [address, zone, version].filter(Boolean).join(' · ')),
     el('dl',
       fact('Leads', count(report.shards.filter(shard => shard.leader === id).length)),
@@ -90,7 +89,7 @@ function nodeCard({id, state, controller, draining, zone, address, version, stat
       fact('Requests', rate === undefined ? '–' : `${short(Math.round(rate))}/s`),
       fact('Up', status ? duration(status.uptimeMillis) : '–')),
     el('div.meter', styled(el('i'), {width: `${(used * 100).toFixed(1)}%`})),
-    el('p', status ? `${bytes(status.freeBytes)} free of ${bytes(status.diskBytes)}` : 'Disk unknown'),
+    el('p', status ? `${bytes(status.freeBytes)} free` : 'Disk unknown', controller && el('span.pill', 'controller')),
   ), {'--hue': nodeHue(id)});
 }
 
