@@ -27,6 +27,11 @@
       <outputDirectory>conf</outputDirectory>
       <includes><include>cairn.yaml</include></includes>
     </fileSet>
+    <fileSet>
+      <directory>../deploy/monitoring</directory>
+      <outputDirectory>conf</outputDirectory>
+      <includes><include>alerts.yaml</include><include>grafana.json</include></includes>
+    </fileSet>
   </fileSets>
   <dependencySets>
     <dependencySet>
