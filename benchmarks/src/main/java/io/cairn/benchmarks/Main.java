@@ -41,6 +41,7 @@ public final class Main {
              java -jar benchmarks.jar backup [MB]      compare backup with export and restore with import at so many MB
                                                        (1000; 0: not), then puts with and without `backup follow`, in
                                                        -Drounds=N (3) of -Dturn=SECONDS (10). Runs server/cli/target/cairn
+             java -jar benchmarks.jar rights [SECONDS] measure puts and gets with rights, relative to those without (30)
              java -jar benchmarks.jar report BASE.json... -- HEAD.json...
                                                        compare what JMH wrote with -rf json of two builds, round by round
       """
@@ -120,6 +121,10 @@ public final class Main {
     }
     if (command.equals("backup") && String.join(" ", rest).matches("\\d{0,6}")) {
       return runBackup(rest.isEmpty() ? 1000 : Integer.parseInt(rest.get(0)));
+    }
+    if (command.equals("rights") && String.join(" ", rest).matches("([1-9]\\d{0,3})?")) {
+      RightsCost.run(rest.isEmpty() ? 30 : Integer.parseInt(rest.get(0)), System.out);
+      return 0;
     }
     int separator = rest.indexOf("--");
     if (command.equals("report") && separator >= 0) {

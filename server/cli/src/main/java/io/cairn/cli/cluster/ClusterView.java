@@ -1,6 +1,7 @@
 package io.cairn.cli.cluster;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
@@ -14,6 +15,7 @@ import io.cairn.v1.ShardDescription;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -97,11 +99,17 @@ public record ClusterView(
         silent.put(node.getNodeId(), malformed.sentence());
       }
     }
+    List<CairnException> refusals = new ArrayList<>();
     answers.forEach(
         (nodeId, answer) -> {
           try {
             statuses.put(nodeId, answer.join());
           } catch (CompletionException failed) {
+            if (failed.getCause() instanceof CairnException refused
+                && (refused.reason() == Failure.PERMISSION_DENIED
+                    || refused.reason() == Failure.UNAUTHENTICATED)) {
+              refusals.add(refused);
+            }
             silent.put(
                 nodeId,
                 failed.getCause() instanceof CairnException cairn
@@ -109,6 +117,9 @@ public record ClusterView(
                     : String.valueOf(failed));
           }
         });
+    if (statuses.isEmpty() && !refusals.isEmpty()) {
+      throw refusals.get(0); // the cluster may be well; this user may not see that
+    }
     return new ClusterView(agreed, statuses, silent);
   }
 

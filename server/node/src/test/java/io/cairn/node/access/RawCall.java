@@ -3,9 +3,11 @@ package io.cairn.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import io.cairn.v1.Change;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PipelineResponse;
+import io.cairn.v1.WatchResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -76,6 +78,12 @@ public final class RawCall<Q, R> extends ClientCall.Listener<R> {
     R answer = Objects.requireNonNull(answers.poll(60, TimeUnit.SECONDS), end::toString);
     call.request(1);
     return answer;
+  }
+
+  /** Skips the heartbeats of a feed, and returns the first change of its next message. */
+  public Change nextChange() throws InterruptedException {
+    WatchResponse response = (WatchResponse) next();
+    return response.getChangesCount() > 0 ? response.getChanges(0) : nextChange();
   }
 
   /** Takes all further answers, and returns how the call ended. */

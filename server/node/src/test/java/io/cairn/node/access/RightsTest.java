@@ -155,11 +155,6 @@ class RightsTest {
     return new RawCall<>(channel, ChangeFeedGrpc.getWatchMethod(), request.build(), 1);
   }
 
-  private static Change nextChange(RawCall<?, WatchResponse> feed) throws InterruptedException {
-    WatchResponse response = feed.next();
-    return response.getChangesCount() > 0 ? response.getChanges(0) : nextChange(feed);
-  }
-
   private static void assertDenied(ThrowingCallable call, String message) {
     assertThatThrownBy(call)
         .hasMessageContaining(message)
@@ -273,7 +268,7 @@ class RightsTest {
     root.clear(
         io.cairn.client.KeyRange.between(bytes("invoices/carl"), bytes("letters/dora")),
         ConsistencyLevel.STRONG);
-    Change cleared = nextChange(feed);
+    Change cleared = feed.nextChange();
     assertThat(cleared.getKey().toStringUtf8()).isEqualTo("kept/");
     assertThat(cleared.getEnd().toStringUtf8()).isEqualTo("kept0");
     assertThat(log)
@@ -349,7 +344,7 @@ class RightsTest {
     assertThat(scan.end().getCode()).isEqualTo(Code.PERMISSION_DENIED);
     assertDenied(() -> temp.exists(bytes("lost/small")), "may not read");
     temp.put(bytes("kept/1"), bytes("x"));
-    assertThat(nextChange(kept).getKey().toStringUtf8()).isEqualTo("kept/1");
+    assertThat(kept.nextChange().getKey().toStringUtf8()).isEqualTo("kept/1");
     await()
         .atMost(PATIENCE)
         .untilAsserted(

@@ -12,9 +12,15 @@ import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.OutcomeUnknownException;
 import io.cairn.node.access.RawCall;
 import io.cairn.node.tls.TestCertificate;
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.KeyRange;
 import io.cairn.v1.SecurityStatus;
 import io.cairn.v1.SplitShard;
+import io.cairn.v1.WatchRequest;
+import io.cairn.v1.WatchResponse;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -68,11 +74,21 @@ class SecuredClusterTest {
             folder,
             3,
             Map.of(
-                "split-keys", "p",
-                "tls.certificate", path("node.pem"),
-                "tls.key", path("node.key"),
-                "tls.peer-ca", path("peers.pem"),
-                "tls.client-ca", path("clients.pem")));
+                "split-keys",
+                "p",
+                // A starved machine must not take a second node out while the test restarts one.
+                "cluster.failure-timeout",
+                "60s",
+                "replication.lag-timeout",
+                "60s",
+                "tls.certificate",
+                path("node.pem"),
+                "tls.key",
+                path("node.key"),
+                "tls.peer-ca",
+                path("peers.pem"),
+                "tls.client-ca",
+                path("clients.pem")));
     cluster.startAll();
     cluster.awaitInSync(3);
     String both = old.pem() + next.pem();
@@ -113,12 +129,11 @@ class SecuredClusterTest {
       }
     }
 
-    // Nodes that have run all along call one that starts anew, and agree on a split with it.
+    // Nodes that have run all along call one that starts anew, and split a shard with it.
     cluster.stop(1);
     cluster.start(1, "access.file", path("access.yaml"));
     awaitWell();
-    cluster.stop(2);
-    cluster.awaitAlive(2, false);
+    cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
     SplitShard split = SplitShard.newBuilder().setAt(ByteString.copyFromUtf8("orders/5")).build();
     await()
         .atMost(PATIENCE)
@@ -128,13 +143,43 @@ class SecuredClusterTest {
                 cluster.metadata().shards().size() == 3
                     || alice.change(ChangeRequest.newBuilder().setSplitShard(split).build()) > 0);
     await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 3);
-
     isCounting.set(false);
     assertThat(counted.get()).isPositive().isEqualTo(billing.increment(bytes("orders/count"), 0));
-    for (int nodeId : List.of(1, 3)) {
-      RawCall.assertOutOfReach(
-          channel(nodeId, Tokens.add(program, "secret")), "users/bert", "orders/0");
-    }
+
+    ChannelCredentials token = Tokens.add(program, "secret");
+    RawCall.assertOutOfReach(channel(2, token), "users/bert", "orders/0");
+    checkForwarding(token, billing);
+  }
+
+  /** A node without shards forwards every call, with its own rights to all keys. */
+  private void checkForwarding(ChannelCredentials token, CairnClient billing) throws Exception {
+    cluster.start(
+        4,
+        "access.file",
+        path("access.yaml"),
+        "peer-listen",
+        cluster.newPeerAddress(),
+        "listen",
+        "127.0.0.1:0");
+    await()
+        .atMost(PATIENCE)
+        .until(() -> cluster.node(4).metadataQuorum().current().shards().size() == 3);
+    cluster.awaitAlive(4, true);
+    ManagedChannel empty = channel(4, token);
+    RawCall.assertOutOfReach(empty, "users/bert", "orders/0");
+
+    KeyRange orders = KeyRange.newBuilder().setPrefix(ByteString.copyFromUtf8("orders/")).build();
+    RawCall<WatchRequest, WatchResponse> feed =
+        new RawCall<>(
+            empty,
+            ChangeFeedGrpc.getWatchMethod(),
+            WatchRequest.newBuilder().addRanges(orders).setSnapshot(true).build(),
+            1);
+    assertThat(feed.nextChange().getKey().toStringUtf8()).isEqualTo("orders/count");
+    assertThat(cluster.node(4).shards()).isEmpty();
+    changeUsers("invoices/");
+    assertThat(feed.end().getDescription()).startsWith("The user billing may not read");
+    assertThatThrownBy(() -> billing.exists(bytes("orders/count"))).hasMessageContaining("may not");
   }
 
   private long count(CairnClient client) {
@@ -207,7 +252,9 @@ class SecuredClusterTest {
 
   private ManagedChannel channel(int nodeId, ChannelCredentials credentials) {
     ManagedChannel channel =
-        Grpc.newChannelBuilderForAddress("127.0.0.1", ports(nodeId).get(0), credentials).build();
+        Grpc.newChannelBuilderForAddress(
+                "127.0.0.1", cluster.node(nodeId).ports().client(), credentials)
+            .build();
     toClose.add(channel::shutdownNow);
     return channel;
   }

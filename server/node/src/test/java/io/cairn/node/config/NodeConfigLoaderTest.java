@@ -1,6 +1,7 @@
 package io.cairn.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
@@ -20,6 +21,27 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class NodeConfigLoaderTest {
   @TempDir Path directory;
+
+  @Test
+  void usersNeedAConnectionThatKeepsTheirTokensSecret() {
+    assertThatThrownBy(
+            () ->
+                NodeConfigLoader.load(
+                    Map.of("access.file", "a", "insecure", "true"), Map.of(), null))
+        .hasMessageContaining("access.file cannot be used with insecure");
+    Map<String, String> cluster =
+        Map.of(
+            "access.file",
+            "a",
+            "node-id",
+            "1",
+            "cluster.name",
+            "c",
+            "cluster.members",
+            "1=127.0.0.1:7401/7402");
+    assertThatThrownBy(() -> NodeConfigLoader.load(cluster, Map.of(), null))
+        .hasMessageContaining("access.file needs TLS in a cluster");
+  }
 
   @Test
   void defaultsAreValid() {
