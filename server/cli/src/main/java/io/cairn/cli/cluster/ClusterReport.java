@@ -161,7 +161,7 @@ public final class ClusterReport {
         shard.getAdding(),
         status.getDataBytes(),
         status.getEstimatedKeys(),
-        status.getOperationsPerSecond(),
+        diagnosis.unserved().contains(shard.getShard()) ? 0 : status.getOperationsPerSecond(),
         status.getFollowersList().stream()
             .filter(FollowerStatus::getConnected)
             .mapToLong(FollowerStatus::getLagMillis)

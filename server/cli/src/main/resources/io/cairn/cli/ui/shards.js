@@ -82,13 +82,12 @@ function drawMap() {
         left: `${Math.round(left)}px`, width: `${Math.round(left + pixels) - Math.round(left)}px`,
         top: `${r * Math.round(height)}px`, height: `${Math.round(height)}px`,
       });
-      const load = shard.trouble === 'not served' ? 0 : shard.load;
-      const share = Math.sqrt(load / fullLoad); // or one very busy shard would flatten all other bars
+      const share = Math.sqrt(shard.load / fullLoad); // or one very busy shard would flatten all other bars
       tile.firstChild.style.height = `${Math.ceil(share * (height - (hasLabels ? LABEL_PIXELS : 3)))}px`;
       fill(tile.lastChild, !isLabelled ? [] : [
         el('span', start(shard)),
-        el('span', `Shard ${shard.id} · ${shard.leader ? `led by node ${shard.leader}` : 'no leader'}`),
-        el('span', `${bytes(shard.bytes)} · ${count(load)}/s`),
+        el('span', `Shard ${shard.id} · ${shard.leader ? `${pixels > 170 ? 'led by ' : ''}node ${shard.leader}` : 'no leader'}`),
+        el('span', `${bytes(shard.bytes)} · ${count(shard.load)}/s`),
       ]);
       left += pixels;
     }

@@ -165,7 +165,11 @@ final class Browser implements AutoCloseable {
   @Override
   public void close() {
     List<ProcessHandle> helpers = process.descendants().toList();
-    process.destroy();
+    if (socket == null) {
+      process.destroy();
+    } else {
+      var unused = socket.sendText("{\"id\": 0, \"method\": \"Browser.close\"}", true);
+    }
     process.onExit().completeOnTimeout(process, 10, TimeUnit.SECONDS).join();
     helpers.forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly().onExit().join();

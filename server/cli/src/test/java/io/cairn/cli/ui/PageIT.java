@@ -37,8 +37,8 @@ class PageIT {
   void thePageFollowsTheCluster() throws Exception {
     try (Browser page = new Browser(Programs.require("chromium"), folder);
         CairnCluster cluster = CairnCluster.start(3)) {
-      cluster.store().put(KEY, VALUE);
-      cluster.store().put("lines", "one\ntwo\u202e");
+      await(() -> cluster.store().put(KEY, VALUE));
+      await(() -> cluster.store().put("lines", "one\ntwo\u202e"));
       Path out = folder.resolve("ui.out");
       // The page knows only the node that will be killed.
       Process ui =
@@ -147,6 +147,7 @@ class PageIT {
     return new TestShell(Map.of("CAIRN_ENDPOINTS", cluster.endpoints()));
   }
 
+  /** Also repeats calls that fail, because a starved cluster misses deadlines. */
   private static void await(ThrowingRunnable assertion) {
     Awaitility.await()
         .atMost(Duration.ofMinutes(2))
