@@ -1,0 +1,32 @@
+# The image of Cairn. Its context is the application folder:
+#
+#   ./mvnw -q -DskipTests package
+#   docker build -f server/deploy/Dockerfile -t cairn server/cli/target/cairn
+ARG BASE=debian:12-slim
+
+FROM ${BASE} AS application
+COPY . /opt/cairn
+# Class data belongs to the Java that made it. These native libraries are for other systems.
+RUN cd /opt/cairn/lib && rm -rf cds native/*-musl.so native/*.jnilib && chmod -R a+rX /opt/cairn
+
+FROM ${BASE}
+# Java's package needs the folder of manual pages, which slim images lack.
+RUN mkdir -p /usr/share/man/man1 \
+ && apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless \
+ && apt-get clean && rm -rf /var/lib/apt/lists/* \
+ && groupadd --gid 10001 cairn \
+ && useradd --uid 10001 --gid cairn --home-dir /var/lib/cairn --shell /usr/sbin/nologin cairn \
+ && install -d -o cairn -g cairn /var/lib/cairn
+
+COPY --from=application /opt/cairn /opt/cairn
+RUN ln -s /opt/cairn/bin/cairn /usr/local/bin/cairn && CAIRN_CDS=wait cairn version
+
+# The node refuses this address unless it has TLS, or CAIRN_INSECURE=true.
+ENV CAIRN_DATA_DIR=/var/lib/cairn/data CAIRN_LISTEN=0.0.0.0:7400 CAIRN_METRICS_LISTEN=0.0.0.0:7480 LANG=C.UTF-8
+USER 10001:10001
+WORKDIR /var/lib/cairn
+VOLUME /var/lib/cairn
+EXPOSE 7400 7401 7402 7480
+ENTRYPOINT ["cairn"]
+CMD ["start"]

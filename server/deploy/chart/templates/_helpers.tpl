@@ -1,0 +1,78 @@
+{{/* Short enough for the labels that a StatefulSet derives from it. */}}
+{{- define "cairn.name" -}}
+{{ ternary .Release.Name (print .Release.Name "-cairn") (contains "cairn" .Release.Name) | trunc 45 | trimSuffix "-" }}
+{{- end }}
+
+{{/* The address of the Service for clients. */}}
+{{- define "cairn.endpoint" -}}
+{{ include "cairn.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:7400
+{{- end }}
+
+{{/* The domain of the nodes' own names. */}}
+{{- define "cairn.domain" -}}
+{{ include "cairn.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* Takes the context and a component. */}}
+{{- define "cairn.labels" -}}
+{{ dict "app.kubernetes.io/name" "cairn" "app.kubernetes.io/instance" (first .).Release.Name "app.kubernetes.io/component" (last .) | toJson }}
+{{- end }}
+
+{{- define "cairn.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{- define "cairn.container" -}}
+image: {{ required "Set image to your build of server/deploy/Dockerfile." .Values.image | quote }}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+{{- end }}
+
+{{/* Takes a size and a className. */}}
+{{- define "cairn.claim" -}}
+volumeClaimTemplates:
+  - metadata: {name: data}
+    spec:
+      accessModes: [ReadWriteOnce]
+      resources: {requests: {storage: {{ quote .size }}}}
+      {{- with .className }}
+      storageClassName: {{ quote . }}
+      {{- end }}
+{{- end }}
+
+{{/* The configuration file. What differs between the nodes is in their variables. */}}
+{{- define "cairn.settings" -}}
+{{- $v := .Values }}
+{{- if not (has (int $v.members) (list 1 3 5)) }}{{ fail "members must be 1, 3 or 5." }}{{ end }}
+{{- if lt (int $v.nodes) (int $v.members) }}{{ fail "nodes must not be less than members." }}{{ end }}
+{{- if eq (empty $v.tlsSecret) (not $v.insecure) }}{{ fail "Set either tlsSecret or insecure=true." }}{{ end }}
+{{- if and $v.accessSecret $v.insecure }}{{ fail "accessSecret needs tlsSecret." }}{{ end -}}
+cluster.name: {{ include "cairn.name" . }}.{{ .Release.Namespace }}
+cluster.members:
+{{- range untilStep 1 (int (add1 $v.members)) 1 }}
+  - {{ . }}={{ include "cairn.name" $ }}-{{ . }}.{{ include "cairn.domain" $ }}:7401/7402
+{{- end }}
+{{- if $v.insecure }}
+insecure: true
+{{- else }}
+tls.certificate: /etc/cairn/tls/tls.crt
+tls.key: /etc/cairn/tls/tls.key
+tls.peer-ca: /etc/cairn/tls/ca.crt
+{{- end }}
+{{- if $v.accessSecret }}
+access.file: /etc/cairn/access/access.yaml
+{{- end }}
+{{- range $name, $value := $v.settings }}
+{{ $name }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
