@@ -42,6 +42,8 @@ final class Outage {
    */
   void run(Runnable newClient) {
     world.count(Event.OUTAGES);
+    // A follower drops a record that has overtaken another, and may then leave the ISR as lagging.
+    world.network.keepOrder();
     // The operator's last change may have arrived after the faults had ended.
     cluster.authority.apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 0));
     boolean quorumEnds =

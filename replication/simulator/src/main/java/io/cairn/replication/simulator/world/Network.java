@@ -13,6 +13,8 @@ public final class Network {
 
   private final World world;
   private final long[][] blockedUntilMicros;
+  private final long[][] lastArrivalMicros;
+  private boolean keepsOrder;
 
   /**
    * @param places the number of machines that the network can hold; they are numbered from 1
@@ -20,6 +22,12 @@ public final class Network {
   Network(World world, int places) {
     this.world = world;
     blockedUntilMicros = new long[places + 1][places + 1];
+    lastArrivalMicros = new long[places + 1][places + 1];
+  }
+
+  /** From now on no message overtakes another on its link, as on a real connection. */
+  public void keepOrder() {
+    keepsOrder = true;
   }
 
   /**
@@ -53,23 +61,37 @@ public final class Network {
 
   /** Like {@link #deliver}, but the message never arrives twice. */
   public void deliverOnce(int from, int to, Runnable arrival) {
-    if (isOpen(from, to)) {
-      deliver(
-          () -> {
-            if (isOpen(from, to)) {
-              arrival.run();
-            }
-          });
+    if (!isOpen(from, to) || isLost()) {
+      return;
     }
+    long arrivalMicros = world.nowMicros() + delayMicros();
+    if (keepsOrder) {
+      arrivalMicros = Math.max(arrivalMicros, lastArrivalMicros[from][to]);
+    }
+    lastArrivalMicros[from][to] = arrivalMicros;
+    world.schedule(
+        arrivalMicros - world.nowMicros(),
+        () -> {
+          if (isOpen(from, to)) {
+            arrival.run();
+          }
+        });
   }
 
   /** Sends a message from or to a client. The links of clients are never blocked. */
   public void deliver(Runnable arrival) {
-    Chance chance = world.chance;
-    if (chance.perMille(world.faults().lostMessage())) {
-      return;
+    if (!isLost()) {
+      world.schedule(delayMicros(), arrival);
     }
+  }
+
+  private boolean isLost() {
+    return world.chance.perMille(world.faults().lostMessage());
+  }
+
+  private int delayMicros() {
+    Chance chance = world.chance;
     boolean late = chance.perMille(world.faults().lateMessage());
-    world.schedule(late ? chance.between(1_000, 400_000) : chance.between(20, 500), arrival);
+    return late ? chance.between(1_000, 400_000) : chance.between(20, 500);
   }
 }
