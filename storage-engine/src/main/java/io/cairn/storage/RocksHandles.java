@@ -1,6 +1,7 @@
 package io.cairn.storage;
 
 import io.cairn.storage.StoreException.Category;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -87,8 +88,9 @@ final class RocksHandles {
     openFiles = mostOpenFiles;
     guard = new CloseGuard("store " + path);
     DBOptions dbOptions = own(resources.use((cache, buffers) -> RocksOptions.db(options, buffers)));
+    long storeBytes = bytesIn(path);
     ColumnFamilyOptions familyOptions =
-        own(resources.use((cache, buffers) -> RocksOptions.family(options, cache)));
+        own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, storeBytes)));
     writeOptions = own(new WriteOptions().setDisableWAL(true).setNoSlowdown(true));
     readOptions = own(new ReadOptions());
     cachedReadOptions = own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
@@ -109,6 +111,11 @@ final class RocksHandles {
     deleted = own(new DeletedData(this));
     backlog = new Backlog(this, options.writeBufferBytes());
     checkFormat(path);
+  }
+
+  private static long bytesIn(Path folder) {
+    File[] files = folder.toFile().listFiles();
+    return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
   }
 
   private <T extends AutoCloseable> T own(T handle) {

@@ -52,6 +52,9 @@ final class RocksOptions {
   /** The same for the bytes that compactions have left to do. */
   private static final long MOST_PENDING_BYTES = 256L << 30;
 
+  /** Holds the filters and indexes of about a hundred million keys. */
+  private static final long ROOMY_CACHE_BYTES = 256 << 20;
+
   private RocksOptions() {}
 
   static DBOptions db(StoreOptions options, WriteBufferManager writeBuffers) {
@@ -73,19 +76,30 @@ final class RocksOptions {
         .setKeepLogFileNum(LOG_FILES);
   }
 
-  static ColumnFamilyOptions family(StoreOptions options, Cache cache) {
+  /**
+   * True if new files get filters and indexes in small parts. A get then reads only its part if the
+   * cache has lost them, but takes a third longer if all is in the cache.
+   */
+  static boolean partitions(long cacheBytes, long storeBytes) {
+    return cacheBytes < ROOMY_CACHE_BYTES || storeBytes > cacheBytes / 4;
+  }
+
+  /**
+   * @param storeBytes size of the store's files so far
+   */
+  static ColumnFamilyOptions family(StoreOptions options, Cache cache, long storeBytes) {
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
             .setBlockSize(options.blockBytes())
             .setFormatVersion(TABLE_FORMAT)
             .setChecksumType(ChecksumType.kXXH3)
-            .setIndexType(IndexType.kTwoLevelIndexSearch)
-            .setPartitionFilters(true)
-            .setPinTopLevelIndexAndFilter(true)
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true);
+    if (partitions(options.blockCacheBytes(), storeBytes)) {
+      table.setIndexType(IndexType.kTwoLevelIndexSearch).setPartitionFilters(true);
+    }
     if (options.bloomBitsPerKey() == 0) {
       return family(options, table);
     }

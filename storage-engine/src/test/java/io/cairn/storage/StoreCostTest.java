@@ -23,13 +23,13 @@ class StoreCostTest {
 
   @TempDir Path directory;
 
-  /** The filter of the one file has 500 KB, which is more than its part of the cache holds. */
+  /** The filter of the one file has 750 KB, which is more than its part of the cache holds. */
   @Test
   void aGetReadsOnlyItsPartOfFilterAndIndex() throws Exception {
-    int keys = 400_000;
-    StoreOptions roomy = StoreOptions.defaults();
-    try (StoreResources resources = StoreResources.open(roomy);
-        KeyValueStore store = RocksDbStore.open(directory, roomy, resources);
+    int keys = 600_000;
+    StoreOptions loading = StoreOptions.defaults().withBlockCacheBytes(1 << 20);
+    try (StoreResources resources = StoreResources.open(loading);
+        KeyValueStore store = RocksDbStore.open(directory, loading, resources);
         StoreBatch batch = store.newBatch()) {
       for (int i = 0; i < keys; i++) {
         StoreTesting.put(batch, bytes("k" + (keys + i)), bytes("v"), i);
@@ -38,7 +38,7 @@ class StoreCostTest {
     }
     StoreOptions tight =
         new StoreOptions(
-            1 << 20, 1 << 20, 1 << 20, 2, 8192, roomy.compressionByLevel(), 10, 100, 2);
+            1 << 20, 1 << 20, 1 << 20, 2, 8192, loading.compressionByLevel(), 10, 100, 2);
     try (StoreResources resources = StoreResources.open(tight)) {
       RocksHandles handles = RocksHandles.open(directory, tight, resources);
       try {
@@ -55,6 +55,13 @@ class StoreCostTest {
         handles.close(() -> {});
       }
     }
+  }
+
+  @Test
+  void onlyASmallCacheOrALargeStorePaysForPartitions() {
+    assertThat(RocksOptions.partitions(4L << 30, 0)).isFalse();
+    assertThat(RocksOptions.partitions(4L << 30, 3L << 30)).isTrue();
+    assertThat(RocksOptions.partitions(64 << 20, 0)).isTrue();
   }
 
   /** Earlier releases have the same RocksDB, and ask it for one filter and index for each file. */
