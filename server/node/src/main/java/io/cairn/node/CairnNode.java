@@ -156,7 +156,12 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   private void open(BiFunction<DataDirectory, NodeConfig, Engines> engines) throws IOException {
-    Security secured = new Security(config.network(), metrics, failStop);
+    Security secured =
+        new Security(
+            config.network(),
+            key -> Objects.requireNonNull(shards).of(key).number(),
+            metrics,
+            failStop);
     security = secured;
     parts.add(secured::close);
     DataDirectory opened = DataDirectory.open(config);

@@ -13,6 +13,7 @@ import io.micrometer.core.instrument.Counter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,14 +26,19 @@ final class Security implements AutoCloseable {
   private final NodeThread thread;
 
   /**
+   * @param shardOf finds the shard of a key; called only once the client port is open
    * @throws NodeStartException if a file cannot be used
    */
-  Security(NodeConfig.Network network, NodeMetrics metrics, FailStop failStop) {
+  Security(
+      NodeConfig.Network network,
+      ToIntFunction<byte[]> shardOf,
+      NodeMetrics metrics,
+      FailStop failStop) {
     boolean hasUsers = network.accessFile() != null;
     Counter denied = metrics.counter("cairn.denied", "Calls that were refused for lack of rights");
     try {
       tls = network.tls() == null ? null : new TlsFiles(network.tls(), hasUsers);
-      access = new Access(network, tls, denied::increment);
+      access = new Access(network, tls, shardOf, denied::increment);
     } catch (ConfigException unusable) {
       throw new NodeStartException(String.valueOf(unusable.getMessage()), unusable);
     }

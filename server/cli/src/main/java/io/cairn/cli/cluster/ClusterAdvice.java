@@ -51,7 +51,9 @@ final class ClusterAdvice {
               }
             });
     compare(view, advice, "use different access files", ClusterAdvice::accessFile);
-    compare(view, advice, "trust different authorities", ClusterAdvice::authorities);
+    if (view.statuses().values().stream().allMatch(status -> status.getSecurity().hasTls())) {
+      compare(view, advice, "trust different authorities", ClusterAdvice::authorities);
+    }
     if (ClusterUpgradeCommand.isUnderWay(view.agreed())) {
       advice.add(ClusterUpgradeCommand.state(view.agreed()));
     }
@@ -94,9 +96,7 @@ final class ClusterAdvice {
   }
 
   private static String authorities(SecurityStatus status) {
-    return status.hasTls()
-        ? status.getTls().getAuthoritiesList().stream().sorted().toList().toString()
-        : "not known";
+    return status.getTls().getAuthoritiesList().stream().sorted().toList().toString();
   }
 
   private static List<String> changes(ShardDescription shard) {

@@ -128,6 +128,7 @@ public final class StatusCommand extends ClientCommand {
     if (tls.getAuthoritiesCount() > 0) {
       out.println("  trusts   " + String.join("; ", tls.getAuthoritiesList()));
     }
+    security.getAdviceList().forEach(advice -> out.println("  advice   " + advice));
     if (!security.getAccessDigest().isEmpty()) {
       out.println("  access   file with SHA-256 " + security.getAccessDigest() + "...");
     }

@@ -62,6 +62,31 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void filesThatDifferAndACertificateThatEndsAreAdvice() {
+    StatusResponse.Builder before = WELL.toBuilder();
+    before.getSecurityBuilder().getTlsBuilder().addAuthorities("CN=old");
+    StatusResponse.Builder after = before.build().toBuilder();
+    after
+        .getSecurityBuilder()
+        .setAccessDigest("9f2c")
+        .addAdvice("It ends.")
+        .getTlsBuilder()
+        .addAuthorities("CN=new");
+    Diagnosis diagnosis =
+        ClusterProblems.of(
+            new ClusterView(
+                nodes(true).addShards(shard()).build(),
+                Map.of(1, after.build(), 2, before.build(), 3, before.build()),
+                Map.of()));
+    assertThat(diagnosis.sentences()).isEmpty();
+    assertThat(diagnosis.advice())
+        .containsExactly(
+            "Node 1: It ends.",
+            "The nodes use different access files: 9f2c on 1; none (open to all) on 2, 3.",
+            "The nodes trust different authorities: [CN=new, CN=old] on 1; [CN=old] on 2, 3.");
+  }
+
+  @Test
   void nodesThatAreGoneOrSilentOrTroubled() {
     assertThat(problems(nodes(false).addShards(shard()), Map.of(1, WELL, 2, WELL)))
         .containsExactly("Node 3 is not alive.");

@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,12 +47,16 @@ public final class Access {
    * @param onRefusal counts a refused call
    * @throws ConfigException if the access file cannot be used
    */
-  public Access(NodeConfig.Network network, @Nullable TlsFiles tls, Runnable onRefusal) {
+  public Access(
+      NodeConfig.Network network,
+      @Nullable TlsFiles tls,
+      ToIntFunction<byte[]> shardOf,
+      Runnable onRefusal) {
     Path path = network.accessFile();
     boolean hasClientAuthority = network.tls() != null && network.tls().clientCa() != null;
     file = path == null ? null : watch(path, hasClientAuthority);
     this.tls = path == null ? null : tls;
-    log = new CallLog(path != null, network.slowCallMillis(), onRefusal);
+    log = new CallLog(path != null, network.slowCallMillis(), shardOf, onRefusal);
   }
 
   private static WatchedFiles<Users> watch(Path path, boolean hasClientAuthority) {

@@ -1,12 +1,16 @@
 package io.cairn.node.access;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
+import io.cairn.api.TxnKeys;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
+import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
-import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.cairn.v1.TxnWrite;
@@ -14,6 +18,7 @@ import io.grpc.Status;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,17 +32,20 @@ final class CallLog {
 
   private final boolean audits;
   private final long slowNanos;
+  private final ToIntFunction<byte[]> shardOf;
   private final Runnable onRefusal;
   private final Throttle slow = new Throttle();
-  private final Throttle anonymous = new Throttle();
+  private final Map<String, Throttle> anonymousHosts =
+      CacheBuilder.newBuilder().maximumSize(1_000).<String, Throttle>build().asMap();
   private final Map<String, Throttle> refusals = new ConcurrentHashMap<>();
 
   /**
    * @param slowMillis 0 to log no slow calls
    */
-  CallLog(boolean audits, long slowMillis, Runnable onRefusal) {
+  CallLog(boolean audits, long slowMillis, ToIntFunction<byte[]> shardOf, Runnable onRefusal) {
     this.audits = audits;
     this.slowNanos = slowMillis == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(slowMillis);
+    this.shardOf = shardOf;
     this.onRefusal = onRefusal;
   }
 
@@ -45,9 +53,13 @@ final class CallLog {
     AUDIT.info("The node uses a new access file, SHA-256 {}", users.digest());
   }
 
-  /** Shows an operator who still lacks a token. */
+  /** Shows an operator which hosts still lack a token. */
   void anonymous(Origin origin) {
-    String more = anonymous.passOrNull(System.nanoTime());
+    String host = origin.address().replaceAll(":\\d+$", "");
+    String more =
+        anonymousHosts
+            .computeIfAbsent(host, unused -> new Throttle())
+            .passOrNull(System.nanoTime());
     if (more != null) {
       AUDIT.info("anonymous at {} is admitted{}", origin.address(), more);
     }
@@ -78,17 +90,16 @@ final class CallLog {
       Origin origin, Object request, @Nullable Object response, Status.Code code, long nanos) {
     String deed = deedOrNull(request);
     if (deed != null) {
-      TxnResponse txn = partOrNull(response, TxnResponse.class);
-      AUDIT.info(
-          "{} asked to {}: {}", origin, deed, txn != null && txn.getNotMet() ? "NOT_MET" : code);
+      Object answer = response instanceof PipelineAnswer piped ? piped.getTxn() : response;
+      boolean isNotMet = answer instanceof TxnResponse txn && txn.getNotMet();
+      AUDIT.info("{} asked to {}: {}", origin, deed, isNotMet ? "NOT_MET" : code);
     }
     String more = isSlow(nanos) ? slow.passOrNull(System.nanoTime()) : null;
     if (more != null) {
-      ResponseHeader header = partOrNull(response, ResponseHeader.class);
       SLOW.info(
           "Slow call: {}{} by {} took {} ms: {}{}",
           unwrapped(request).getClass().getSimpleName().replace("Request", ""),
-          header == null || header.getEpoch() == 0 ? "" : " on shard " + header.getShard(),
+          place(unwrapped(request)),
           origin,
           TimeUnit.NANOSECONDS.toMillis(nanos),
           code,
@@ -140,19 +151,15 @@ final class CallLog {
     };
   }
 
-  /** Finds a message of this type in an answer, at any depth. */
-  private static <T> @Nullable T partOrNull(@Nullable Object answer, Class<T> type) {
-    if (type.isInstance(answer)) {
-      return type.cast(answer);
+  /** Names the shard of a request's key, or the one that decides a transaction. */
+  private String place(Object request) {
+    ByteString key = null;
+    if (request instanceof TxnRequest txn) {
+      key = TxnKeys.deciding(txn);
+    } else if (request instanceof Message message) {
+      FieldDescriptor field = message.getDescriptorForType().findFieldByName("key");
+      key = field == null ? null : (ByteString) message.getField(field);
     }
-    if (answer instanceof Message message) {
-      for (Object field : message.getAllFields().values()) {
-        T found = partOrNull(field, type);
-        if (found != null) {
-          return found;
-        }
-      }
-    }
-    return null;
+    return key == null ? "" : " on shard " + shardOf.applyAsInt(key.toByteArray());
   }
 }

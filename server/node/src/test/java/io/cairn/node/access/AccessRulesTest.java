@@ -124,6 +124,7 @@ class AccessRulesTest {
         new Access(
             new NodeConfig.Network(new Address("::1", 0), null, null, false, null, file, 1_000),
             null,
+            key -> 0,
             () -> {});
     Origin origin = new Origin(access, new Connection("here", false, null), "Bearer secret");
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
