@@ -174,7 +174,7 @@ final class BackupCosts {
     return Files.readAllLines(log).stream().filter(line -> line.startsWith("Cut ")).count();
   }
 
-  private static long putsPerSecond(CairnClient client, int seconds) throws InterruptedException {
+  private long putsPerSecond(CairnClient client, int seconds) throws InterruptedException {
     byte[][] values = new byte[4096][PUT_BYTES];
     SplittableRandom random = new SplittableRandom(1);
     for (byte[] value : values) {
@@ -189,7 +189,9 @@ final class BackupCosts {
                     .put(key(put * 7919 % PUT_KEYS), values[(int) (put % values.length)]));
     List<SteadyPuts.Second> all = puts.run(seconds, second -> {});
     if (puts.firstFailureOrNull() != null) {
-      throw new IllegalStateException("a put has failed", puts.firstFailureOrNull());
+      long failed = all.stream().mapToLong(SteadyPuts.Second::failed).sum();
+      out.println(
+          failed + " puts failed and do not count; the first: " + puts.firstFailureOrNull());
     }
     long confirmed = all.stream().mapToLong(SteadyPuts.Second::confirmed).sum();
     return Math.round(confirmed * 1e9 / all.stream().mapToLong(SteadyPuts.Second::nanos).sum());

@@ -38,8 +38,8 @@ record Envelope(DataInputStream body, int crc) {
     void write(DataOutputStream out) throws IOException;
   }
 
-  /** Stores a file whose body is the fields and then the rest. Returns its checksum. */
-  static int write(Target target, String name, Fields fields, ByteBuffer rest) throws IOException {
+  /** Returns a file whose body is the fields and then the rest. */
+  static byte[] seal(String name, Fields fields, ByteBuffer rest) throws IOException {
     ByteArrayOutputStream head = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(head);
     out.writeUTF(name);
@@ -47,9 +47,12 @@ record Envelope(DataInputStream body, int crc) {
     int length = HEADER_BYTES + head.size() + rest.remaining() + Integer.BYTES;
     ByteBuffer file = ByteBuffer.allocate(length);
     file.put(MAGIC).putInt(FORMAT).putInt(length).put(head.toByteArray()).put(rest);
-    int crc = crcOf(file.array());
-    target.create(name, file.putInt(crc).array());
-    return crc;
+    return file.putInt(crcOf(file.array())).array();
+  }
+
+  /** Returns the checksum that a file claims to have. */
+  static int sealOf(byte[] file) {
+    return ByteBuffer.wrap(file).getInt(file.length - Integer.BYTES);
   }
 
   /**
@@ -96,7 +99,7 @@ record Envelope(DataInputStream body, int crc) {
           place, "is truncated: it has " + file.length + " of " + length + " bytes");
     }
     int crc = crcOf(file);
-    if (file.length != length || crc != numbers.getInt(file.length - Integer.BYTES)) {
+    if (file.length != length || crc != sealOf(file)) {
       throw new BadFileException(place, "is damaged: its checksum is wrong");
     }
     if (format != FORMAT) {

@@ -4,15 +4,20 @@ import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.xxhash.XXHashFactory;
 
 /**
- * Writes the files of one run; {@link RunReader} has their fields. It keeps one part in memory.
- * After a failure it must not be used again.
+ * Writes the files of one run; {@link RunReader} has their fields. It fills one part in memory
+ * while another thread stores the one before. After a failure it must not be used again.
  */
 final class RunWriter {
 
@@ -37,6 +42,7 @@ final class RunWriter {
   private int lastPart;
   private int lastCrc;
   private long storedBytes;
+  private Future<?> storing = CompletableFuture.completedFuture(true);
 
   private RunWriter(Target target, String name, int lastPart, int lastCrc) throws IOException {
     this.target = target;
@@ -85,56 +91,87 @@ final class RunWriter {
   }
 
   /**
-   * Stores the part if it is full.
+   * Begins to store the part if it is full. A later call reports a failure of that.
    *
    * @param cursor the feed's place after all changes that were added
    */
   void maybeEndPart(byte[] cursor) throws IOException {
     if (compressed.size() >= PART_BYTES) {
-      endPart(cursor);
+      FutureTask<String> task = endPart(cursor);
+      Thread thread = new Thread(task, "cairn-backup-store");
+      thread.setDaemon(true);
+      thread.start();
     }
   }
 
   /**
-   * Stores a cut. All changes that are in it must have been added.
+   * Stores a cut, after all parts. All changes that are in it must have been added.
    *
    * @param cursor the feed's place after all changes that were added
    */
   void cut(StoredCut cut, byte[] cursor) throws IOException {
-    endPart(cursor); // also an empty one: a second writer stops at its name
-    Envelope.write(
-        target,
-        Run.cutName(name, lastPart, cut.timeMillis()),
+    endPart(cursor).run(); // also an empty one: a second writer stops at its name
+    awaitStored();
+    String file = Run.cutName(name, lastPart, cut.timeMillis());
+    Envelope.Fields fields =
         out -> {
           out.writeInt(lastCrc);
           cut.write(out);
-        },
-        ByteBuffer.allocate(0));
+        };
+    target.create(file, Envelope.seal(file, fields, ByteBuffer.allocate(0)));
   }
 
-  private void endPart(byte[] cursor) throws IOException {
+  /** Begins the next part. Returns the task that stores this one, which the caller must run. */
+  private FutureTask<String> endPart(byte[] cursor) throws IOException {
+    awaitStored();
     changes.close();
-    String file = Run.partName(name, lastPart + 1);
+    String file = Run.partName(name, ++lastPart);
     Envelope.Fields fields =
         out -> {
           out.writeInt(lastCrc);
           Envelope.writeBytes(out, cursor);
           out.writeLong(changesInPart);
         };
-    try {
-      lastCrc = Envelope.write(target, file, fields, compressed.bytes());
-    } catch (FileAlreadyExistsException taken) {
-      throw new IOException(
-          target.place(file) + " exists: another `cairn backup follow` continues this run", taken);
-    }
-    lastPart++;
-    storedBytes += compressed.size();
+    byte[] content = Envelope.seal(file, fields, compressed.bytes());
+    lastCrc = Envelope.sealOf(content);
+    storedBytes += content.length;
     changesInPart = 0;
     changes = compressTo(compressed);
+    FutureTask<String> task =
+        new FutureTask<>(
+            () -> {
+              target.create(file, content);
+              return file;
+            });
+    storing = task;
+    return task;
+  }
+
+  private void awaitStored() throws IOException {
+    try {
+      storing.get();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("The backup was interrupted");
+    } catch (ExecutionException failed) {
+      if (failed.getCause() instanceof FileAlreadyExistsException taken) {
+        throw new IOException(
+            taken.getFile() + " exists: another `cairn backup follow` continues this run", taken);
+      }
+      if (failed.getCause() instanceof IOException unwritten) {
+        throw unwritten;
+      }
+      throw new IllegalStateException(failed);
+    }
   }
 
   /** Frees the space of a run that will get no cut. Does nothing if it has one after all. */
   void discard() {
+    try {
+      awaitStored();
+    } catch (IOException failed) {
+      // The part is not wanted.
+    }
     try {
       for (Run run : Run.list(target)) {
         if (run.name().equals(name) && run.cuts().isEmpty()) {
