@@ -150,7 +150,7 @@
 # 1 to 1024
 #log.max-unsynced-records: 8
 
-# When so many shards sync their logs at the same time, one sync serves them all. Fewer are better on a disk that allows few writes a second.
+# Deprecated, and has no effect: one sync always serves all shards.
 # 2 to 10000
 #log.sync-together: 5
 

@@ -9,6 +9,7 @@ import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.Effect;
@@ -37,7 +38,6 @@ final class DiskEngines implements Engines {
   /** Followers and change feeds that are a little behind are served from memory. */
   private static final int RECENT_BYTES = 8 << 20;
 
-  private static final long MOST_JOURNAL_BYTES = 64 << 20;
   private static final Logger LOG = LoggerFactory.getLogger(DiskEngines.class);
 
   private final DataDirectory directory;
@@ -58,10 +58,8 @@ final class DiskEngines implements Engines {
 
   private static SharedJournal openJournal(DataDirectory directory, NodeConfig config) {
     List<Path> logs = directory.shardNumbers().stream().map(directory.shards()::log).toList();
-    long fileBytes = Math.min(MOST_JOURNAL_BYTES, config.log().diskReserveBytes() / 8);
     try {
-      return SharedJournal.open(
-          directory.journal(), logs, fileBytes, config.log().retentionBytes());
+      return SharedJournal.open(directory.journal(), logs, journalOptions(config, 1));
     } catch (IOException failed) {
       throw new NodeStartException(
           "The journal in " + directory.journal() + " cannot be used: " + failed + ".", failed);
@@ -195,7 +193,9 @@ final class DiskEngines implements Engines {
 
   @Override
   public void force(List<ReplicaLog> logs) {
-    journal.write(logs);
+    if (directory.identity().level() >= FeatureLevel.JOURNAL_QUEUE) {
+      journal.write(logs);
+    }
   }
 
   @Override

@@ -120,7 +120,7 @@ class NodeFailureTest {
       assertThat(status.writeOutcome()).isEqualTo(WriteOutcome.WRITE_OUTCOME_UNKNOWN);
 
       node.awaitTermination();
-      assertThat(node.failureOrNull()).contains("cairn-log-0", "refuses to sync");
+      assertThat(node.failureOrNull()).contains("the log of shard 0", "refuses to sync");
       assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_FAILED);
       assertThatThrownBy(() -> kv.put(put("later", "3")))
           .isInstanceOf(StatusRuntimeException.class);
@@ -142,7 +142,7 @@ class NodeFailureTest {
     try (CairnNode node = start(Map.of())) {
       engines().failLogsInBackground();
       await().until(() -> node.health() == NodeHealth.NODE_HEALTH_FAILED);
-      assertThat(node.failureOrNull()).contains("cairn-log-0", "failed in the background");
+      assertThat(node.failureOrNull()).contains("the log of shard 0", "failed in the background");
     }
   }
 

@@ -46,11 +46,10 @@ class NodeLifeTest {
     awaitNoThread();
   }
 
-  /** Earlier releases refuse a directory of a level that they do not know. */
   @Test
-  void aStandaloneNodeStaysAtTheFirstFeatureLevel() {
+  void aNewStandaloneNodeBeginsAtTheNewestFeatureLevel() {
     try (CairnNode node = TestNodes.start(directory)) {
-      assertThat(node.identity().level()).isEqualTo(1);
+      assertThat(node.identity().level()).isEqualTo(FeatureLevel.JOURNAL_QUEUE);
       assertThat(FeatureLevel.canRise(node.metadataQuorum().current())).isFalse();
     }
   }

@@ -82,7 +82,6 @@ final class FaultyCluster implements AutoCloseable {
     Map<String, String> environment = new HashMap<>(Experiment.ENVIRONMENT);
     environment.put("CAIRN_NODE_ID", Integer.toString(nodeId));
     environment.put("CAIRN_SPLIT_KEYS", SPLIT_KEYS);
-    environment.put("CAIRN_LOG_SYNC_TOGETHER", "2"); // there are few shards
     environment.put("CAIRN_CLUSTER_NAME", "faults");
     environment.put("CAIRN_ADVERTISE", "127.0.0.1:" + clientPort);
     environment.putAll(small(writeHosts(place)));

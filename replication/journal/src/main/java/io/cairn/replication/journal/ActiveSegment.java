@@ -2,7 +2,6 @@ package io.cairn.replication.journal;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -73,9 +72,6 @@ final class ActiveSegment implements AutoCloseable {
 
   /** Everything before this position is on disk in this segment's file. */
   private volatile long forcedEnd;
-
-  /** Everything before this position is on disk, in this file or in the {@link SharedJournal}. */
-  private long durableEnd;
 
   /** End of the last entry. An index page may lie between it and the next entry. */
   private volatile long position;
@@ -213,6 +209,10 @@ final class ActiveSegment implements AutoCloseable {
 
   Path directory() {
     return directory;
+  }
+
+  long salt() {
+    return salt;
   }
 
   long position() {
@@ -359,7 +359,6 @@ final class ActiveSegment implements AutoCloseable {
       checkNoForceFailed();
       forcedEnd = Math.max(forcedEnd, end);
     }
-    durableEnd = end;
   }
 
   private void forceFile() throws IOException {
@@ -377,39 +376,6 @@ final class ActiveSegment implements AutoCloseable {
     if (failed != null) {
       throw new IOException("a force of " + file + " has failed: " + failed.getMessage(), failed);
     }
-  }
-
-  /**
-   * Returns the number of bytes that are not yet on disk, in this segment's file or in the shared
-   * journal.
-   */
-  long newBytes() {
-    return position - durableEnd;
-  }
-
-  /**
-   * Writes a {@link SharedJournal} entry into the buffer, with the bytes that are not durable yet.
-   */
-  void copyNewTo(ByteBuffer target) throws IOException {
-    int length = Math.toIntExact(newBytes());
-    int start = target.position();
-    target.putLong(salt).putLong(durableEnd).putInt(length);
-    ByteBuffer bytes = target.slice(target.position(), length);
-    while (bytes.hasRemaining()) {
-      if (channel.read(bytes, durableEnd + bytes.position()) < 0) {
-        target.position(start);
-        throw new EOFException(file + " is shorter than its records");
-      }
-    }
-    target.position(target.position() + length);
-  }
-
-  /**
-   * Called when the shared journal has forced the bytes from {@link #copyNewTo}. The log thread
-   * does not append between the two calls.
-   */
-  void onJournaled() {
-    durableEnd = position;
   }
 
   /** True if this segment's own file has all records on disk. */

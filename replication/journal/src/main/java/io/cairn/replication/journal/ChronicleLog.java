@@ -43,9 +43,11 @@ public final class ChronicleLog implements ReplicaLog {
   private final Disk disk;
   private final @Nullable SharedJournal journal;
   private final Housekeeping housekeeping;
+  private final boolean ownsHousekeeping;
   private final Housekeeper housekeeper;
   private final DurableMark durableMark;
   private final RecentRecords recent;
+  private final NewEntries newEntries = new NewEntries();
   private final SecureRandom random = new SecureRandom();
   private final LogFailure failure;
   private volatile boolean closed;
@@ -65,6 +67,7 @@ public final class ChronicleLog implements ReplicaLog {
       Path directory,
       JournalOptions options,
       @Nullable SharedJournal journal,
+      @Nullable Housekeeping shared,
       Disk disk,
       Manifest manifest)
       throws IOException {
@@ -79,10 +82,9 @@ public final class ChronicleLog implements ReplicaLog {
     durableEndOffset = contents.endOffset();
     lastEpoch = segments.lastEpoch();
     lastCrc = segments.sealedLastCrc();
+    ownsHousekeeping = shared == null;
     housekeeping =
-        journal == null
-            ? new Housekeeping(directory, options.retentionBytes(), disk)
-            : journal.housekeeping();
+        shared == null ? new Housekeeping(directory, options.retentionBytes(), disk) : shared;
     durableMark = DurableMark.create(directory, disk);
     housekeeper = new Housekeeper(directory, options, disk, housekeeping, failure);
   }
@@ -107,10 +109,19 @@ public final class ChronicleLog implements ReplicaLog {
 
   static ChronicleLog open(
       Path directory, JournalOptions options, @Nullable SharedJournal journal, Disk disk) {
+    return open(directory, options, journal, journal == null ? null : journal.housekeeping(), disk);
+  }
+
+  static ChronicleLog open(
+      Path directory,
+      JournalOptions options,
+      @Nullable SharedJournal journal,
+      @Nullable Housekeeping shared,
+      Disk disk) {
     ChronicleSetup.ensure();
     try {
       Manifest manifest = new LogRecovery(directory, disk).recover();
-      ChronicleLog log = new ChronicleLog(directory, options, journal, disk, manifest);
+      ChronicleLog log = new ChronicleLog(directory, options, journal, shared, disk, manifest);
       ChronicleSetup.add(log.failure);
       log.housekeeping.add(log);
       return log;
@@ -169,6 +180,7 @@ public final class ChronicleLog implements ReplicaLog {
     try {
       ActiveSegment target = segmentFor(record);
       long position = target.append(record, durableEndOffset);
+      newEntries.add(record, position);
       PositionIndex index = now.segments().last().index();
       index.maybeAdd(record.baseOffset(), position, record.previousCrc());
       index.endPosition(target.position());
@@ -305,21 +317,28 @@ public final class ChronicleLog implements ReplicaLog {
    */
   private void forceActive(boolean whole) throws IOException {
     ActiveSegment segment = active;
-    long end = endOffset();
-    if (segment == null || (whole ? segment.isForced() : durableEndOffset == end)) {
-      return;
-    }
-    if (whole || segment.newBytes() > 0) {
+    if (segment != null && (!newEntries.isEmpty() || (whole && !segment.isForced()))) {
       segment.force();
+      checkUsable();
+      onDurable();
     }
-    checkUsable();
-    durableEndOffset = end;
-    durableMark.write(contents.segments().last().info().number(), end);
   }
 
-  /** The segment that is open for appends. Only for the thread that appends. */
-  @Nullable ActiveSegment activeOrNull() {
-    return active;
+  /** Called when all records are on disk, in the segment's file or in the shared journal. */
+  void onDurable() {
+    newEntries.clear();
+    durableEndOffset = endOffset();
+    durableMark.write(contents.segments().last().info().number(), durableEndOffset);
+  }
+
+  /** Only for the thread that appends. */
+  NewEntries newEntries() {
+    return newEntries;
+  }
+
+  /** The segment that has the {@link #newEntries}. Only for the thread that appends. */
+  ActiveSegment active() {
+    return Invariant.checkPresent(active, "a segment is open");
   }
 
   @Override
@@ -335,6 +354,8 @@ public final class ChronicleLog implements ReplicaLog {
       throw new IllegalArgumentException(
           "the log holds " + range() + " and cannot be cut at " + newEndOffset);
     }
+    // The search may meet damage and end this log. The shared journal must not be left to keep it.
+    failure.guard(() -> forceActive(true));
     Seal cut = findCutOrNull(newEndOffset);
     failure.guard(
         () -> {
@@ -531,8 +552,10 @@ public final class ChronicleLog implements ReplicaLog {
     }
   }
 
-  private void release() {
+  /** Closes the files as they are. */
+  void release() {
     closed = true;
+    newEntries.clear();
     ActiveSegment segment = active;
     active = null;
     housekeeper.active(null);
@@ -541,15 +564,11 @@ public final class ChronicleLog implements ReplicaLog {
     }
     housekeeper.close();
     housekeeping.remove(this);
-    if (journal == null) {
+    if (ownsHousekeeping) {
       housekeeping.close();
     }
     ChronicleSetup.remove(failure);
-    try {
-      durableMark.close();
-    } catch (IOException e) {
-      LOG.warn("could not close {}: {}", directory.resolve(DurableMark.NAME), e.toString());
-    }
+    durableMark.close();
   }
 
   @Override

@@ -1,20 +1,24 @@
 package io.cairn.replication.journal;
 
+import io.cairn.replication.core.Invariant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
+import net.openhft.chronicle.core.io.IOTools;
 
 /**
  * A small file that records how far the newest segment was forced. It distinguishes damage to the
  * last records from a torn tail.
  *
  * <p>It is written after each force but never forced itself: after a power cut it may be too low,
- * but never too high. Two slots are written alternately, because a kill can tear one.
+ * but never too high. Two slots are written alternately, because a kill can tear one. The file is
+ * mapped, so that a write costs no system call.
  */
 final class DurableMark implements AutoCloseable {
   static final String NAME = "durable";
@@ -22,43 +26,35 @@ final class DurableMark implements AutoCloseable {
   private static final int CRC_POSITION = 16;
   private static final int FILE_BYTES = 4096;
 
-  private final Disk disk;
-  private final Path file;
-  private final FileChannel channel;
+  private final MappedByteBuffer page;
   private final byte[] bytes = new byte[CRC_POSITION + Integer.BYTES];
   private final ByteBuffer fields = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-  private final ByteBuffer out = ByteBuffer.allocateDirect(bytes.length);
   private final CRC32C crc = new CRC32C();
   private int slot;
+  private boolean closed;
 
-  private DurableMark(Disk disk, Path file, FileChannel channel) {
-    this.disk = disk;
-    this.file = file;
-    this.channel = channel;
+  private DurableMark(MappedByteBuffer page) {
+    this.page = page;
   }
 
-  /** Opens the file for writing and clears it. */
+  /** Opens the file for writing and clears it, which also takes its space on the disk. */
   static DurableMark create(Path directory, Disk disk) throws IOException {
     Path file = directory.resolve(NAME);
-    FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    try {
+    try (FileChannel channel =
+        FileChannel.open(
+            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       disk.write(channel, file, ByteBuffer.allocate(FILE_BYTES), 0);
-      return new DurableMark(disk, file, channel);
-    } catch (Throwable e) {
-      channel.close();
-      throw e;
+      return new DurableMark(channel.map(FileChannel.MapMode.READ_WRITE, 0, FILE_BYTES));
     }
   }
 
-  void write(long segmentNumber, long durableEndOffset) throws IOException {
+  synchronized void write(long segmentNumber, long durableEndOffset) {
+    Invariant.check(!closed, "a durable mark is written only while it is mapped");
     fields.putLong(0, segmentNumber).putLong(8, durableEndOffset);
     crc.reset();
     crc.update(bytes, 0, CRC_POSITION);
     fields.putInt(CRC_POSITION, (int) crc.getValue());
-    out.clear();
-    out.put(bytes).flip();
-    disk.write(channel, file, out, (long) slot * SLOT_BYTES);
+    page.put(slot * SLOT_BYTES, bytes);
     slot = 1 - slot;
   }
 
@@ -84,7 +80,10 @@ final class DurableMark implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
-    channel.close();
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      IOTools.clean(page);
+    }
   }
 }

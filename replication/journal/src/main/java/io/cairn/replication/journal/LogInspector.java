@@ -167,7 +167,7 @@ public final class LogInspector {
   private List<FileWindow.Patch> patches(SegmentInfo segment) throws IOException {
     List<FileWindow.Patch> patches = new ArrayList<>();
     if (journal != null && segment.sealOrNull() == null) {
-      JournalFile.visit(
+      JournalReader.visit(
           journal,
           (salt, position, entry) -> {
             if (salt == segment.salt()) {

@@ -44,6 +44,18 @@ final class LogRecovery {
 
   private Manifest begin() throws IOException {
     Files.createDirectories(directory);
+    checkHasNoSegment(directory);
+    Manifest manifest = Manifest.empty();
+    ManifestFile.write(directory, manifest, disk);
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent != null) {
+      disk.forceDirectory(parent);
+    }
+    return manifest;
+  }
+
+  /** Checks a directory that has no manifest. */
+  static void checkHasNoSegment(Path directory) throws IOException {
     for (Path path : Directories.list(directory)) {
       if (isSegment(path)) {
         throw new LogCorruptedException(
@@ -53,13 +65,6 @@ final class LogRecovery {
                 + path.getFileName());
       }
     }
-    Manifest manifest = Manifest.empty();
-    ManifestFile.write(directory, manifest, disk);
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null) {
-      disk.forceDirectory(parent);
-    }
-    return manifest;
   }
 
   private static boolean isSegment(Path path) {

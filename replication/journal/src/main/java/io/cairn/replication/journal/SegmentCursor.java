@@ -43,6 +43,7 @@ final class SegmentCursor {
   private long endPosition;
   private long durableMark;
   private int recordsBeyond;
+  private @Nullable SegmentCursor afterGap;
 
   /**
    * @param limit end of the file, or of the part that may be read
@@ -116,6 +117,11 @@ final class SegmentCursor {
     return recordsBeyond;
   }
 
+  /** Returns a cursor at the first of the {@link #recordsBeyond}; null if there is none. */
+  @Nullable SegmentCursor afterGapOrNull() {
+    return afterGap;
+  }
+
   /**
    * True if the last record is followed by something other than records and Chronicle Queue's
    * metadata.
@@ -186,6 +192,11 @@ final class SegmentCursor {
       }
       if (record.baseOffset() >= nextOffset) {
         recordsBeyond++;
+        if (afterGap == null) {
+          afterGap =
+              new SegmentCursor(
+                  window, segment, limit, at, record.baseOffset(), record.previousCrc());
+        }
         durableMark = Math.max(durableMark, mark(at));
       }
     }
@@ -202,6 +213,7 @@ final class SegmentCursor {
     if (isMarked(at, record)) {
       durableMark = Math.max(durableMark, mark(at));
     }
+    afterGap = null;
     recordPosition = at;
     position = Entry.end(at, Entry.PREFIX_BYTES + record.lengthBytes());
     endPosition = position;

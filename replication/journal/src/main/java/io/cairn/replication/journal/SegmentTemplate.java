@@ -7,11 +7,12 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueue;
 import net.openhft.chronicle.wire.DocumentContext;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of a segment's files before its first record. Chronicle Queue writes them through
@@ -27,17 +28,17 @@ final class SegmentTemplate {
 
   private static final long MAGIC = 0x474553_4E52494143L; // "CAIRNSEG"
 
-  /** The template that was made last. The logs of a node usually have the same options. */
-  private static volatile @Nullable SegmentTemplate last;
+  private record Sizes(long segmentBytes, int blockBytes) {}
 
-  private final long segmentBytes;
-  private final int blockBytes;
+  /** The templates that were made. A node needs one for its logs, and one for its journal. */
+  private static final Map<Sizes, SegmentTemplate> KNOWN = new ConcurrentHashMap<>();
+
+  private static final int MOST_KNOWN = 16;
+
   private final byte[] metadata;
   private final byte[] cycle;
 
-  private SegmentTemplate(JournalOptions options, byte[] metadata, byte[] cycle) {
-    segmentBytes = options.segmentBytes();
-    blockBytes = options.blockBytes();
+  private SegmentTemplate(byte[] metadata, byte[] cycle) {
     this.metadata = metadata;
     this.cycle = cycle;
   }
@@ -49,12 +50,14 @@ final class SegmentTemplate {
    * @throws IOException if the disk is full
    */
   static SegmentTemplate of(Path log, JournalOptions options, Disk disk) throws IOException {
-    SegmentTemplate known = last;
-    if (known == null
-        || known.segmentBytes != options.segmentBytes()
-        || known.blockBytes != options.blockBytes()) {
+    Sizes sizes = new Sizes(options.segmentBytes(), options.blockBytes());
+    SegmentTemplate known = KNOWN.get(sizes);
+    if (known == null) {
       known = make(log, options, disk);
-      last = known;
+      if (KNOWN.size() >= MOST_KNOWN) {
+        KNOWN.clear();
+      }
+      KNOWN.put(sizes, known);
     }
     return known;
   }
@@ -75,7 +78,7 @@ final class SegmentTemplate {
             throw new EOFException("the library's empty segment ends before its title does");
           }
         }
-        return new SegmentTemplate(options, metadata, cycle.array());
+        return new SegmentTemplate(metadata, cycle.array());
       }
     } finally {
       Directories.deleteQuietly(directory);

@@ -1,332 +1,303 @@
 package io.cairn.replication.journal;
 
-import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.journal.SegmentInfo.Seal;
+import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
+import io.cairn.replication.core.log.ReplicaLog.LogFullException;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.Operation.ByteSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the newest records of several logs durable with one force. The logs of a node share it.
+ * The journal of a node: it makes the newest records of all logs durable with one force. It is a
+ * {@link ChronicleLog} itself, whose records hold copies of the logs' entries.
  *
- * <p>A thread that appends to several logs writes their new bytes here, together. Each log's own
- * file has them as well, and is forced before this journal forgets them. So the journal is only
- * read after a power cut: {@link #open} then completes the files of the logs.
- *
- * <p>An error here costs only speed. Each log then forces its own file.
+ * <p>Each log's own file has its entries as well, and is <em>settled</em> (forced) before the
+ * journal forgets them. So the journal is only read after a crash, by {@link JournalReader}. An
+ * error here costs only speed: each log then forces its own file.
  */
 public final class SharedJournal implements AutoCloseable {
   /** A log with more new bytes than this forces its own file, instead of writing them twice. */
-  private static final int MOST_BYTES = 64 << 10;
+  public static final int MOST_BYTES_OF_A_LOG = 64 << 10;
+
+  static final String QUEUE = "queue";
+
+  /** The name of the queue while it is deleted, so that a crash leaves all of it or nothing. */
+  private static final String SPENT = "spent";
 
   private static final Logger LOG = LoggerFactory.getLogger(SharedJournal.class);
-  private static final int GROUP_BYTES = 1 << 20;
+  private static final ByteSource KEY = ByteSource.of(new byte[1]);
+  private static final long FULL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** With more segments the journal pauses, until the logs are settled. */
+  private static final int MOST_SEGMENTS = 3;
 
   private final Path directory;
+  private final JournalOptions options;
   private final Disk disk;
-  private final long fileBytes;
   private final Housekeeping housekeeping;
 
   /**
-   * The files of an earlier process. They are kept until the first force of a log, because by then
-   * the node has accepted and recovered all of its logs.
+   * True while the files of an earlier process exist. They are kept until the first force of a log,
+   * because by then the node has accepted and recovered all of its logs.
    */
-  private volatile List<Path> old;
+  private volatile boolean hasOldFiles;
+
+  /** True if nothing more may be written. */
+  private volatile boolean hasFailed;
+
+  /** True if a log could not be settled. The journal then stays for the next start. */
+  private volatile boolean mustStay;
+
+  private volatile boolean isSettling;
+
+  /** The logs' own files have all that the journal has below this offset. */
+  private volatile long settledOffset;
 
   // Used only by the thread that writes
-  private final List<ActiveSegment> group = new ArrayList<>();
-  private @Nullable ByteBuffer buffer;
-  private @Nullable JournalFile current;
-  private @Nullable JournalFile other;
-  private long generation;
-  private boolean isFull;
+  private final List<ChronicleLog> group = new ArrayList<>();
+  private final ByteBuffer copies;
+  private @Nullable ChronicleLog queue;
+  private long pausedUntilNanos = System.nanoTime();
 
-  // Guarded by this object's lock
-  private boolean failed;
-  private boolean settling;
-
-  /** The segments whose newest bytes are in {@link #current}, and perhaps not in their own file. */
+  /** The segments that were written here since the last settling began. */
   private Set<ActiveSegment> unsettled = new HashSet<>();
 
-  private SharedJournal(
-      Path directory, long fileBytes, Disk disk, List<Path> old, Housekeeping housekeeping) {
-    this.housekeeping = housekeeping;
+  private SharedJournal(Path directory, JournalOptions ofLogs, Disk disk) throws IOException {
     this.directory = directory;
-    this.fileBytes = fileBytes;
     this.disk = disk;
-    this.old = old;
+    long segmentBytes = Math.max(512 << 10, Math.min(64 << 20, ofLogs.reserveBytes() / 8));
+    options =
+        new JournalOptions(
+            segmentBytes,
+            (int) Math.min(32 << 20, 2 * Long.highestOneBit(segmentBytes)),
+            0,
+            ofLogs.reserveBytes(),
+            Math.min(4 << 20, Math.min(segmentBytes, ofLogs.inFlightBytes())),
+            0);
+    copies =
+        ByteBuffer.allocate((int) Math.min(1 << 20, segmentBytes / 4))
+            .order(ByteOrder.LITTLE_ENDIAN);
+    housekeeping = new Housekeeping(parent(), ofLogs.retentionBytes(), disk);
+    hasOldFiles = Files.exists(directory) && !Directories.list(directory).isEmpty();
   }
 
   /**
    * Opens the journal of a node. Call it before any of its logs is opened: after a power cut, it
    * restores to the logs the records that only the journal has.
    *
-   * @param directory created when it is needed
+   * @param directory created when it is needed; its parent must exist
    * @param logs directories of all logs that use this journal
-   * @param fileBytes about the most that each of its two files may take
-   * @param retentionBytes for all logs together
-   * @throws IOException if the disk fails; then no log may be opened
+   * @param options those of the logs, with the retention of all of them together
+   * @throws IOException if the disk fails, or the journal is unusable; then no log may be opened
    */
-  public static SharedJournal open(
-      Path directory, List<Path> logs, long fileBytes, long retentionBytes) throws IOException {
-    return open(directory, logs, fileBytes, retentionBytes, Disk.SYSTEM);
+  public static SharedJournal open(Path directory, List<Path> logs, JournalOptions options)
+      throws IOException {
+    return open(directory, logs, options, Disk.SYSTEM);
   }
 
-  static SharedJournal open(
-      Path directory, List<Path> logs, long fileBytes, long retentionBytes, Disk disk)
+  static SharedJournal open(Path directory, List<Path> logs, JournalOptions options, Disk disk)
       throws IOException {
-    List<Path> old = JournalFile.filesIn(directory);
-    if (!old.isEmpty()) {
-      complete(logs, directory, disk);
+    SharedJournal journal = new SharedJournal(directory, options, disk);
+    if (journal.hasOldFiles) {
+      JournalReader.restore(directory, logs, disk);
     }
-    Path parent = directory.toAbsolutePath().resolveSibling("");
-    return new SharedJournal(
-        directory, fileBytes, disk, old, new Housekeeping(parent, retentionBytes, disk));
+    return journal;
+  }
+
+  private Path parent() {
+    return directory.toAbsolutePath().resolveSibling("");
   }
 
   Housekeeping housekeeping() {
     return housekeeping;
   }
 
-  /** Copies the journal's entries for each open segment into that segment's file. */
-  private static void complete(List<Path> logs, Path directory, Disk disk) throws IOException {
-    record Target(Path path, FileChannel channel) {}
-    Map<Long, Target> targets = new HashMap<>();
+  /** Called when a log is forced. Deletes the files of an earlier process. Any thread. */
+  void onForce() {
+    if (hasOldFiles) {
+      deleteOldFiles();
+    }
+  }
+
+  private synchronized void deleteOldFiles() {
     try {
-      for (Path log : logs) {
-        SegmentInfo last = openSegmentOrNull(log);
-        Path path = last == null ? null : Segment.cycleFile(Segment.directory(log, last));
-        if (last != null && path != null && Files.exists(path)) {
-          targets.put(
-              last.salt(), new Target(path, FileChannel.open(path, StandardOpenOption.WRITE)));
-        }
+      if (hasOldFiles) {
+        deleteFiles();
       }
-      JournalFile.visit(
-          directory,
-          (salt, position, entry) -> {
-            Target target = targets.get(salt);
-            if (target != null) { // else its segment was sealed, so it was forced before
-              disk.write(target.channel, target.path, entry, position);
-            }
-          });
-      for (Target target : targets.values()) {
-        disk.force(target.channel, target.path, true);
-      }
-    } finally {
-      for (Target target : targets.values()) {
-        target.channel.close();
-      }
+    } catch (IOException kept) {
+      fail(kept);
     }
-  }
-
-  private static @Nullable SegmentInfo openSegmentOrNull(Path log) throws IOException {
-    Manifest manifest;
-    try {
-      manifest = ManifestFile.readOrNull(log);
-    } catch (ReplicaLog.LogCorruptedException damaged) {
-      return null; // opening that log reports it, and the other logs are not affected
-    }
-    SegmentInfo last = manifest == null ? null : manifest.lastOrNull();
-    Seal seal = last == null ? null : last.sealOrNull();
-    return seal == null ? last : null;
-  }
-
-  /**
-   * Called when a log is forced. Deletes the {@link #old} files, which are no longer needed. Any
-   * thread.
-   */
-  void onForce() throws IOException {
-    if (!old.isEmpty()) {
-      deleteOld();
-    }
-  }
-
-  private synchronized void deleteOld() throws IOException {
-    for (Path path : old) {
-      Files.deleteIfExists(path);
-    }
-    old = List.of();
+    hasOldFiles = false;
   }
 
   /**
    * Makes the newest records of several logs durable together. Call {@link ReplicaLog#force} for
-   * each of them afterwards: it forces what could not be written here, and nothing else.
+   * each of them afterwards: it forces what was not written here, and nothing else.
    *
-   * <p>The calling thread must be the only one that appends to these logs, until those forces are
-   * done. One thread at a time.
+   * <p>The calling thread must be the only one that uses these logs meanwhile. One thread at a
+   * time.
    *
    * @param logs opened with this journal
    */
   public void write(List<? extends ReplicaLog> logs) {
-    if (logs.size() < 2) {
+    onForce();
+    for (int i = 0; i < logs.size(); i++) {
+      ChronicleLog log = (ChronicleLog) logs.get(i);
+      if (log.newEntries().suitJournal()) {
+        group.add(log);
+      }
+    }
+    try {
+      if (isWorthIt() && !hasFailed && System.nanoTime() - pausedUntilNanos >= 0) {
+        writeGroup();
+      }
+    } catch (LogFullException full) { // the logs have the space for their records already
+      LOG.debug("The journal in {} cannot be written now: {}", directory, full.toString());
+      pausedUntilNanos = System.nanoTime() + FULL_PAUSE_NANOS;
+    } catch (IOException | LogFailedException failure) {
+      fail(failure);
+      settle(settledOffset);
+    } finally {
+      group.clear();
+      copies.clear();
+    }
+  }
+
+  /** A single log forces its own file just as fast, unless earlier records still wait in it. */
+  private boolean isWorthIt() {
+    return group.size() > 1 || (group.size() == 1 && unsettled.contains(group.get(0).active()));
+  }
+
+  private void writeGroup() throws IOException {
+    ChronicleLog target = queue;
+    if (target != null) {
+      makeRoom(target);
+    }
+    // The disk's reserve is for the logs' own files.
+    if (group.get(0).space() != LogSpace.AVAILABLE
+        || (target != null && target.segments().size() > MOST_SEGMENTS)) {
       return;
     }
-    try {
-      onForce();
-    } catch (IOException kept) {
-      LOG.warn("Old files of the journal cannot be deleted: {}", kept.toString());
-      return;
-    }
-    for (ReplicaLog log : logs) {
-      ActiveSegment segment = ((ChronicleLog) log).activeOrNull();
-      if (segment != null && segment.newBytes() > 0 && segment.newBytes() <= MOST_BYTES) {
-        add(segment);
+    target = target == null ? openQueue() : target;
+    for (int i = 0; i < group.size(); i++) {
+      ChronicleLog log = group.get(i);
+      if (log.newEntries().bytes() > copies.remaining()) {
+        appendCopies(target);
       }
+      log.newEntries().writeTo(copies, log.active().salt(), log.durableEndOffset());
     }
-    writeGroup();
-  }
-
-  private void add(ActiveSegment segment) {
-    ByteBuffer target = buffer == null ? newBuffer() : buffer;
-    buffer = target;
-    if (segment.newBytes() + JournalFile.ENTRY_HEADER_BYTES > target.remaining()) {
-      writeGroup();
-    }
-    int start = target.position();
-    try {
-      segment.copyNewTo(target);
-      group.add(segment);
-    } catch (IOException unreadable) {
-      target.position(start); // the log forces its own file, which shows any real failure
-      LOG.warn("The newest records of a log cannot be read: {}", unreadable.toString());
+    appendCopies(target);
+    target.force();
+    for (int i = 0; i < group.size(); i++) {
+      unsettled.add(group.get(i).active());
+      group.get(i).onDurable();
     }
   }
 
-  private void writeGroup() {
-    if (buffer != null && !group.isEmpty() && write(buffer)) {
-      group.forEach(ActiveSegment::onJournaled);
-    }
-    group.clear();
-    if (buffer != null) {
-      buffer.clear().position(JournalFile.GROUP_HEADER_BYTES);
-    }
-  }
-
-  /** Returns false if the logs must force their own files. */
-  private boolean write(ByteBuffer records) {
-    JournalFile file;
-    try {
-      file = fileOrNull(records.position());
-      if (file == null) {
-        return false;
-      }
-      file.write(records.flip());
-      isFull = false;
-    } catch (IOException full) { // the logs have the space for their records already
-      if (!isFull) {
-        LOG.warn("The journal in {} cannot be written now: {}", directory, full.toString());
-      }
-      isFull = true;
-      return false;
-    }
-    try {
-      file.force();
-      return true;
-    } catch (IOException failure) {
-      LOG.warn("The journal in {} is no longer used: {}", directory, failure.toString());
-      fail(); // the file's contents are now unknown
-      return false;
-    }
-  }
-
-  private synchronized void fail() {
-    failed = true;
-  }
-
-  /**
-   * Returns the file for a group. Null if the journal has failed, or if both files have records
-   * that their logs still need.
-   */
-  private @Nullable JournalFile fileOrNull(int bytes) throws IOException {
-    boolean isNext = current == null || current.end() + bytes > fileBytes;
-    if (isNext && other == null) {
-      other = create();
-    }
-    Set<ActiveSegment> earlier = Set.of();
-    synchronized (this) {
-      if (failed || (isNext && settling)) {
-        return null;
-      }
-      if (isNext) {
-        earlier = unsettled;
-        unsettled = new HashSet<>();
-        settling = !earlier.isEmpty();
-      }
-      unsettled.addAll(group);
-    }
-    if (isNext) {
-      JournalFile next = Invariant.checkPresent(other, "there is another file");
-      next.begin(++generation);
-      other = current;
-      current = next;
-    }
-    if (!earlier.isEmpty()) {
-      Set<ActiveSegment> settled = earlier;
-      Thread settler = new Thread(() -> settle(settled), "cairn-journal");
-      settler.setDaemon(true);
-      settler.start();
-    }
-    return current;
-  }
-
-  private JournalFile create() throws IOException {
+  private ChronicleLog openQueue() throws IOException {
     Files.createDirectories(directory);
-    Path path = directory.resolve(JournalFile.PREFIX + generation);
-    JournalFile file = new JournalFile(path, fileBytes, disk);
-    disk.forceDirectory(directory);
-    disk.forceDirectory(directory.toAbsolutePath().resolveSibling(""));
-    return file;
+    disk.forceDirectory(parent());
+    ChronicleLog opened =
+        ChronicleLog.open(directory.resolve(QUEUE), options, null, housekeeping, disk);
+    queue = opened;
+    return opened;
   }
 
-  /** Forces the segments' own files, so that a file of the journal can be used again. */
-  private void settle(Set<ActiveSegment> segments) {
-    boolean all = true;
-    for (ActiveSegment segment : segments) {
-      all &= segment.settle();
+  private void appendCopies(ChronicleLog target) {
+    ByteSource value = ByteSource.of(Arrays.copyOf(copies.array(), copies.position()));
+    copies.clear();
+    target.append(
+        LogRecord.of(
+            LogRecord.Type.DATA,
+            1,
+            target.endOffset(),
+            target.lastRecordCrc(),
+            0,
+            List.of(Operation.put(KEY, value, Operation.NO_CLIENT, 0))));
+  }
+
+  /** Deletes the full segments that are settled, and begins to settle the others. */
+  private void makeRoom(ChronicleLog target) {
+    if (isSettling || target.segments().size() < 2) {
+      return;
     }
-    synchronized (this) {
-      settling = false;
-      failed |= !all; // the file must stay as it is, for the next start
+    if (target.canTrim(settledOffset)) {
+      target.trim(settledOffset);
+    } else {
+      settle(target.endOffset());
     }
   }
 
-  private static ByteBuffer newBuffer() {
-    return ByteBuffer.allocateDirect(GROUP_BYTES)
-        .order(ByteOrder.LITTLE_ENDIAN)
-        .position(JournalFile.GROUP_HEADER_BYTES);
+  /** Forces the logs' own files in the background. Then the journal may begin at this offset. */
+  private void settle(long endOffset) {
+    Set<ActiveSegment> segments = unsettled;
+    unsettled = new HashSet<>();
+    isSettling = true;
+    housekeeping.execute(
+        () -> {
+          boolean isSettled = false;
+          try {
+            isSettled = segments.stream().allMatch(ActiveSegment::settle);
+          } finally {
+            if (isSettled) {
+              settledOffset = endOffset;
+              isSettling = false;
+            } else {
+              mustStay = true;
+              hasFailed = true;
+            }
+          }
+        });
+  }
+
+  private void fail(Exception cause) {
+    LOG.warn(
+        "The journal in {} is not used until the next start, so writes may be slower: {}",
+        directory,
+        cause.toString());
+    hasFailed = true;
+  }
+
+  private void deleteFiles() throws IOException {
+    for (Path path : PlainJournal.filesIn(directory)) {
+      Files.deleteIfExists(path);
+    }
+    Path spent = directory.resolve(SPENT);
+    Directories.delete(spent);
+    if (Files.exists(directory.resolve(QUEUE))) {
+      Files.move(directory.resolve(QUEUE), spent, StandardCopyOption.ATOMIC_MOVE);
+      disk.forceDirectory(directory);
+      Directories.delete(spent);
+    }
   }
 
   /** Closes the journal. Its logs must be closed. If one of them has failed, the files stay. */
   @Override
   public void close() throws IOException {
+    hasFailed = true;
     housekeeping.close();
-    boolean isNeeded;
-    synchronized (this) {
-      isNeeded = failed || settling || !unsettled.stream().allMatch(ActiveSegment::isForced);
-      failed = true;
-    }
-    for (JournalFile file : new JournalFile[] {current, other}) {
-      if (file != null) {
-        file.close();
-      }
-    }
-    if (!isNeeded && old.isEmpty()) {
-      for (Path path : JournalFile.filesIn(directory)) {
-        Files.delete(path);
+    ChronicleLog used = queue;
+    queue = null;
+    if (used != null) {
+      used.release();
+      if (!mustStay && unsettled.stream().allMatch(ActiveSegment::isForced)) {
+        deleteFiles();
       }
     }
   }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,13 +37,14 @@ class FailedForceTest {
   @ValueSource(strings = {"log", "journal", "filling"})
   void theJournalKeepsItsRecordsWhoeverMetTheError(String who) throws IOException {
     List<Path> folders = List.of(root.resolve("a"), root.resolve("b"));
-    SharedJournal journal = SharedJournal.open(root.resolve("journal"), folders, 64 << 10, 0, disk);
+    SharedJournal journal =
+        SharedJournal.open(root.resolve("journal"), folders, TestLogs.SMALL, disk);
     List<ChronicleLog> logs =
         folders.stream().map(log -> ChronicleLog.open(log, TestLogs.SMALL, journal, disk)).toList();
     logs.forEach(log -> log.append(TestLogs.next(log, 1, 100)));
     journal.write(logs);
     logs.forEach(ChronicleLog::force);
-    ActiveSegment segment = Objects.requireNonNull(logs.get(0).activeOrNull());
+    ActiveSegment segment = logs.get(0).active();
 
     failsOnce.set(true);
     switch (who) {

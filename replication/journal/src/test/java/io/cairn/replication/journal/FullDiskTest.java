@@ -14,6 +14,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -171,6 +172,31 @@ final class FullDiskTest {
     log.force();
     assertThat(log.durableEndOffset()).isEqualTo(log.endOffset());
     assertThat(TestLogs.read(log, 0)).hasSize((int) log.endOffset());
+  }
+
+  @Test
+  void logsGoOnWhenTheDiskFillsUnderTheirJournal() throws Exception {
+    List<Path> paths = List.of(disk.resolve("a"), disk.resolve("b"));
+    try (SharedJournal journal = SharedJournal.open(disk.resolve("journal"), paths, OPTIONS)) {
+      List<ChronicleLog> logs =
+          paths.stream().map(path -> ChronicleLog.open(path, OPTIONS, journal)).toList();
+      for (int i = 0; i < 20; i++) {
+        logs.forEach(log -> TestLogs.append(log, 40_000));
+        journal.write(logs);
+        logs.forEach(ChronicleLog::force);
+        if (i == 0) {
+          await().until(() -> logs.stream().allMatch(log -> log.sizeBytes() >= 2 << 20));
+        }
+        fillUntilFree(0);
+      }
+      assertThat(logs).allMatch(log -> log.durableEndOffset() == 20);
+      logs.forEach(ChronicleLog::abandon);
+    }
+    Files.delete(disk.resolve("ballast"));
+    try (SharedJournal journal = SharedJournal.open(disk.resolve("journal"), paths, OPTIONS);
+        ChronicleLog log = ChronicleLog.open(paths.get(1), OPTIONS, journal)) {
+      assertThat(TestLogs.read(log, 0)).hasSize(20);
+    }
   }
 
   private static void appendInFlight(ChronicleLog log) {

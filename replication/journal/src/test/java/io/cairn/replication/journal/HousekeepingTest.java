@@ -29,8 +29,7 @@ final class HousekeepingTest {
 
   @BeforeEach
   void open() throws IOException {
-    journal =
-        SharedJournal.open(root.resolve("journal"), List.of(), 64 << 10, RETENTION_BYTES, disk);
+    journal = SharedJournal.open(root.resolve("journal"), List.of(), OPTIONS, disk);
     for (int i = 0; i < LOGS; i++) {
       logs.add(ChronicleLog.open(root.resolve("log-" + i), OPTIONS, journal, disk));
     }

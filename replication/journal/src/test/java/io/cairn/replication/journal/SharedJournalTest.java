@@ -6,9 +6,7 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,9 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SharedJournalTest {
   private static final int LOGS = 5;
 
-  /** Small, so that the journal's files are reused often. */
-  private static final long FILE_BYTES = 64 << 10;
-
   @TempDir Path root;
 
   /** Passes everything on to another disk, and counts how often the journal is forced. */
@@ -41,8 +36,11 @@ class SharedJournalTest {
       this.disk = disk;
     }
 
+    /** True for the file that takes the journal's groups, unless it is used in the background. */
     static boolean isJournal(Path file) {
-      return file.getFileName().toString().startsWith(JournalFile.PREFIX);
+      return file.endsWith(Segment.CYCLE_FILE)
+          && file.toString().contains("/" + SharedJournal.QUEUE + "/" + SegmentInfo.NAME_PREFIX)
+          && !Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX);
     }
 
     @Override
@@ -141,7 +139,7 @@ class SharedJournalTest {
   }
 
   private static SharedJournal open(Path directory, Disk disk) throws IOException {
-    return SharedJournal.open(directory.resolve("journal"), logs(directory), FILE_BYTES, 0, disk);
+    return SharedJournal.open(directory.resolve("journal"), logs(directory), TestLogs.SMALL, disk);
   }
 
   private static Writer start(
@@ -164,7 +162,11 @@ class SharedJournalTest {
         // The disk is dead.
       }
     }
-    journal.close();
+    try {
+      journal.close();
+    } catch (IOException powerCut) {
+      assertThat(powerCut).hasMessage("the power is off");
+    }
   }
 
   @ParameterizedTest
@@ -178,7 +180,7 @@ class SharedJournalTest {
       Observed disk = new Observed(crashing);
       SharedJournal journal = open(before, disk);
       writer = start(before, journal, disk, random, Integer.MAX_VALUE);
-      int groups = 1 + random.nextInt(60);
+      int groups = 1 + random.nextInt(seed % 2 == 0 ? 60 : 300);
       while (disk.groups.get() < groups && writer.isAlive()) {
         Thread.onSpinWait();
       }
@@ -256,6 +258,7 @@ class SharedJournalTest {
       crashing.cutPower(before, after, new Random(2));
       close(writer, journal);
     }
+    open(after, TestLogs.UNSAFE).close(); // a write may fail only after some groups
     for (int i = 0; i < LOGS; i++) {
       try (ReplicaLog log =
           ChronicleLog.open(logs(after).get(i), TestLogs.SMALL, null, TestLogs.UNSAFE)) {
@@ -289,39 +292,5 @@ class SharedJournalTest {
       assertThat(writer.hasForcedAll()).isTrue();
       close(writer, journal);
     }
-  }
-
-  @Test
-  void aFileThatIsUsedAgainHasOnlyWhatIsNew() throws IOException {
-    Path directory = Files.createDirectory(root.resolve("journal"));
-    try (JournalFile file =
-        new JournalFile(directory.resolve(JournalFile.PREFIX + 0), FILE_BYTES, Disk.SYSTEM)) {
-      file.begin(1);
-      file.write(group("a", "b"));
-      file.write(group("c"));
-      file.write(group("d"));
-      assertThat(entries(directory)).containsExactly("a", "b", "c", "d");
-      file.begin(2);
-      file.write(group("e"));
-      assertThat(entries(directory)).containsExactly("e");
-    }
-  }
-
-  private static ByteBuffer group(String... entries) {
-    ByteBuffer group = ByteBuffer.allocate(1_000).order(ByteOrder.LITTLE_ENDIAN);
-    group.position(JournalFile.GROUP_HEADER_BYTES);
-    for (String entry : entries) {
-      byte[] bytes = entry.getBytes(StandardCharsets.US_ASCII);
-      group.putLong(7).putLong(100).putInt(bytes.length).put(bytes);
-    }
-    return group.flip();
-  }
-
-  private static List<String> entries(Path directory) throws IOException {
-    List<String> entries = new ArrayList<>();
-    JournalFile.visit(
-        directory,
-        (salt, position, entry) -> entries.add(StandardCharsets.US_ASCII.decode(entry).toString()));
-    return entries;
   }
 }

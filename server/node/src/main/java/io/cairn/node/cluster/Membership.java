@@ -23,7 +23,6 @@ import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Registration;
-import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
 import java.util.List;
@@ -414,7 +413,7 @@ final class Membership {
               self.incarnation(),
               endpoints,
               metadata.version(),
-              release(),
+              CairnVersion.release(),
               zone,
               shards.held().stream().anyMatch(shard -> shard.log().lastEpoch() > 0)),
           result -> {
@@ -424,16 +423,6 @@ final class Membership {
             }
           });
     }
-  }
-
-  /**
-   * Returns the release to register with. A standalone node needs nothing of the newer levels. It
-   * offers none, so that earlier releases can still open its data.
-   */
-  private Release release() {
-    Release own = CairnVersion.release();
-    int level = Math.max(own.oldestLevel(), directory.identity().level());
-    return network == null ? new Release(own.version(), own.oldestLevel(), level) : own;
   }
 
   private void onRegisterRefused(ChangeResult.Refused refused) {

@@ -55,7 +55,6 @@ final class ConfigReader {
             number(Settings.RETENTION),
             number(Settings.DISK_RESERVE),
             integer(Settings.MAX_UNSYNCED),
-            integer(Settings.SYNC_TOGETHER),
             number(Settings.SLOW_SYNC),
             integer(Settings.RETRY_WINDOW),
             number(Settings.RETRY_WINDOW_BYTES));

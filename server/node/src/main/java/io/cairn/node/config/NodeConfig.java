@@ -116,7 +116,6 @@ public record NodeConfig(
       long retentionBytes,
       long diskReserveBytes,
       int maxUnsyncedRecords,
-      int syncTogether,
       long slowSyncMillis,
       int retryWindowOperations,
       long retryWindowBytes) {}

@@ -283,8 +283,7 @@ public final class Settings {
           5,
           2,
           10_000,
-          "When so many shards sync their logs at the same time, one sync serves them all. Fewer"
-              + " are better on a disk that allows few writes a second.");
+          "Deprecated, and has no effect: one sync always serves all shards.");
   public static final Setting SLOW_SYNC =
       duration(
           "log.slow-sync",

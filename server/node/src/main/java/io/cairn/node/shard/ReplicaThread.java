@@ -33,7 +33,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   private final int shard;
   private final Replica replica;
-  private final LogThread log;
+  private final ShardLog log;
   private final Applier applier;
   private final ApplyRule applyRule;
   private final Pacing pacing;
@@ -65,7 +65,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   ReplicaThread(
       RunningReplica.Surroundings around,
       Replica replica,
-      LogThread log,
+      ShardLog log,
       Applier applier,
       ApplyRule applyRule,
       Consumer<Effect.ReadLog> logReads,

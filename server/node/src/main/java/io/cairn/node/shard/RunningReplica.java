@@ -37,7 +37,7 @@ final class RunningReplica {
    *
    * @param shards number of shards that share the node's memory
    * @param reopened number of times that this process has opened the shard before
-   * @param logs writes the logs of many busy shards together
+   * @param logs writes the logs of all shards
    * @param catchUp reads the log for followers that are behind
    * @param commits notified when the high watermark has risen
    * @param onServing called when the replica leads and serves
@@ -50,7 +50,7 @@ final class RunningReplica {
       NodeConfig config,
       Engines engines,
       FailStop failStop,
-      LogGroup logs,
+      LogWriter logs,
       Appliers appliers,
       ShardMetrics metrics,
       ReplicaLinks links,
@@ -75,7 +75,7 @@ final class RunningReplica {
   final FeedSource feedSource;
 
   private final Surroundings around;
-  private final LogThread logThread;
+  private final ShardLog shardLog;
   private final Applier applier;
   private final HandOver handOver = new HandOver();
   private volatile boolean started;
@@ -98,10 +98,10 @@ final class RunningReplica {
     int shard = around.shard();
     FailStop failStop = around.failStop();
     ShardMetrics metrics = around.metrics();
-    logThread =
-        new LogThread(
+    shardLog =
+        new ShardLog(
             shard, log, around.logs(), around.engines(), failStop, metrics, this::reportNow);
-    logThread.outlive(this::outlives);
+    shardLog.outlive(this::outlives);
     applier =
         new Applier(
             shard, store, around.appliers(), failStop, metrics, this::reportNow, this::outlives);
@@ -109,7 +109,7 @@ final class RunningReplica {
         new ReplicaThread(
             around,
             replica,
-            logThread,
+            shardLog,
             applier,
             new ApplyRule(around.appliers(), expires),
             read -> around.catchUp().execute(() -> readLog(read, APPEND_PATIENCE)),
@@ -118,7 +118,6 @@ final class RunningReplica {
 
   void start() {
     started = true;
-    logThread.start();
     replicaThread.start();
   }
 
@@ -259,7 +258,7 @@ final class RunningReplica {
   }
 
   Shard.LogPin pinLog() {
-    return logThread.pin();
+    return shardLog.pin();
   }
 
   /** Copies the store. The log must be pinned, so that it keeps the records after the copy. */
@@ -315,7 +314,7 @@ final class RunningReplica {
   boolean mayHandOver(long nowNanos) {
     ReplicaStatus status = replica.status();
     return status.isr().size() > 1
-        && handOver.isAwaited(status.epoch(), logThread.spaceSinceNanos(), nowNanos);
+        && handOver.isAwaited(status.epoch(), shardLog.spaceSinceNanos(), nowNanos);
   }
 
   /** True if a sync of the log takes longer than {@code log.slow-sync}. */
@@ -324,7 +323,7 @@ final class RunningReplica {
   }
 
   long syncingMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(logThread.syncingNanos());
+    return TimeUnit.NANOSECONDS.toMillis(shardLog.syncingNanos());
   }
 
   @Nullable String storeProblemOrNull() {
@@ -333,7 +332,7 @@ final class RunningReplica {
 
   /**
    * Flushes the store when the log has grown enough since the last flush, or is {@linkplain
-   * LogThread#isAtRest at rest}. Then the log may delete the flushed records. Also saves the
+   * ShardLog#isAtRest at rest}. Then the log may delete the flushed records. Also saves the
    * committed offset once a minute. Called by one thread at a time; may take long.
    *
    * @param soonSplit true if the shard is about to be split. During the split, calls wait for a
@@ -343,7 +342,7 @@ final class RunningReplica {
     if (!started || closed) {
       return;
     }
-    logThread.maybeWakeIdle();
+    shardLog.maybeWakeIdle();
     if (System.nanoTime() - notedAtNanos > NOTE_NANOS) {
       noteCommitted();
     }
@@ -351,11 +350,11 @@ final class RunningReplica {
     if (appliedOffset == reportedFlushedOffset) {
       return;
     }
-    long appendedBytes = logThread.appendedBytes();
+    long appendedBytes = shardLog.appendedBytes();
     long mostBytes = around.config().storage().flushAfterBytes();
     if (appendedBytes - appendedBytesAtFlush
             >= (soonSplit ? Math.min(SMALL_FLUSH_BYTES, mostBytes) : mostBytes)
-        || logThread.isAtRest()) {
+        || shardLog.isAtRest()) {
       store.flush();
       appendedBytesAtFlush = appendedBytes;
     }
@@ -373,10 +372,9 @@ final class RunningReplica {
       log.close();
       return;
     }
-    for (Worker<?> worker : List.<Worker<?>>of(replicaThread, logThread)) {
-      worker.stop();
-      worker.join();
-    }
+    replicaThread.stop();
+    replicaThread.join();
+    shardLog.stop();
     applier.stop();
   }
 

@@ -77,7 +77,7 @@ public final class Shards {
   private final Set<Integer> unflushable = new HashSet<>();
 
   private final List<NodeThread> tickers = new ArrayList<>();
-  private final LogGroup logs;
+  private final LogWriter logs;
 
   private final Appliers appliers;
   private final ThreadPoolExecutor openers;
@@ -137,7 +137,7 @@ public final class Shards {
     this.metrics = metrics;
     this.engines = engines;
     this.failStop = failStop;
-    logs = new LogGroup(config.log().syncTogether(), engines, failStop);
+    logs = new LogWriter(engines, failStop);
     catchUp = new NodeThread("cairn-catch-up", failStop);
     openers =
         new ThreadPoolExecutor(
@@ -177,7 +177,7 @@ public final class Shards {
       shards.stop(0);
       throw refused;
     }
-    shards.logs.open();
+    shards.logs.start();
     shards.held().forEach(Shard::start);
     shards.shard(0); // refuses requests if this node holds nothing
     shards.table = ShardTable.unknown(shards.open.values());
@@ -427,7 +427,7 @@ public final class Shards {
     return engines;
   }
 
-  private LogGroup logs() {
+  private LogWriter logs() {
     return logs;
   }
 

@@ -7,7 +7,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A thread with a queue. It takes all items that have gathered, and processes them together.
@@ -43,10 +42,6 @@ abstract class Worker<T> {
   private boolean broken; // guarded by turn
   private volatile boolean started;
   private volatile boolean sleeping;
-  private volatile boolean idleIsDue;
-
-  /** True if another thread has taken items and left them to this worker's own thread. */
-  private volatile boolean handedBack;
 
   private volatile boolean stopping;
   private volatile boolean ended;
@@ -72,9 +67,6 @@ abstract class Worker<T> {
    * reused.
    */
   abstract void work(List<T> items);
-
-  /** Called by the thread after {@link #wakeIdle}, when there is nothing else to do. */
-  void idle() {}
 
   /**
    * Called when the thread ends, unless this worker's own work failed. Called again for items that
@@ -107,12 +99,6 @@ abstract class Worker<T> {
       sleeping = false;
       thread.wake();
     }
-  }
-
-  /** Wakes the thread although nobody has put anything. */
-  final void wakeIdle() {
-    idleIsDue = true;
-    thread.wake();
   }
 
   /**
@@ -154,48 +140,6 @@ abstract class Worker<T> {
     return true;
   }
 
-  // For a thread that does a part of the work of several workers together
-
-  /**
-   * Takes the turn (the sole right to work), unless another thread has it or there is nothing to
-   * do. The caller must then call {@link #endTurn} or {@link #handBack}.
-   */
-  final boolean beginTurn() {
-    return takesTurn();
-  }
-
-  /** Removes and returns the queued items. Call it only after {@link #beginTurn} succeeded. */
-  final List<T> take() {
-    drainTo(items);
-    return items;
-  }
-
-  /** Ends the turn, and leaves the items from {@link #take} to this worker's own thread. */
-  final void handBack() {
-    handedBack = true;
-    turn.set(false);
-    thread.wake();
-  }
-
-  /**
-   * Ends the turn.
-   *
-   * @param failure why the work failed, which stops the node; null if it is done
-   */
-  final void endTurn(@Nullable Throwable failure) {
-    items.clear();
-    if (failure != null) {
-      broken = true;
-      failStop.fail(name + " failed", failure);
-    }
-    turn.set(false);
-  }
-
-  /** True if items wait. */
-  final boolean hasWork() {
-    return !queue.isEmpty();
-  }
-
   private synchronized void endAgain() {
     List<T> late = new ArrayList<>();
     drainTo(late);
@@ -225,8 +169,7 @@ abstract class Worker<T> {
         if (turn.compareAndSet(false, true)) {
           boolean worked;
           try {
-            handedBack = false;
-            worked = workOnce() || maybeIdle();
+            worked = workOnce();
           } finally {
             turn.set(false);
           }
@@ -259,15 +202,6 @@ abstract class Worker<T> {
     }
   }
 
-  private boolean maybeIdle() {
-    boolean isDue = idleIsDue && !stopping;
-    if (isDue) {
-      idleIsDue = false;
-      idle();
-    }
-    return isDue;
-  }
-
   private void drainTo(List<T> items) {
     for (T item = queue.poll(); item != null; item = queue.poll()) {
       items.add(item);
@@ -291,7 +225,7 @@ abstract class Worker<T> {
 
   private boolean isNeeded() {
     // The thread that is doing the work wakes this one afterwards.
-    boolean isDue = (!queue.isEmpty() || idleIsDue || handedBack) && !turn.get();
+    boolean isDue = !queue.isEmpty() && !turn.get();
     return isDue || stopping || failStop.hasFailed();
   }
 }

@@ -14,6 +14,7 @@ import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.releases.Recording.Row;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.journal.LogInspector;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -26,6 +27,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -85,6 +88,38 @@ class ReleasedDirectoriesTest {
       }
       await().atMost(PATIENCE).until(() -> !client.exists("expires".getBytes(UTF_8)));
     }
+  }
+
+  /** Until then the release that wrote the directory can open it again. */
+  @Test
+  void theJournalIsWrittenOnlyAfterTheLevelHasRisen() throws Exception {
+    Path directory = Recording.unpack("01994544", "busy", folder).node(1);
+    Path journal = directory.resolve("journal");
+    try (CairnNode node = TestNodes.start(directory);
+        CairnClient client = Recording.client(node)) {
+      writeToSeveralShards(client);
+      assertThat(node.identity().level()).isEqualTo(1);
+      assertThat(node.millisUntilLevelRises()).isPositive();
+      assertThat(journal).isEmptyDirectory();
+
+      node.metadataQuorum().propose(new FeatureLevel.Raise(2, true)).get();
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () -> {
+                writeToSeveralShards(client);
+                return Files.exists(journal.resolve("queue"));
+              });
+      assertThat(node.identity().level()).isEqualTo(2);
+    }
+  }
+
+  private static void writeToSeveralShards(CairnClient client) {
+    IntStream.range(0, 520)
+        .mapToObj(i -> ((char) ('a' + i % 26) + "/level").getBytes(UTF_8))
+        .map(key -> client.async().put(key, key, ConsistencyLevel.STRONG))
+        .toList()
+        .forEach(CompletableFuture::join);
   }
 
   private static void assertTransactionsAreWhole(

@@ -6,7 +6,6 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -14,8 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of the {@link SharedJournal}: groups of entries, one after the other. It is filled with
- * zeros in advance and reused from its beginning, so that a force finds no new metadata to write.
+ * Reads the journal of release 01994544: two plain files with groups of entries, which were reused
+ * from their beginning.
  *
  * <pre>
  *   group, at a multiple of 4096:
@@ -23,87 +22,15 @@ import org.jspecify.annotations.Nullable;
  *      8 i32 number         0 for the first group of the generation, then 1, ...
  *     12 i32 length         bytes of all entries
  *     16 i32 CRC32C         of the 16 bytes before and of all entries
- *     20 entries
- *   entry:
- *      0 i64 salt           of the segment
- *      8 i64 position       of the bytes in the segment's file
- *     16 i32 length
- *     20 bytes
+ *     20 entries        see {@link JournalReader}
  * </pre>
  */
-final class JournalFile implements AutoCloseable {
-  static final String PREFIX = "journal-";
-  static final int GROUP_HEADER_BYTES = 20;
-  static final int ENTRY_HEADER_BYTES = 20;
+final class PlainJournal {
+  private static final String PREFIX = "journal-";
+  private static final int GROUP_HEADER_BYTES = 20;
   private static final int CRC_POSITION = 16;
-  private static final int MOST_FILLED_BYTES = 4 << 20;
 
-  /** Receives the entries of a journal. */
-  interface Visitor {
-    /**
-     * @param entry its bytes; only valid during the call
-     */
-    void onEntry(long salt, long position, ByteBuffer entry) throws IOException;
-  }
-
-  private final Disk disk;
-  private final Path path;
-  private final FileChannel channel;
-  private final int fillBytes;
-  private final CRC32C crc = new CRC32C();
-  private long generation;
-  private int groups;
-  private long end;
-  private long filledEnd;
-
-  /**
-   * @param bytes the approximate size that the file will reach
-   */
-  JournalFile(Path path, long bytes, Disk disk) throws IOException {
-    fillBytes = (int) Math.min(MOST_FILLED_BYTES, bytes);
-    this.disk = disk;
-    this.path = path;
-    channel = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-  }
-
-  /**
-   * Starts over at position 0, with a higher generation than any before. This invalidates the
-   * file's old contents.
-   */
-  void begin(long newGeneration) {
-    generation = newGeneration;
-    groups = 0;
-    end = 0;
-  }
-
-  /** The end of the last group. */
-  long end() {
-    return end;
-  }
-
-  /**
-   * Writes a group.
-   *
-   * @param group room for the group's header, then its entries; the buffer is little-endian
-   */
-  void write(ByteBuffer group) throws IOException {
-    int length = group.limit();
-    group.putLong(0, generation).putInt(8, groups).putInt(12, length - GROUP_HEADER_BYTES);
-    group.putInt(CRC_POSITION, crcOf(crc, group, length));
-    group.position(0);
-    long groupEnd = end + length;
-    while (filledEnd < groupEnd) {
-      disk.write(channel, path, ByteBuffer.allocate(fillBytes), filledEnd);
-      filledEnd += fillBytes;
-    }
-    disk.write(channel, path, group, end);
-    end = (groupEnd + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES * Disk.PAGE_BYTES;
-    groups++;
-  }
-
-  void force() throws IOException {
-    disk.force(channel, path, false);
-  }
+  private PlainJournal() {}
 
   private static int crcOf(CRC32C crc, ByteBuffer group, int length) {
     crc.reset();
@@ -112,13 +39,8 @@ final class JournalFile implements AutoCloseable {
     return (int) crc.getValue();
   }
 
-  @Override
-  public void close() throws IOException {
-    channel.close();
-  }
-
   /** Visits the entries of all files in the directory of a journal, in the order of writing. */
-  static void visit(Path directory, Visitor visitor) throws IOException {
+  static void visit(Path directory, JournalReader.Visitor visitor) throws IOException {
     record Found(Path path, long generation) {}
     List<Found> files = new ArrayList<>();
     for (Path path : filesIn(directory)) {
@@ -143,7 +65,8 @@ final class JournalFile implements AutoCloseable {
         : List.of();
   }
 
-  private static void visitFile(Path path, long generation, Visitor visitor) throws IOException {
+  private static void visitFile(Path path, long generation, JournalReader.Visitor visitor)
+      throws IOException {
     try (FileChannel channel = FileChannel.open(path)) {
       long at = 0;
       for (int number = 0; ; number++) {
@@ -152,15 +75,7 @@ final class JournalFile implements AutoCloseable {
           return; // the rest is older, or was never acknowledged
         }
         int groupEnd = group.limit();
-        for (int next = GROUP_HEADER_BYTES; next < groupEnd; ) {
-          int length = group.getInt(next + 16);
-          int entryEnd = next + ENTRY_HEADER_BYTES + length;
-          visitor.onEntry(
-              group.getLong(next),
-              group.getLong(next + 8),
-              group.duplicate().position(next + ENTRY_HEADER_BYTES).limit(entryEnd));
-          next = entryEnd;
-        }
+        JournalReader.visitCopies(group.position(GROUP_HEADER_BYTES), visitor);
         at = (at + groupEnd + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES * Disk.PAGE_BYTES;
       }
     }

@@ -16,12 +16,13 @@ import io.cairn.replication.journal.SharedJournal;
 import io.cairn.storage.InMemoryStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -30,10 +31,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
-class LogGroupTest {
+class LogWriterTest {
   private static final int LOGS = 8;
+  private static final JournalOptions OPTIONS =
+      new JournalOptions(32 << 20, 32 << 20, 0, 16 << 20, 4 << 20, 0);
 
   @TempDir Path directory;
 
@@ -41,38 +46,37 @@ class LogGroupTest {
   private final NodeMetrics metrics = new NodeMetrics();
   private final List<Log> logs = new ArrayList<>();
   private final Queue<Integer> groups = new ConcurrentLinkedQueue<>();
+  private final Semaphore forcing = new Semaphore(1);
+  private volatile boolean hasJournal = true;
   private SharedJournal journal;
-  private LogGroup group;
+  private LogWriter writer;
 
-  /** A log with its thread, and the offset of its next record. */
+  /** A log with its queue, and the offset of its next record. */
   private final class Log {
     final ReplicaLog log;
-    final LogThread thread;
+    final ShardLog work;
     final Queue<String> reporters = new ConcurrentLinkedQueue<>();
+    private volatile long reportedEnd;
     private long end;
     private int lastCrc;
 
     Log(int number, UnaryOperator<ReplicaLog> faults) {
-      log =
-          ChronicleLog.open(
-              directory.resolve("log-" + number),
-              new JournalOptions(32 << 20, 32 << 20, 0, 16 << 20, 4 << 20, 0),
-              journal);
-      thread =
-          new LogThread(
+      log = ChronicleLog.open(directory.resolve("log-" + number), OPTIONS, journal);
+      work =
+          new ShardLog(
               number,
               faults.apply(log),
-              group,
+              writer,
               new TestEngines(directory, new InMemoryStore()),
               failStop,
               metrics.shard(number),
               this::onReport);
-      thread.start();
     }
 
     private void onReport(Input report) {
-      if (report instanceof Input.LogDurable) {
+      if (report instanceof Input.LogDurable durable) {
         reporters.add(Thread.currentThread().getName());
+        reportedEnd = durable.durableEndOffset();
       }
     }
 
@@ -92,35 +96,37 @@ class LogGroupTest {
                       0)));
       end = record.endOffset();
       lastCrc = record.crc();
-      thread.put(new Effect.Append(record));
-      thread.begin();
+      work.put(new Effect.Append(record));
+      work.begin();
     }
 
     boolean isDurable() {
-      return log.durableEndOffset() == end;
+      return reportedEnd == end;
     }
   }
 
-  /** Opens a group in which all logs count as busy as soon as one of them has been synced. */
   @BeforeEach
   void open() throws IOException {
     List<Path> paths = new ArrayList<>();
     for (int i = 0; i < LOGS; i++) {
       paths.add(directory.resolve("log-" + i));
     }
-    journal = SharedJournal.open(directory.resolve("journal"), paths, 1 << 20, 0);
-    group =
-        new LogGroup(
-            1,
+    journal = SharedJournal.open(directory.resolve("journal"), paths, OPTIONS);
+    writer =
+        new LogWriter(
             new TestEngines(directory, new InMemoryStore()) {
               @Override
               public void force(List<ReplicaLog> together) {
                 groups.add(together.size());
-                journal.write(together.stream().filter(ChronicleLog.class::isInstance).toList());
+                forcing.acquireUninterruptibly();
+                forcing.release();
+                if (hasJournal) {
+                  journal.write(together.stream().filter(ChronicleLog.class::isInstance).toList());
+                }
               }
             },
             failStop);
-    group.open();
+    writer.start();
     for (int i = 0; i < LOGS; i++) {
       logs.add(new Log(i, log -> log));
     }
@@ -129,10 +135,9 @@ class LogGroupTest {
   @AfterEach
   void close() throws IOException {
     for (Log log : logs) {
-      log.thread.stop();
-      log.thread.join();
+      log.work.stop();
     }
-    group.close();
+    writer.close();
     journal.close();
   }
 
@@ -141,53 +146,64 @@ class LogGroupTest {
     await().until(() -> logs.stream().allMatch(Log::isDurable));
   }
 
-  @Test
-  void busyLogsAreWrittenTogether() {
-    while (groups.stream().noneMatch(size -> size > LOGS / 2)) {
-      for (int i = 0; i < 100; i++) {
-        logs.forEach(log -> log.write(100));
-      }
-      writeAll(100);
+  /** Lets each log begin its file, which the pool does. */
+  private void beginFiles() {
+    writeAll(100);
+    logs.forEach(log -> log.reporters.clear());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void logsThatWaitAreWrittenTogether(boolean withJournal) {
+    hasJournal = withJournal;
+    beginFiles();
+    groups.clear();
+    while (groups.stream().noneMatch(size -> size == LOGS - 1)) {
+      logs.forEach(log -> log.reporters.clear());
+      forcing.acquireUninterruptibly();
+      logs.get(0).write(100);
+      await().until(forcing::hasQueuedThreads);
+      logs.subList(1, LOGS).forEach(log -> log.write(100));
+      forcing.release();
+      await().until(() -> logs.stream().allMatch(Log::isDurable));
     }
-    // For groups of four or more logs, a separate thread reports the results.
+    // Without the journal, the pool forces the files side by side.
     assertThat(logs)
-        .anyMatch(
-            log ->
-                log.reporters.contains("cairn-logs")
-                    || log.reporters.contains("cairn-log-reports"));
-    assertThat(failStop.hasFailed()).isFalse();
+        .filteredOn(log -> log.reporters.contains("cairn-log") == withJournal)
+        .hasSizeGreaterThanOrEqualTo(LOGS - 1);
+    assertThat(Files.exists(directory.resolve("journal"))).isEqualTo(withJournal);
   }
 
   @Test
-  void aLogWithoutSpaceLeavesTheGroupAndLosesNothing() {
-    AtomicBoolean wasFull = new AtomicBoolean();
+  void aLogWithoutSpaceHoldsUpNoOtherAndLosesNothing() {
     AtomicBoolean isFreed = new AtomicBoolean();
-    Log full =
-        new Log(
-            LOGS,
-            log ->
-                refusing(
-                    log,
-                    () -> {
-                      boolean isInGroup = Thread.currentThread().getName().equals("cairn-logs");
-                      wasFull.compareAndSet(false, isInGroup && log.endOffset() % 10 == 5);
-                      return wasFull.get() && !isFreed.get();
-                    }));
-    while (!wasFull.get()) {
-      group.onBegun(); // counts as busy, however slow the disk is
-      group.onDone();
-      for (int i = 0; i < 10; i++) {
-        full.write(100);
-      }
-      await().pollInterval(Duration.ofMillis(1)).until(() -> wasFull.get() || full.isDurable());
+    Log full = new Log(LOGS, log -> refusing(log, () -> log.endOffset() == 5 && !isFreed.get()));
+    full.write(100);
+    await().until(full::isDurable);
+    for (int i = 0; i < 9; i++) {
+      full.write(100);
     }
-
     writeAll(100);
-    assertThat(full.isDurable()).isFalse();
+    await().until(() -> full.reportedEnd == 5 && full.work.syncingNanos() > 0);
 
     isFreed.set(true);
     logs.add(full);
     writeAll(100);
+    assertThat(full.log.endOffset()).isEqualTo(11);
+  }
+
+  @Test
+  void aStopWritesWhatIsQueuedAndDoesNotWaitForSpace() {
+    Log full = new Log(LOGS, log -> refusing(log, () -> log.endOffset() == 3));
+    for (int i = 0; i < 5; i++) {
+      full.write(100);
+      logs.get(0).write(100);
+    }
+    full.work.stop();
+    logs.get(0).work.stop();
+    assertThat(full.reportedEnd).isEqualTo(3);
+    assertThat(logs.get(0).reportedEnd).isEqualTo(5);
+    assertThat(failStop.hasFailed()).isFalse();
   }
 
   private static ReplicaLog refusing(ReplicaLog log, BooleanSupplier isFull) {
@@ -205,14 +221,11 @@ class LogGroupTest {
 
   /** In a group, the other logs would have to wait for the large record. */
   @Test
-  void aLargeRecordIsLeftToTheLogsOwnThread() {
-    writeAll(100); // each begins a file
-    for (Log log : logs) {
-      log.reporters.clear();
-    }
+  void aLargeRecordIsLeftToThePool() {
+    beginFiles();
     writeAll(100 << 10);
-    for (int i = 0; i < LOGS; i++) {
-      assertThat(logs.get(i).reporters).isNotEmpty().containsOnly("cairn-log-" + i);
+    for (Log log : logs) {
+      assertThat(log.reporters).singleElement().asString().startsWith("cairn-log-pool-");
     }
   }
 
@@ -220,12 +233,11 @@ class LogGroupTest {
   void aLogThatFailsInAGroupStopsTheNodeAndKeepsNobodyWaiting() {
     writeAll(100);
     logs.get(3).log.abandon();
-    while (!failStop.hasFailed()) {
-      logs.forEach(log -> log.write(100));
-    }
+    logs.forEach(log -> log.write(100));
+    await().until(failStop::hasFailed);
     assertThat(failStop.failureOrNull())
         .extracting(FailStop.Failure::reason)
         .asString()
-        .startsWith("cairn-log-3 failed");
+        .startsWith("Writing the log of shard 3 failed");
   }
 }

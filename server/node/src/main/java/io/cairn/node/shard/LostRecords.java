@@ -1,0 +1,78 @@
+package io.cairn.node.shard;
+
+import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.Effect;
+import java.io.IOException;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Saves the uncommitted records that a shard's log loses, and tells the operator. */
+final class LostRecords {
+  private static final Logger LOG = LoggerFactory.getLogger(LostRecords.class);
+
+  private final int shard;
+  private final Engines engines;
+  private final ShardMetrics metrics;
+
+  LostRecords(int shard, Engines engines, ShardMetrics metrics) {
+    this.shard = shard;
+    this.engines = engines;
+    this.metrics = metrics;
+  }
+
+  void keepBeforeCut(Effect.CutLog cut) {
+    String where = keep(cut.lost());
+    LOG.warn(
+        "Shard {}: {} operations from offset {} on were never committed, and the leader lacks"
+            + " them. They are cut off and kept in {}. The EVENTUAL ones are offered to the leader.",
+        shard,
+        count(cut.lost()),
+        cut.endOffset(),
+        where);
+  }
+
+  /** Keeps records that may never have been committed, before the log is deleted. */
+  void keepBeforeDeletion(List<LogRecord> lost) {
+    if (!lost.isEmpty()) {
+      LOG.warn(
+          "Shard {}: {} operations from offset {} on may never have been committed. They are kept"
+              + " in {}, because the log is about to be deleted.",
+          shard,
+          count(lost),
+          lost.get(0).baseOffset(),
+          keep(lost));
+    }
+  }
+
+  private String keep(List<LogRecord> lost) {
+    metrics.cutOff(count(lost));
+    try {
+      return engines.keepCutOff(shard, lost);
+    } catch (IOException full) {
+      return "nowhere, because of " + full;
+    }
+  }
+
+  private static int count(List<LogRecord> records) {
+    return records.stream().mapToInt(LogRecord::count).sum();
+  }
+
+  void settle(Effect.OfferSettled settled) {
+    LOG.info(
+        "Shard {}: of the operations that were cut off, the leader has committed {} again. {} were"
+            + " older than its own changes. For {} it no longer knows what is newer.",
+        shard,
+        settled.placed().size(),
+        settled.superseded().size(),
+        settled.outOfReach().size());
+    metrics.offered(settled);
+    try {
+      engines.settleCutOff(shard, settled);
+    } catch (IOException full) {
+      LOG.warn(
+          "Shard {}: the outcome of the operations that were cut off cannot be kept", shard, full);
+    }
+  }
+}

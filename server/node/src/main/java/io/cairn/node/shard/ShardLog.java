@@ -1,0 +1,467 @@
+package io.cairn.node.shard;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.journal.SharedJournal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The work on a shard's log. It takes turns on the threads of the {@link LogWriter}. One thread at
+ * a time has the turn, so the state needs no lock.
+ *
+ * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
+ * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is not
+ * a failure: the log waits for space, which looks like a stalled disk to the rest of the node.
+ */
+final class ShardLog implements Effect.LogHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardLog.class);
+
+  /** After this time without a record, a log releases its reserved space. */
+  private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final long EARLY_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long LARGE_BYTES = 8 << 20;
+  private static final long SPACE_CHECK_MILLIS = 200;
+
+  private final int shard;
+  private final ReplicaLog log;
+  private final LogWriter writer;
+  private final FailStop failStop;
+  private final ShardMetrics metrics;
+  private final Consumer<Input> reports;
+  private final LostRecords lost;
+  private final LogPins pins = new LogPins();
+  private final Queue<Effect.ForLog> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicLong queuedBytes = new AtomicLong();
+
+  /** True from when a turn is scheduled until it ends, and for good once the log is closed. */
+  private final AtomicBoolean hasTurn = new AtomicBoolean();
+
+  /** The effects that were taken from the queue, and are not carried out yet. */
+  private final List<Effect.ForLog> effects = new ArrayList<>();
+
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile boolean isStopping;
+  private volatile boolean isUpkeepDue;
+  private volatile LogSpace reportedSpace = LogSpace.AVAILABLE;
+  private volatile long spaceSinceNanos = System.nanoTime();
+  private final AtomicLong appendedBytes = new AtomicLong();
+  private int cuts;
+
+  /** The number of truncations ({@link #cuts}) before the group that is being appended. */
+  private int cutsReported;
+
+  /** This replica no longer needs the records below this offset. */
+  private volatile long neededOffset;
+
+  /** True if the first pending log operation is being retried after it found the disk full. */
+  private boolean isRetry;
+
+  /** When the wait for free space began; 0 if the log does not wait. */
+  private long fullSinceNanos;
+
+  /**
+   * True if pending log operations were dropped, because of a failure, or because the shard closed
+   * while the disk was full. No later ones may be carried out.
+   */
+  private volatile boolean hasGivenUp;
+
+  private Predicate<RuntimeException> outlives = failed -> false;
+
+  // The group that is being appended
+  private int groupRecords;
+  private int groupOperations;
+  private long groupBytes;
+
+  private volatile long reportedStartOffset;
+  private volatile long syncBeganNanos;
+  private volatile long appendedAtNanos = System.nanoTime();
+  private volatile boolean resting;
+
+  /**
+   * @param reports receives the inputs for the replica
+   */
+  ShardLog(
+      int shard,
+      ReplicaLog log,
+      LogWriter writer,
+      Engines engines,
+      FailStop failStop,
+      ShardMetrics metrics,
+      Consumer<Input> reports) {
+    this.shard = shard;
+    this.log = log;
+    this.writer = writer;
+    this.failStop = failStop;
+    this.metrics = metrics;
+    this.reports = reports;
+    lost = new LostRecords(shard, engines, metrics);
+    reportedStartOffset = log.startOffset();
+  }
+
+  /** Names the failures that end only this log, because its replica is replaced. Call it first. */
+  void outlive(Predicate<RuntimeException> failures) {
+    outlives = failures;
+  }
+
+  ReplicaLog log() {
+    return log;
+  }
+
+  /** Queues an effect. Call {@link #begin} after the last one. */
+  void put(Effect.ForLog effect) {
+    queuedBytes.addAndGet(bytesOf(effect));
+    queue.add(effect);
+  }
+
+  private static int bytesOf(Effect.ForLog effect) {
+    return effect instanceof Effect.Append append ? append.record().lengthBytes() : 0;
+  }
+
+  /** Schedules a turn if there is work, and the log has none. Any thread. */
+  void begin() {
+    if ((queue.isEmpty() && !isUpkeepDue && !isStopping) || !hasTurn.compareAndSet(false, true)) {
+      return;
+    }
+    if (isUpkeepDue || isStopping || queuedBytes.get() > SharedJournal.MOST_BYTES_OF_A_LOG) {
+      writer.inPool(this::workAlone, 0);
+    } else {
+      writer.put(this);
+      writer.wake();
+    }
+  }
+
+  /** Carries out what is queued, closes the log, and waits for that. */
+  void stop() {
+    isStopping = true;
+    begin();
+    Uninterruptibles.awaitUninterruptibly(closed);
+  }
+
+  /**
+   * Begins a turn on the log thread, and appends the queued records.
+   *
+   * @return true if {@link #finishInGroup} must follow; false if the turn went to the pool
+   */
+  boolean appendInGroup() {
+    take();
+    if (!isQuick()) {
+      writer.inPool(this::workAlone, 0);
+      return false;
+    }
+    guarded(this::append);
+    return true;
+  }
+
+  /** True if all effects are appends, and are small enough to be written and forced quickly. */
+  private boolean isQuick() {
+    long bytes = 0;
+    for (int i = 0; i < effects.size(); i++) {
+      if (!(effects.get(i) instanceof Effect.Append append) || !log.isQuick(append.record())) {
+        return false;
+      }
+      bytes += append.record().lengthBytes();
+    }
+    return bytes <= SharedJournal.MOST_BYTES_OF_A_LOG;
+  }
+
+  /** Forces the records unless the journal has done so, reports them, and ends the turn. */
+  void finishInGroup() {
+    guarded(this::force);
+    endTurn();
+  }
+
+  /** Takes a whole turn in the pool. */
+  void workAlone() {
+    boolean isLast = isStopping;
+    boolean doesUpkeep = isUpkeepDue;
+    isUpkeepDue = false;
+    if (isRetry) {
+      guarded(this::maybeTrim);
+    }
+    if (!isRetry || isLast) {
+      take();
+    }
+    guarded(this::append);
+    guarded(this::force);
+    if (isLast) {
+      close();
+      return;
+    }
+    if (doesUpkeep && !isRetry) {
+      guarded(this::upkeep);
+    }
+    endTurn();
+  }
+
+  private void take() {
+    for (Effect.ForLog effect = queue.poll(); effect != null; effect = queue.poll()) {
+      queuedBytes.addAndGet(-bytesOf(effect));
+      effects.add(effect);
+    }
+  }
+
+  /** Gives up the turn. On a full disk the log keeps it, and tries again later. */
+  private void endTurn() {
+    if (isRetry && !hasGivenUp) {
+      if (fullSinceNanos == 0) {
+        LOG.warn(
+            "Shard {}: its disk is full. Writes that were accepted wait for free space.", shard);
+        fullSinceNanos = System.nanoTime() | 1;
+      }
+      syncBeganNanos = fullSinceNanos;
+      writer.inPool(this::workAlone, SPACE_CHECK_MILLIS);
+      return;
+    }
+    if (fullSinceNanos != 0 && !hasGivenUp) {
+      LOG.info("Shard {}: its log is written again", shard);
+    }
+    fullSinceNanos = 0;
+    syncBeganNanos = 0;
+    isRetry = false;
+    effects.clear();
+    hasTurn.set(false);
+    begin(); // what has come meanwhile
+  }
+
+  private void close() {
+    try {
+      if (isRetry) {
+        LOG.warn(
+            "Shard {} is closed on a full disk. Its log lacks the writes from offset {} on.",
+            shard,
+            log.endOffset());
+      }
+      log.close();
+    } catch (Throwable failure) {
+      fail(failure);
+    } finally {
+      syncBeganNanos = 0;
+      closed.countDown();
+    }
+  }
+
+  /**
+   * Runs the work, and abandons the log if it throws. The log's contents are then uncertain, so it
+   * must not be closed cleanly. Does nothing after a failure of the log or the node.
+   */
+  private void guarded(Runnable work) {
+    if (hasGivenUp || failStop.hasFailed()) {
+      hasGivenUp = true;
+      return;
+    }
+    try {
+      work.run();
+    } catch (Throwable failure) {
+      hasGivenUp = true;
+      try {
+        log.abandon();
+      } catch (Throwable alsoFailed) {
+        failure.addSuppressed(alsoFailed);
+      }
+      if (!(failure instanceof ReplicaLog.LogFailedException failed && outlives.test(failed))) {
+        fail(failure);
+      }
+    }
+  }
+
+  private void fail(Throwable failure) {
+    failStop.fail("Writing the log of shard " + shard + " failed", failure);
+  }
+
+  /**
+   * Schedules a turn if the log needs upkeep. Called regularly by another thread. Even without
+   * writes, the log may fail, space may become free, or records may no longer be kept.
+   */
+  void maybeWakeIdle() {
+    boolean isDue =
+        log.space() != reportedSpace
+            || (log.canTrim(neededOffset) && pins.isEmpty())
+            || mayRest()
+            || hasFailed();
+    if (isDue && !hasGivenUp) {
+      isUpkeepDue = true;
+      begin();
+    }
+  }
+
+  /**
+   * True if the log has been idle long enough to release its reserved space ({@link
+   * ReplicaLog#rest}). On a nearly full disk it keeps that space, which a new leader may need. But
+   * while puts are refused, a large log rests early: what it has filled ahead may be all they lack.
+   */
+  private boolean mayRest() {
+    long idleNanos = System.nanoTime() - appendedAtNanos;
+    if (resting || idleNanos < EARLY_REST_NANOS) {
+      return false;
+    }
+    return log.space() == LogSpace.DELETES_ONLY
+        ? log.sizeBytes() > LARGE_BYTES
+        : idleNanos > REST_NANOS && !log.isShortOfSpace();
+  }
+
+  /** True if nothing has been written for a while. Any thread. */
+  boolean isAtRest() {
+    return resting;
+  }
+
+  private boolean hasFailed() {
+    try {
+      log.checkUsable();
+      return false;
+    } catch (RuntimeException failed) {
+      return true; // its turn gets it, too, and stops the node
+    }
+  }
+
+  private void upkeep() {
+    maybeTrim();
+    if (mayRest()) {
+      log.rest();
+      resting = true;
+    }
+    if (log.startOffset() != reportedStartOffset) {
+      reportDurable();
+    }
+  }
+
+  /**
+   * Carries out the effects. If the disk is full, sets {@link #isRetry} and leaves only the
+   * remaining effects in the list.
+   */
+  private void append() {
+    long began = System.nanoTime();
+    cutsReported = cuts;
+    groupRecords = 0;
+    groupOperations = 0;
+    groupBytes = 0;
+    for (int i = 0; i < effects.size(); i++) {
+      try {
+        effects.get(i).handTo(this);
+        isRetry = false;
+      } catch (ReplicaLog.LogFullException full) {
+        effects.subList(0, i).clear();
+        isRetry = true;
+        break;
+      }
+    }
+    if (groupRecords > 0) {
+      appendedAtNanos = began;
+      resting = false;
+      long appended = System.nanoTime();
+      metrics.appended(appended - began);
+      syncBeganNanos = appended | 1; // 0 means that no sync runs
+    }
+  }
+
+  /** Forces the appended records to disk, and reports them to the replica as durable. */
+  private void force() {
+    if (groupRecords > 0) {
+      log.force();
+      long synced = System.nanoTime() - syncBeganNanos;
+      syncBeganNanos = 0;
+      reportDurable();
+      metrics.synced(synced);
+      appendedBytes.addAndGet(groupBytes);
+      metrics.group(groupRecords, groupOperations, groupBytes);
+    } else if (cuts > cutsReported || log.startOffset() != reportedStartOffset) {
+      reportDurable();
+    }
+    checkLog();
+  }
+
+  @Override
+  public void onAppend(Effect.Append append) {
+    LogRecord record = append.record();
+    log.append(record);
+    groupRecords++;
+    groupOperations += record.count();
+    groupBytes += record.lengthBytes();
+  }
+
+  @Override
+  public void onTrimLog(Effect.TrimLog trim) {
+    neededOffset = trim.beforeOffset();
+    maybeTrim();
+  }
+
+  private void maybeTrim() {
+    if (pins.isEmpty()) {
+      log.trim(neededOffset);
+    }
+  }
+
+  /** Prevents the log from being trimmed. Any thread. */
+  Shard.LogPin pin() {
+    return pins.add();
+  }
+
+  @Override
+  public void onCutLog(Effect.CutLog cut) {
+    if (!isRetry) {
+      lost.keepBeforeCut(cut);
+    }
+    log.truncate(cut.endOffset());
+    cuts++;
+  }
+
+  /** See {@link LostRecords#keepBeforeDeletion}. Called by the thread that steps the replica. */
+  void keepLost(List<LogRecord> records) {
+    lost.keepBeforeDeletion(records);
+  }
+
+  @Override
+  public void onOfferSettled(Effect.OfferSettled settled) {
+    lost.settle(settled);
+  }
+
+  private void reportDurable() {
+    reportedStartOffset = log.startOffset();
+    reports.accept(new Input.LogDurable(cuts, log.durableEndOffset(), reportedStartOffset));
+  }
+
+  /** Throws if the log has failed in the background. Reports a change of its free space. */
+  private void checkLog() {
+    log.checkUsable();
+    LogSpace space = log.space();
+    if (space != reportedSpace) {
+      reportedSpace = space;
+      spaceSinceNanos = System.nanoTime();
+      reports.accept(new Input.LogSpaceChanged(space));
+    }
+  }
+
+  /**
+   * The time at which the log's free space last changed, by {@link System#nanoTime}. Any thread.
+   */
+  long spaceSinceNanos() {
+    return spaceSinceNanos;
+  }
+
+  /** Bytes of records appended since the start. Any thread. */
+  long appendedBytes() {
+    return appendedBytes.get();
+  }
+
+  /** The time that the running sync has taken so far; 0 if none runs. Any thread. */
+  long syncingNanos() {
+    long since = syncBeganNanos;
+    return since == 0 ? 0 : System.nanoTime() - since;
+  }
+}
