@@ -1,65 +1,45 @@
-// Writes a key with a write id, and reads it. See docs/use/other-languages.md, which has config.json.
+// Counts a visit, and sees the change in a watch. See other-languages.md.
 //
+//	go mod init example.com/app
 //	protoc -I proto --go_out=. --go_opt=paths=source_relative --go-grpc_out=. --go-grpc_opt=paths=source_relative proto/cairn/v1/*.proto
-//	go run example.go localhost:7400
+//	go mod tidy && go run example.go localhost:7400
 package main
 
 import (
 	"context"
-	_ "embed"
 	"fmt"
 	"log"
-	"math/rand"
 	"os"
 	"time"
 
 	cairn "example.com/app/cairn/v1"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/status"
 )
 
-//go:embed config.json
-var config string
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
 
 func main() {
-	connection, err := grpc.NewClient("dns:///"+os.Args[1],
-		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultServiceConfig(config),
-		grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
-			MinConnectTimeout: 2 * time.Second,
-		}),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second}))
-	if err != nil {
-		log.Fatal(err)
-	}
+	connection := must(grpc.NewClient(os.Args[1], grpc.WithTransportCredentials(insecure.NewCredentials())))
 	defer connection.Close()
-	kv := cairn.NewKvClient(connection)
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 	defer cancel()
-	key := []byte("greeting")
-	before, err := kv.Get(ctx, &cairn.GetRequest{Key: key})
-	if err != nil {
-		log.Fatal(err)
+
+	visits := []*cairn.KeyRange{{Prefix: []byte("visits/")}}
+	watch := must(cairn.NewChangeFeedClient(connection).Watch(ctx, &cairn.WatchRequest{Ranges: visits}))
+	message := must(watch.Recv()) // the watch has begun
+
+	must(cairn.NewKvClient(connection).Increment(ctx, &cairn.IncrementRequest{Key: []byte("visits/home"), Delta: 1}))
+
+	for len(message.Changes) == 0 {
+		message = must(watch.Recv())
 	}
-	id := &cairn.WriteId{ClientId: rand.Uint64() | 1, Sequence: 1, SeenOffset: before.GetHeader().GetOffset()}
-	for id.Attempt = 1; ; id.Attempt++ {
-		_, err = kv.Put(ctx, &cairn.PutRequest{Key: key, Value: []byte("hello"), WriteId: id})
-		if status.Code(err) != codes.Unavailable {
-			break
-		}
-		time.Sleep(50 * time.Millisecond)
+	for _, change := range message.Changes {
+		fmt.Printf("%s = %s\n", change.Key, change.Value.Data)
 	}
-	if err != nil {
-		log.Fatal(err)
-	}
-	answer, err := kv.Get(ctx, &cairn.GetRequest{Key: key})
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(string(answer.GetValue().GetData()))
 }

@@ -1,34 +1,85 @@
-# Writes a key with a write id, and reads it. See docs/use/other-languages.md, which has config.json.
+# Counts a visit under a lock, and sees the change in a watch. See other-languages.md.
 #
 #   pip install grpcio grpcio-tools
 #   python -m grpc_tools.protoc -I proto --python_out=. --grpc_python_out=. proto/cairn/v1/*.proto
 #   python example.py localhost:7400
-import secrets
+import contextlib
 import sys
+import threading
 import time
+import uuid
 
 import grpc
-from cairn.v1 import common_pb2, kv_pb2, kv_pb2_grpc
+from cairn.v1 import feed_pb2, feed_pb2_grpc, kv_pb2, kv_pb2_grpc
 
 channel = grpc.insecure_channel(sys.argv[1], options=[
-    ("grpc.service_config", open("config.json").read()),
-    ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.min_reconnect_backoff_ms", 100),
     ("grpc.max_reconnect_backoff_ms", 1000),
     ("grpc.keepalive_time_ms", 10000),
     ("grpc.keepalive_timeout_ms", 3000),
 ])
 kv = kv_pb2_grpc.KvStub(channel)
-seen = kv.Get(kv_pb2.GetRequest(key=b"greeting"), timeout=10).header.offset
-write_id = common_pb2.WriteId(client_id=secrets.randbits(64) | 1, sequence=1, seen_offset=seen)
-while True:
-    write_id.attempt += 1
+feed = feed_pb2_grpc.ChangeFeedStub(channel)
+
+
+def call(method, request):
+    """Repeats a call only if the node says that it has done nothing."""
+    deadline = time.monotonic() + 15
+    while True:
+        try:
+            return method(request, timeout=deadline - time.monotonic())
+        except grpc.RpcError as error:
+            outcome = dict(error.trailing_metadata() or ()).get("cairn-outcome")
+            if error.code() != grpc.StatusCode.UNAVAILABLE or outcome != "NOT_APPLIED":
+                raise
+        time.sleep(0.1)
+
+
+@contextlib.contextmanager
+def lock(key):
+    """Yields a check for transactions, and the fencing token."""
+    owner = f"example {uuid.uuid4()}".encode()
+    held = kv_pb2.Condition(value=owner)
+    released = threading.Event()
+
+    def put(condition):
+        return call(kv.Put, kv_pb2.PutRequest(key=key, value=owner, ttl_millis=30000, condition=condition))
+
+    def renew():
+        while not released.wait(10):
+            with contextlib.suppress(grpc.RpcError):
+                put(held)
+
+    while (taken := put(kv_pb2.Condition(absent=True))).not_met:
+        print(taken.found.data.decode(errors="replace"), "has the lock", file=sys.stderr)
+        time.sleep(0.2)
+    threading.Thread(target=renew, daemon=True).start()
     try:
-        kv.Put(kv_pb2.PutRequest(key=b"greeting", value=b"hello", write_id=write_id), timeout=10)
-        break
-    except grpc.RpcError as error:
-        if error.code() != grpc.StatusCode.UNAVAILABLE or write_id.attempt == 200:
-            raise
-        time.sleep(0.05)
-answer = kv.Get(kv_pb2.GetRequest(key=b"greeting"), timeout=10)
-print(answer.value.data.decode() if answer.HasField("value") else "no such key")
+        yield kv_pb2.TxnCheck(key=key, condition=held), taken.version
+    finally:
+        released.set()
+        call(kv.Delete, kv_pb2.DeleteRequest(key=key, condition=held))
+
+
+def watch(prefix):
+    """Yields messages. The first comes when the watch has begun."""
+    request = feed_pb2.WatchRequest(ranges=[kv_pb2.KeyRange(prefix=prefix)])
+    passing = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.CANCELLED)
+    while True:
+        try:
+            for message in feed.Watch(request):
+                yield message
+                request.cursor = message.cursor
+        except grpc.RpcError as error:
+            if error.code() not in passing:
+                raise
+        time.sleep(0.1)
+
+
+with channel, contextlib.closing(watch(b"visits/")) as messages:
+    next(messages)
+    with lock(b"locks/visits") as (held, token):
+        count = kv_pb2.TxnWrite(increment=kv_pb2.TxnIncrement(key=b"visits/home", delta=1))
+        if call(kv.Txn, kv_pb2.TxnRequest(checks=[held], writes=[count])).not_met:
+            sys.exit("the lock was lost")
+    for change in next(message.changes for message in messages if message.changes):
+        print(change.key.decode(), "=", change.value.data.decode())

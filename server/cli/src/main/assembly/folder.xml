@@ -43,6 +43,25 @@
       <outputDirectory>lib</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
     </dependencySet>
+    <!-- What Cairn's protos import, the details of errors, and health checks. -->
+    <dependencySet>
+      <outputDirectory>proto</outputDirectory>
+      <includes>
+        <include>com.google.protobuf:protobuf-java</include>
+        <include>com.google.api.grpc:proto-google-common-protos</include>
+        <include>io.grpc:grpc-services</include>
+      </includes>
+      <unpack>true</unpack>
+      <unpackOptions>
+        <includes>
+          <include>google/protobuf/any.proto</include>
+          <include>google/protobuf/duration.proto</include>
+          <include>google/rpc/status.proto</include>
+          <include>google/rpc/error_details.proto</include>
+          <include>grpc/health/v1/health.proto</include>
+        </includes>
+      </unpackOptions>
+    </dependencySet>
     <!-- Loaded from here; from the jar it would be copied to the temporary folder at each start and stay there after a kill. -->
     <dependencySet>
       <outputDirectory>lib/native</outputDirectory>
