@@ -90,7 +90,7 @@ public final class LocalCluster implements AutoCloseable {
     return process;
   }
 
-  private List<Integer> clientPorts() {
+  List<Integer> clientPorts() {
     return settings.stream()
         .map(own -> Address.parse(Objects.requireNonNull(own.get("listen"))).port())
         .toList();

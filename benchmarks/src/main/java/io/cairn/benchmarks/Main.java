@@ -32,6 +32,8 @@ public final class Main {
                                                        measure what N shards cost (1 and 200) on one node or on three
              java -jar benchmarks.jar spread [N...]    measure puts over N shards (4, 24, 200) on three nodes, relative to
                                                        one shard; -Dwarm-up=SECONDS (90), -Dturn=SECONDS (10)
+             java -jar benchmarks.jar forward          compare puts that a follower forwards with those sent to the leader;
+                                                       -Dwarm-up=SECONDS (90), -Dseconds=SECONDS (60)
              java -jar benchmarks.jar load [1|3 [VALUES]] [SETTING=VALUE...]
                                                        load so many values of 1 KiB (7500000), and report each second
              java -jar benchmarks.jar changes [MB [CALLS]]
@@ -105,6 +107,11 @@ public final class Main {
           new SpreadPuts(
               Integer.getInteger("warm-up", 90), Integer.getInteger("turn", 10), System.out);
       return puts.run(shards) ? 0 : 1;
+    }
+    if (command.equals("forward") && rest.isEmpty()) {
+      JvmFlags.setProperties();
+      new ForwardedPuts().run(Integer.getInteger("warm-up", 90), Integer.getInteger("seconds", 60), System.out);
+      return 0;
     }
     if (command.equals("load")
         && (String.join(" ", rest) + " ").matches("([13] ([1-9]\\d{0,9} )?)?(\\S+=\\S* )* ?")) {
