@@ -1,6 +1,5 @@
 package io.cairn.benchmarks;
 
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Forwarding;
 import io.cairn.v1.KvGrpc;
@@ -11,6 +10,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
@@ -25,7 +25,8 @@ final class ForwardedPuts {
   private static final int IN_FLIGHT = 64;
   private static final int PUTS_PER_LANE = 50;
   private static final int KEYS = 20_000;
-  private static final List<String> WAYS = List.of("at the leader, forwarding off", "at the leader", "at a follower");
+  private static final List<String> WAYS =
+      List.of("at the leader, forwarding off", "at the leader", "at a follower");
 
   private final ByteString[] keys = new ByteString[KEYS];
   private final ByteString value;
@@ -38,21 +39,31 @@ final class ForwardedPuts {
     value = ByteString.copyFrom(dataset.value());
   }
 
-  void run(int warmUpSeconds, int seconds, PrintStream out) throws IOException, InterruptedException {
+  void run(int warmUpSeconds, int seconds, PrintStream out)
+      throws IOException, InterruptedException {
     try (LocalCluster cluster = LocalCluster.start(3, true)) {
       int port = cluster.leaderPort();
       ManagedChannel leader = channel(port);
-      ManagedChannel follower = channel(cluster.clientPorts().stream().filter(it -> it != port).findFirst().orElseThrow());
+      ManagedChannel follower =
+          channel(
+              cluster.clientPorts().stream().filter(it -> it != port).findFirst().orElseThrow());
       try {
         List<KvGrpc.KvStub> stubs =
             List.of(
-                KvGrpc.newStub(leader).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false))),
+                KvGrpc.newStub(leader)
+                    .withInterceptors(
+                        MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false))),
                 KvGrpc.newStub(leader),
                 KvGrpc.newStub(follower));
         putsPerSecond(stubs, warmUpSeconds);
         double[] rates = putsPerSecond(stubs, seconds);
         for (int way = 0; way < rates.length; way++) {
-          out.printf(Locale.ROOT, "%-30s %,8.0f puts/s  %.2f%n", WAYS.get(way), rates[way], rates[way] / rates[0]);
+          out.printf(
+              Locale.ROOT,
+              "%-30s %,8.0f puts/s  %.2f%n",
+              WAYS.get(way),
+              rates[way],
+              rates[way] / rates[0]);
         }
       } finally {
         leader.shutdownNow();
@@ -62,10 +73,14 @@ final class ForwardedPuts {
   }
 
   private static ManagedChannel channel(int port) {
-    return NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().directExecutor().build();
+    return NettyChannelBuilder.forAddress("127.0.0.1", port)
+        .usePlaintext()
+        .directExecutor()
+        .build();
   }
 
-  private double[] putsPerSecond(List<KvGrpc.KvStub> stubs, int seconds) throws InterruptedException {
+  private double[] putsPerSecond(List<KvGrpc.KvStub> stubs, int seconds)
+      throws InterruptedException {
     long[] nanos = new long[stubs.size()];
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     int rounds = 0;
@@ -73,7 +88,8 @@ final class ForwardedPuts {
       for (int turn = 0; turn < nanos.length; turn++) {
         int way = (rounds + turn) % nanos.length;
         long beganNanos = System.nanoTime();
-        InFlight.<PutResponse>run(IN_FLIGHT, PUTS_PER_LANE, observer -> stubs.get(way).put(randomPut(), observer));
+        InFlight.<PutResponse>run(
+            IN_FLIGHT, PUTS_PER_LANE, observer -> stubs.get(way).put(randomPut(), observer));
         nanos[way] += System.nanoTime() - beganNanos;
       }
       rounds++;
@@ -83,6 +99,9 @@ final class ForwardedPuts {
   }
 
   private PutRequest randomPut() {
-    return PutRequest.newBuilder().setKey(keys[ThreadLocalRandom.current().nextInt(KEYS)]).setValue(value).build();
+    return PutRequest.newBuilder()
+        .setKey(keys[ThreadLocalRandom.current().nextInt(KEYS)])
+        .setValue(value)
+        .build();
   }
 }

@@ -110,7 +110,8 @@ public final class Main {
     }
     if (command.equals("forward") && rest.isEmpty()) {
       JvmFlags.setProperties();
-      new ForwardedPuts().run(Integer.getInteger("warm-up", 90), Integer.getInteger("seconds", 60), System.out);
+      new ForwardedPuts()
+          .run(Integer.getInteger("warm-up", 90), Integer.getInteger("seconds", 60), System.out);
       return 0;
     }
     if (command.equals("load")

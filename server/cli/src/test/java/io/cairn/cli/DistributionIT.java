@@ -1,7 +1,6 @@
 package io.cairn.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.cairn.cli.CairnProcess.Result;

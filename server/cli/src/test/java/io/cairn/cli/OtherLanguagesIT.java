@@ -3,20 +3,20 @@ package io.cairn.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.cairn.client.DistributedKVStore;
+import io.cairn.client.Lock;
+import io.cairn.node.CairnMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import io.cairn.node.CairnMember;
-import io.cairn.client.DistributedKVStore;
-import io.cairn.client.Lock;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,7 +34,14 @@ class OtherLanguagesIT {
 
   @BeforeAll
   void start(@TempDir Path data) {
-    node = CairnMember.builder().dataDir(data).listen("127.0.0.1:0").set("split-keys", "m").set("log.segment-size", "16MiB").set("log.disk-reserve", "64MiB").start();
+    node =
+        CairnMember.builder()
+            .dataDir(data)
+            .listen("127.0.0.1:0")
+            .set("split-keys", "m")
+            .set("log.segment-size", "16MiB")
+            .set("log.disk-reserve", "64MiB")
+            .start();
     store = node.store();
   }
 
@@ -45,7 +52,9 @@ class OtherLanguagesIT {
 
   @Test
   void nodeJs() throws Exception {
-    require(succeeds("node", "--version") && succeeds("npm", "--version"), "there is no Node.js with npm");
+    require(
+        succeeds("node", "--version") && succeeds("npm", "--version"),
+        "there is no Node.js with npm");
     Path client = Path.of("target", "node-client").toAbsolutePath();
     Files.createDirectories(client);
     for (String file : List.of("package.json", "package-lock.json", "client.js")) {
@@ -60,7 +69,8 @@ class OtherLanguagesIT {
 
     String page = Files.readString(DOCS.resolve("other-languages.md"));
     int start = page.indexOf("```js\n") + "```js\n".length();
-    Files.writeString(client.resolve("example.js"), page.substring(start, page.indexOf("```", start)));
+    Files.writeString(
+        client.resolve("example.js"), page.substring(start, page.indexOf("```", start)));
     Files.createSymbolicLink(folder.resolve("proto"), PROTOS);
     assertSharesLockAndCounterWithJava("node", client + "/example.js", address());
   }
@@ -72,10 +82,12 @@ class OtherLanguagesIT {
       python = "/usr/bin/python3"; // Debian's packages are for this one
     }
     require(
-        succeeds(python, "-c", "import grpc, google.protobuf") && succeeds("sh", "-c", "command -v protoc && command -v grpc_python_plugin"),
+        succeeds(python, "-c", "import grpc, google.protobuf")
+            && succeeds("sh", "-c", "command -v protoc && command -v grpc_python_plugin"),
         "there is no Python with gRPC, protoc and grpc_python_plugin");
     Files.createSymbolicLink(folder.resolve("proto"), PROTOS);
-    String protoc = "protoc -I proto --python_out=. --grpc_python_out=. --plugin=protoc-gen-grpc_python=$(command -v grpc_python_plugin) proto/cairn/v1/*.proto";
+    String protoc =
+        "protoc -I proto --python_out=. --grpc_python_out=. --plugin=protoc-gen-grpc_python=$(command -v grpc_python_plugin) proto/cairn/v1/*.proto";
     assertThat(succeeds("sh", "-c", protoc)).isTrue();
     Files.copy(DOCS.resolve("example.py"), folder.resolve("example.py"));
     assertSharesLockAndCounterWithJava(python, "example.py", address());
@@ -87,7 +99,11 @@ class OtherLanguagesIT {
     try (Stream<Path> files = Files.walk(PROTOS)) {
       protos = files.filter(Files::isRegularFile).toList();
     }
-    assertThat(protos).contains(PROTOS.resolve("google/rpc/status.proto"), PROTOS.resolve("google/rpc/error_details.proto"), PROTOS.resolve("grpc/health/v1/health.proto"));
+    assertThat(protos)
+        .contains(
+            PROTOS.resolve("google/rpc/status.proto"),
+            PROTOS.resolve("google/rpc/error_details.proto"),
+            PROTOS.resolve("grpc/health/v1/health.proto"));
     for (Path proto : protos) {
       Files.readAllLines(proto).stream()
           .filter(line -> line.startsWith("import "))
@@ -100,7 +116,9 @@ class OtherLanguagesIT {
     Lock lock = store.lock("locks/visits", Duration.ofMinutes(5));
     Process process = begin(example);
     try {
-      await().atMost(PATIENCE).until(() -> !process.isAlive() || printed().contains("has the lock"));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !process.isAlive() || printed().contains("has the lock"));
       assertThat(store.get("visits/home")).as(printed()).isEqualTo(Long.toString(before));
       lock.close();
       assertThat(endsWell(process)).isTrue();
@@ -135,14 +153,19 @@ class OtherLanguagesIT {
   }
 
   private Process begin(String... command) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).redirectOutput(folder.resolve("printed").toFile());
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(folder.resolve("printed").toFile());
     builder.environment().put("no_grpc_proxy", "127.0.0.1");
     return builder.start();
   }
 
   /** Prints the output of a process that does not. */
   private boolean endsWell(Process process) throws IOException, InterruptedException {
-    boolean endsWell = process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) && process.exitValue() == 0;
+    boolean endsWell =
+        process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) && process.exitValue() == 0;
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
     if (!endsWell) {

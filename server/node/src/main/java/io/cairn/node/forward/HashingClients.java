@@ -3,6 +3,7 @@ package io.cairn.node.forward;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Maps;
+import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Call;
@@ -15,9 +16,12 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.v1.WriteId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +33,13 @@ final class HashingClients {
 
   private static final int REMEMBERED = 10_000;
 
+  /** One of so many redirections names no leader. */
+  static final int REFRESH_EVERY = 256;
+
   private record Refused(long clientId, long sequence) {}
 
   private final Surroundings around;
+  private final AtomicLong redirections = new AtomicLong();
   private final Cache<Refused, Boolean> refusedOnce =
       CacheBuilder.newBuilder().maximumSize(REMEMBERED).build();
 
@@ -49,7 +57,7 @@ final class HashingClients {
   /**
    * Returns an action whose failures such a client can follow.
    *
-   * @param local takes the writes of clients that are known to hash
+   * @param local takes the writes whose offset had to be replaced
    * @param usual takes all other requests
    */
   <Q, R> Call.Action<Q, Caller<R>> serve(
@@ -63,7 +71,7 @@ final class HashingClients {
       }
       WriteId id = ids == null ? WriteId.getDefaultInstance() : ids.id().apply(request);
       Caller<R> watched = new Watched<>(caller, id);
-      if (ids == null || id.getAttempt() == 0 || hashing.getIfPresent(id.getClientId()) == null) {
+      if (ids == null || id.getAttempt() == 0 || !isForeign(id, ids.key().apply(request))) {
         usual.begin(request, bytes, watched);
         return;
       }
@@ -75,6 +83,19 @@ final class HashingClients {
           bytes,
           watched);
     };
+  }
+
+  /** True if the id's offset is probably that of another shard. */
+  private boolean isForeign(WriteId id, ByteString key) {
+    if (hashing.getIfPresent(id.getClientId()) != null) {
+      return true;
+    }
+    if (id.getAttempt() == 1) {
+      return false;
+    }
+    ReplicaStatus status = around.shards().of(key.toByteArray()).status();
+    return status.readRefusalOrNull(Consistency.STRONG) == null
+        && id.getSeenOffset() > status.logEndOffset();
   }
 
   /** A caller whose failures are noted and adapted. */
@@ -95,9 +116,10 @@ final class HashingClients {
               != null) {
         hashing.put(id.getClientId(), true);
       }
-      // It would compare the epoch with another shard's, and ignore the leader.
       caller.fail(
-          status.withMetadata(Maps.filterKeys(status.metadata(), name -> !"epoch".equals(name))));
+          status.failure() == Failure.NOT_LEADER
+              ? redirection(status, redirections.incrementAndGet())
+              : status);
     }
 
     @Override
@@ -124,6 +146,18 @@ final class HashingClients {
     public void flush() {
       caller.flush();
     }
+  }
+
+  /**
+   * Leaves out the epoch. A client that hashes would compare it with another shard's, and ignore
+   * the leader. Without it no client corrects its map, but each fetches a new one if no leader is
+   * named.
+   */
+  static FailureStatus redirection(FailureStatus status, long number) {
+    boolean namesLeader = number % REFRESH_EVERY != 0;
+    return status.withMetadata(
+        Maps.filterKeys(
+            status.metadata(), name -> namesLeader ? !"epoch".equals(name) : "shard".equals(name)));
   }
 
   /** Returns the keys of these shards, and of all that were split from them. */

@@ -100,8 +100,10 @@ class ForwardingTest {
 
   @BeforeAll
   void start(@TempDir Path directory) {
-    cluster =
-        new TestCluster(directory, 3, Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB"));
+    Map<String, String> settings = new HashMap<>(Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB"));
+    // No call is repeated here, so a starved machine must not take replicas out.
+    settings.putAll(Map.of("cluster.failure-timeout", "60s", "replication.lag-timeout", "60s"));
+    cluster = new TestCluster(directory, 3, settings);
     cluster.startAll();
     cluster.awaitInSync(3);
     cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
@@ -265,6 +267,13 @@ class ForwardingTest {
           .atMost(PATIENCE)
           .until(() -> pipelined(leaderOf(KEYS.indexOf(key)), put).hasPut());
     }
+    id.setClientId(149_963).setAttempt(2); // its first attempt has timed out
+    PipelineOperation.Builder again =
+        PipelineOperation.newBuilder().setPut(put("a", "v").setWriteId(id));
+    await()
+        .pollDelay(Duration.ZERO)
+        .atMost(PATIENCE)
+        .until(() -> pipelined(leaderOf(0), again).hasPut());
     assertThat(
             pipelined(1, PipelineOperation.newBuilder().setMultiGet(multiGet(KEYS)))
                 .getMultiGet()

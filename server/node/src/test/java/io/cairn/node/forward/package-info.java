@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.forward;
+
+import org.jspecify.annotations.NullMarked;
