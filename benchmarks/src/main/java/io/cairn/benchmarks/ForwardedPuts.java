@@ -1,5 +1,6 @@
 package io.cairn.benchmarks;
 
+import java.util.Map;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Forwarding;
 import io.cairn.v1.KvGrpc;
@@ -41,7 +42,9 @@ final class ForwardedPuts {
 
   void run(int warmUpSeconds, int seconds, PrintStream out)
       throws IOException, InterruptedException {
-    try (LocalCluster cluster = LocalCluster.start(3, true)) {
+    // Cold followers on a busy machine would fall out of sync at the first puts.
+    Map<String, String> patient = Map.of("replication.lag-timeout", "30s", "cluster.failure-timeout", "30s");
+    try (LocalCluster cluster = LocalCluster.start(3, true, patient)) {
       int port = cluster.leaderPort();
       ManagedChannel leader = channel(port);
       ManagedChannel follower =
