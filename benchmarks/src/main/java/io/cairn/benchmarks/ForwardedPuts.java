@@ -1,6 +1,5 @@
 package io.cairn.benchmarks;
 
-import java.util.Map;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Forwarding;
 import io.cairn.v1.KvGrpc;
@@ -14,6 +13,7 @@ import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -43,7 +43,8 @@ final class ForwardedPuts {
   void run(int warmUpSeconds, int seconds, PrintStream out)
       throws IOException, InterruptedException {
     // Cold followers on a busy machine would fall out of sync at the first puts.
-    Map<String, String> patient = Map.of("replication.lag-timeout", "30s", "cluster.failure-timeout", "30s");
+    Map<String, String> patient =
+        Map.of("replication.lag-timeout", "30s", "cluster.failure-timeout", "30s");
     try (LocalCluster cluster = LocalCluster.start(3, true, patient)) {
       int port = cluster.leaderPort();
       ManagedChannel leader = channel(port);

@@ -41,6 +41,7 @@ class OtherLanguagesIT {
             .set("split-keys", "m")
             .set("log.segment-size", "16MiB")
             .set("log.disk-reserve", "64MiB")
+            .set("limits.max-unapplied", "16MiB")
             .start();
     store = node.store();
   }

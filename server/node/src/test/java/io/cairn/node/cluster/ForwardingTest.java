@@ -100,7 +100,8 @@ class ForwardingTest {
 
   @BeforeAll
   void start(@TempDir Path directory) {
-    Map<String, String> settings = new HashMap<>(Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB"));
+    Map<String, String> settings =
+        new HashMap<>(Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB"));
     // No call is repeated here, so a starved machine must not take replicas out.
     settings.putAll(Map.of("cluster.failure-timeout", "60s", "replication.lag-timeout", "60s"));
     cluster = new TestCluster(directory, 3, settings);
@@ -136,7 +137,9 @@ class ForwardingTest {
   @AfterAll
   void stop() {
     channels.values().forEach(ManagedChannel::shutdownNow);
-    operator.close();
+    if (operator != null) {
+      operator.close();
+    }
     cluster.close();
   }
 
