@@ -50,7 +50,7 @@ add_volume() { install -d -o 10001 -g 10001 "$1"; } # FOLDER
 
 contained() { # HOST OPTION... -- CONTAINER COMMAND...
   on "$1" buildah --storage-driver vfs --root "$store/images" --runroot "$store/run" run --network host \
-    --volume "$work/hosts:/etc/hosts:ro" "${@:2}"
+    --no-hosts --volume "$work/hosts:/etc/hosts:ro" "${@:2}"
 }
 
 stop() { # HOST: sends SIGTERM to its Java, and fails unless that ends with 0
