@@ -37,6 +37,9 @@ import java.util.stream.Stream;
 final class Barrage implements AutoCloseable {
   private static final int AT_ONCE = 8;
 
+  /** True to let the nodes forward every second call. That takes longer, so it is for the night. */
+  private static final boolean FORWARDS = Boolean.getBoolean("cairn.random.forwards");
+
   /** The methods of all public services. Those with more shapes occur more often. */
   private static final List<MethodDescriptor> METHODS =
       Stream.of(
@@ -111,7 +114,8 @@ final class Barrage implements AutoCloseable {
       ByteString request = shapes.message(method.getInputType()).toByteString();
       requests.add(own.nextInt(15) == 0 ? shapes.damage(request) : request);
     } while (method.isClientStreaming() && own.nextInt(3) == 0);
-    return new RawCall(channels.get(random.nextInt(channels.size())), method, requests);
+    return new RawCall(
+        channels.get(random.nextInt(channels.size())), method, requests, FORWARDS && step % 2 == 0);
   }
 
   private void finishOldest() {

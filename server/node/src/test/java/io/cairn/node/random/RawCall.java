@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Forwarding;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
@@ -59,12 +60,26 @@ final class RawCall extends ClientCall.Listener<ByteString> {
 
   private final Descriptors.MethodDescriptor method;
   private final List<ByteString> requests;
+  private final boolean isForwarded;
   private final ClientCall<ByteString, ByteString> call;
   private final Queue<ByteString> answers = new ConcurrentLinkedQueue<>();
   private final CompletableFuture<Boolean> begun = new CompletableFuture<>();
   private final CompletableFuture<End> end = new CompletableFuture<>();
 
-  RawCall(Channel channel, Descriptors.MethodDescriptor method, List<ByteString> requests) {
+  /**
+   * @param isForwarded true to let the node forward. It then waits out whatever may pass, such as
+   *     too few replicas, so the call gets a short deadline.
+   */
+  RawCall(
+      Channel channel,
+      Descriptors.MethodDescriptor method,
+      List<ByteString> requests,
+      boolean isForwarded) {
+    this.isForwarded = isForwarded;
+    CallOptions options =
+        isForwarded
+            ? CallOptions.DEFAULT.withDeadlineAfter(500, TimeUnit.MILLISECONDS)
+            : CallOptions.DEFAULT;
     this.method = method;
     this.requests = requests;
     call =
@@ -73,11 +88,11 @@ final class RawCall extends ClientCall.Listener<ByteString> {
                 .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
                 .setFullMethodName(method.getService().getFullName() + "/" + method.getName())
                 .build(),
-            CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE));
+            options.withMaxInboundMessageSize(Integer.MAX_VALUE));
   }
 
   void send() {
-    call.start(this, new Metadata());
+    call.start(this, isForwarded ? new Metadata() : Forwarding.headers(false));
     call.request(Integer.MAX_VALUE);
     requests.forEach(call::sendMessage);
     call.halfClose();
@@ -119,6 +134,9 @@ final class RawCall extends ClientCall.Listener<ByteString> {
     }
     End ended = end.get(Run.PATIENCE.toSeconds(), TimeUnit.SECONDS);
     boolean isOversized = requests.stream().anyMatch(request -> request.size() > maxMessageBytes);
+    if (isForwarded && ended.status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return false;
+    }
     if (isOversized) {
       // The node never sees such a message. gRPC ends the call, and its reset may come first.
       assertThat(ended.status.getCode())
