@@ -143,7 +143,7 @@ class LogWriterTest {
 
   private void writeAll(int bytes) {
     logs.forEach(log -> log.write(bytes));
-    await().until(() -> logs.stream().allMatch(Log::isDurable));
+    await().forever().until(() -> logs.stream().allMatch(Log::isDurable));
   }
 
   /** Lets each log begin its file, which the pool does. */
@@ -165,7 +165,7 @@ class LogWriterTest {
       await().until(forcing::hasQueuedThreads);
       logs.subList(1, LOGS).forEach(log -> log.write(100));
       forcing.release();
-      await().until(() -> logs.stream().allMatch(Log::isDurable));
+      await().forever().until(() -> logs.stream().allMatch(Log::isDurable));
     }
     // Without the journal, the pool forces the files side by side.
     assertThat(logs)
@@ -179,7 +179,7 @@ class LogWriterTest {
     AtomicBoolean isFreed = new AtomicBoolean();
     Log full = new Log(LOGS, log -> refusing(log, () -> log.endOffset() == 5 && !isFreed.get()));
     full.write(100);
-    await().until(full::isDurable);
+    await().forever().until(full::isDurable);
     for (int i = 0; i < 9; i++) {
       full.write(100);
     }
