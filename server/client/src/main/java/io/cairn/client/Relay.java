@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.TxnKeys;
 import io.cairn.client.spi.EmbeddedNode;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +55,11 @@ public final class Relay implements AutoCloseable {
   private static final Rpc<TxnRequest, TxnResponse, TxnResponse> TXN = Rpc.TXN.whole();
   private static final Rpc<TxnRequest, TxnResponse, TxnResponse> TXN_READ = Rpc.TXN_READ.whole();
   private static final Rpc<ClearRequest, ClearResponse, ClearResponse> CLEAR = Rpc.CLEAR.whole();
+
+  private static final FailureStatus FOUND_IS_LOST =
+      FailureStatus.ofWrite(
+          Failure.OUTSIDE_RETRY_WINDOW,
+          "The write was applied, but it took a retry, and the previous value is not known.");
 
   private final ClientState client;
 
@@ -93,28 +100,56 @@ public final class Relay implements AutoCloseable {
   }
 
   public CompletableFuture<PutResponse> put(PutRequest request, long nanos) {
-    return write(
-        PUT,
-        request.getKey(),
-        request.getWriteId(),
-        id -> request.toBuilder().setWriteId(id).build(),
-        nanos);
+    Write write = new Write(client, request.getWriteId());
+    CompletableFuture<PutResponse> sent =
+        write(
+            PUT, request.getKey(), write, id -> request.toBuilder().setWriteId(id).build(), nanos);
+    return request.getReturnFound()
+        ? withFound(sent, write, it -> it.hasFound() || it.getNotMet())
+        : sent;
   }
 
   public CompletableFuture<DeleteResponse> delete(DeleteRequest request, long nanos) {
-    return write(
-        DELETE,
-        request.getKey(),
-        request.getWriteId(),
-        id -> request.toBuilder().setWriteId(id).build(),
-        nanos);
+    Write write = new Write(client, request.getWriteId());
+    CompletableFuture<DeleteResponse> sent =
+        write(
+            DELETE,
+            request.getKey(),
+            write,
+            id -> request.toBuilder().setWriteId(id).build(),
+            nanos);
+    return request.getReturnFound()
+        ? withFound(sent, write, it -> it.hasFound() || it.getNotMet())
+        : sent;
+  }
+
+  /**
+   * The answer to a retry lacks what an earlier attempt found. The caller knows of no retry, and
+   * would conclude that the key did not exist. So the call fails instead.
+   */
+  @SuppressWarnings("FutureReturnValueIgnored") // the callbacks handle both endings
+  private static <A> CompletableFuture<A> withFound(
+      CompletableFuture<A> sent, Write write, Predicate<A> isComplete) {
+    CompletableFuture<A> checked = new CompletableFuture<>();
+    checked.whenComplete((answer, failure) -> sent.cancel(true));
+    sent.whenComplete(
+        (answer, failure) -> {
+          if (failure != null) {
+            checked.completeExceptionally(failure);
+          } else if (write.isRepeated() && !isComplete.test(answer)) {
+            checked.completeExceptionally(CairnException.of(FOUND_IS_LOST, null));
+          } else {
+            checked.complete(answer);
+          }
+        });
+    return checked;
   }
 
   public CompletableFuture<IncrementResponse> increment(IncrementRequest request, long nanos) {
     return write(
         INCREMENT,
         request.getKey(),
-        request.getWriteId(),
+        new Write(client, request.getWriteId()),
         id -> request.toBuilder().setWriteId(id).build(),
         nanos);
   }
@@ -126,7 +161,7 @@ public final class Relay implements AutoCloseable {
         : write(
             TXN,
             key,
-            request.getWriteId(),
+            new Write(client, request.getWriteId()),
             id -> request.toBuilder().setWriteId(id).build(),
             nanos);
   }
@@ -155,8 +190,8 @@ public final class Relay implements AutoCloseable {
   }
 
   private <Q, A> CompletableFuture<A> write(
-      Rpc<Q, A, A> rpc, ByteString key, WriteId given, Function<WriteId, Q> request, long nanos) {
-    Write write = new Write(client, given);
+      Rpc<Q, A, A> rpc, ByteString key, Write write, Function<WriteId, Q> request, long nanos) {
+
     return new Call<>(client, rpc, route(key, true), write, request, client.timer().nanoTime())
         .within(nanos)
         .start(false);

@@ -102,6 +102,11 @@ final class Write {
         .build();
   }
 
+  /** True if the last attempt followed one that may have been applied. */
+  boolean isRepeated() {
+    return attempt != 1;
+  }
+
   /** The offset that the last attempt carried. */
   long seenOffset() {
     return seenOffset;

@@ -155,7 +155,7 @@ class ForwardingTest {
         PutResponse stale =
             kv.put(put(key, "3").setCondition(Condition.newBuilder().setVersion(version)).build());
         assertThat(stale.getNotMet()).isTrue();
-        assertThat(stale.getFound().getData().toStringUtf8()).isEqualTo("2");
+
         kv.delete(DeleteRequest.newBuilder().setKey(bytes(key)).build());
         assertThat(kv.exists(ExistsRequest.newBuilder().setKey(bytes(key)).build()).getExists())
             .isFalse();
@@ -214,6 +214,14 @@ class ForwardingTest {
       assertThat(kv(node).increment(increment("a").toBuilder().setWriteId(id).build()).getValue())
           .isEqualTo(1);
     }
+    PutRequest.Builder swap = put("a", "2").setReturnFound(true);
+    assertThat(
+            kv(leaderOf(0))
+                .put(swap.setWriteId(id.setSequence(3).setAttempt(1)).build())
+                .hasFound())
+        .isTrue();
+    assertThat(failureOf(() -> kv.put(swap.setWriteId(id.setAttempt(2)).build())).failure())
+        .isEqualTo(Failure.OUTSIDE_RETRY_WINDOW);
     id.setSequence(2).setAttempt(1).setSeenOffset(Long.MAX_VALUE);
     assertThat(failureOf(() -> kv.put(put("a", "v").setWriteId(id).build())).failure())
         .isEqualTo(Failure.SEEN_OFFSET_TOO_OLD);

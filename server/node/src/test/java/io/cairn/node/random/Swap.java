@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Forwarding;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.VersionedValue;
 import io.cairn.v1.DeleteRequest;
@@ -16,6 +17,7 @@ import io.cairn.v1.Value;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,8 @@ record Swap(String key, @Nullable String value) implements Step {
     try {
       send(
           KvGrpc.newBlockingStub(channel)
+              .withInterceptors(
+                  MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false)))
               .withDeadlineAfter(Run.PATIENCE.toSeconds(), TimeUnit.SECONDS),
           model);
       return true;
