@@ -124,6 +124,7 @@ public final class ChronicleLog implements ReplicaLog {
       ChronicleLog log = new ChronicleLog(directory, options, journal, shared, disk, manifest);
       ChronicleSetup.add(log.failure);
       log.housekeeping.add(log);
+      log.housekeeper.start();
       return log;
     } catch (IOException e) {
       throw new LogFailedException("the log in " + directory + " cannot be opened: " + e, e);

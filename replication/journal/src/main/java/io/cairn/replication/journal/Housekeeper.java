@@ -85,6 +85,26 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
+   * Makes the template of segments in the background, unless the process has it. That loads
+   * Chronicle Queue, for which the first record would otherwise wait while its replica falls
+   * behind.
+   */
+  void start() {
+    later(
+        () -> {
+          synchronized (preparing) {
+            try {
+              if (!closing && shared.usableBytes() >= LEAST_AHEAD_BYTES) {
+                SegmentTemplate.of(directory, options, disk);
+              }
+            } catch (IOException full) {
+              // The first append tries again, and reports it.
+            }
+          }
+        });
+  }
+
+  /**
    * Takes the prepared segment, or creates one if none is ready. Log thread.
    *
    * @param recordBytes length of its first record. If that is too large for the current segments,
