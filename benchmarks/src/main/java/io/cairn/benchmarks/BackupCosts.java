@@ -36,8 +36,8 @@ final class BackupCosts {
     this.out = out;
   }
 
-  /** Measures the four commands with so much data. */
-  void runCommands(int megabytes) throws IOException, InterruptedException {
+  /** Measures the four commands with so much data; export and backup in several rounds. */
+  void runCommands(int megabytes, int rounds) throws IOException, InterruptedException {
     try (TemporaryDirectory files = new TemporaryDirectory()) {
       String rows = files.resolve("rows.tsv").toString();
       String backups = files.resolve("backups").toString();
@@ -46,7 +46,7 @@ final class BackupCosts {
       try (LocalCluster cluster = LocalCluster.start(3, true)) {
         measure(cluster, files, "import", rows);
         Files.delete(Path.of(rows));
-        for (int round = 0; round < 2; round++) {
+        for (int round = 0; round < rounds; round++) {
           measure(cluster, files, "export", rows);
           Files.delete(Path.of(rows));
           measure(cluster, files, "backup", "create", backups, "--keep", "1ms");

@@ -180,10 +180,10 @@ public final class Main {
   private static int runBackup(int megabytes) throws IOException, InterruptedException {
     JvmFlags.setProperties();
     BackupCosts costs = new BackupCosts(System.out);
-    if (megabytes > 0) {
-      costs.runCommands(megabytes);
-    }
     int rounds = Integer.getInteger("rounds", 3);
+    if (megabytes > 0) {
+      costs.runCommands(megabytes, Math.max(1, rounds));
+    }
     if (rounds > 0) {
       costs.runFollow(rounds, Integer.getInteger("turn", 10));
     }
