@@ -100,6 +100,22 @@ class CreateAndFollowTest {
   }
 
   @Test
+  void followBeginsANewRunIfTheFeedCannotContinue() throws Exception {
+    ok("backup", "create", backups.toString());
+    Target target = new DirectoryTarget(backups);
+    Run old = runs().get(0);
+    RunReader reader = new RunReader(target, old);
+    RunWriter.after(target, old, reader.part(old.lastPart()))
+        .cut(reader.cut(old.cuts().get(0)), new byte[] {1});
+
+    try (FollowThread follow = new FollowThread(shell, backups)) {
+      assertThat(follow.awaitCut().run().name()).isNotEqualTo(old.name());
+      assertThat(follow.stop()).contains("The run " + old.name() + " ends here.");
+    }
+    assertThat(shell.run("backup", "list", backups.toString(), "--verify").exitCode()).isZero();
+  }
+
+  @Test
   void followBeginsANewRunAfterDamageAndWhenTheRunIsOld() throws Exception {
     try (FollowThread follow = new FollowThread(shell, backups)) {
       follow.awaitCut();
