@@ -6,11 +6,11 @@ import io.cairn.client.BelowLevelException;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
-import io.cairn.client.InvalidRequestException;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
 import io.cairn.client.WriteOption;
 import io.cairn.replication.core.record.Key;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -172,8 +172,8 @@ final class Replay {
       List<StoredChange> changes = batch.changes;
       try {
         await(batch.answer, () -> call(changes));
-      } catch (InvalidRequestException refused) {
-        if (changes.size() == 1) {
+      } catch (CairnException refused) {
+        if (changes.size() == 1 || !isTooLarge(refused.reason())) {
           throw refused;
         }
         // The cluster has lower limits for transactions than usual, and does not report them all.
@@ -183,6 +183,11 @@ final class Replay {
         send(changes.subList(changes.size() / 2, changes.size()));
       }
     }
+  }
+
+  /** Judges by the reason: after a lost first attempt, the outcome is unknown even for these. */
+  private static boolean isTooLarge(Failure reason) {
+    return reason.code() == Status.Code.INVALID_ARGUMENT;
   }
 
   /** Returns the answer of a call, which it repeats while the cluster refuses it for now. */
