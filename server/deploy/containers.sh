@@ -48,6 +48,12 @@ remove_host() { # HOST
 
 add_volume() { install -d -o 10001 -g 10001 "$1"; } # FOLDER
 
+# Of two mounts at one path, Buildah 1.28 takes either. So the image's own volume is removed, like its hosts file below.
+add_container() {
+  container=$(buildah from --pull-never localhost/cairn)
+  buildah config --volume /var/lib/cairn- "$container"
+}
+
 contained() { # HOST OPTION... -- CONTAINER COMMAND...
   on "$1" buildah --storage-driver vfs --root "$store/images" --runroot "$store/run" run --network host \
     --no-hosts --volume "$work/hosts:/etc/hosts:ro" "${@:2}"
