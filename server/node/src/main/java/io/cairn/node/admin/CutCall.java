@@ -1,5 +1,7 @@
 package io.cairn.node.admin;
 
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.node.shard.PendingPause;
 import io.cairn.node.shard.PendingRead;
@@ -12,7 +14,6 @@ import io.cairn.v1.CutRequest;
 import io.cairn.v1.CutResponse;
 import io.cairn.v1.CutStep;
 import io.cairn.v1.ResponseHeader;
-import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
@@ -82,9 +83,10 @@ final class CutCall implements StreamObserver<CutRequest> {
       maybeAnswer();
     } else if (end()) {
       caller.onError(
-          Status.INVALID_ARGUMENT
-              .withDescription("A cut has two steps: send PAUSE, and after its answer RESUME.")
-              .asException());
+          FailureStatus.ofRead(
+                  Failure.INVALID_OPERATION,
+                  "A cut has two steps: send PAUSE, and after its answer RESUME.")
+              .toException());
     }
   }
 

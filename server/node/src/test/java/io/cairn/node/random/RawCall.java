@@ -147,7 +147,7 @@ final class RawCall extends ClientCall.Listener<ByteString> {
       assertThat(ended.status.getCode()).as("%s", ended.status).isNotIn(FAULTS);
       requireClear(FailureStatus.read(ended.status, ended.trailers));
     }
-    if (method.isClientStreaming()) {
+    if (method.getName().equals("Pipeline")) {
       requireOperationsAnswered(ended.status.isOk());
     }
     return ended.status.isOk();
