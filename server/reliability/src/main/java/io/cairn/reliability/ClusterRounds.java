@@ -77,6 +77,9 @@ final class ClusterRounds implements AutoCloseable {
   ClusterReport run(List<String> names, boolean reshapes, boolean backsUp, Duration duration)
       throws Exception {
     long begin = System.nanoTime();
+    // At level 1 the faults would never meet the shared journal.
+    cluster.members().forEach(member -> member.runAtLevels("1-2"));
+    cluster.spare().runAtLevels("1-2");
     start();
     if (backsUp) {
       backups =
