@@ -185,7 +185,7 @@ final class RocksHandles {
    * check, RocksDB would try the flush for one second and delay its own recovery meanwhile.
    * Frequent flushes would block the recovery for minutes.
    */
-  private void refuseAfterBackgroundError() throws RocksDBException {
+  void refuseAfterBackgroundError() throws RocksDBException {
     try (WriteBatch nothing = new WriteBatch()) {
       db.write(writeOptions, nothing);
     } catch (RocksDBException e) {

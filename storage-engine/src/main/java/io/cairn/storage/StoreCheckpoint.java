@@ -21,6 +21,7 @@ final class StoreCheckpoint {
 
   static void make(RocksHandles handles, Path store, Path target)
       throws RocksDBException, IOException {
+    handles.refuseAfterBackgroundError(); // a checkpoint begins with a flush
     try (Checkpoint checkpoint = Checkpoint.create(handles.db)) {
       checkpoint.createCheckpoint(target.toString());
     } catch (RocksDBException failed) {

@@ -81,6 +81,27 @@ class StoreDiskFullTest {
     }
   }
 
+  /** A split asks for its copy again and again, and each checkpoint begins with a flush. */
+  @Test
+  void recoversWhileCheckpointsAreTried() throws IOException {
+    Path ballast = disk.resolve("ballast");
+    Files.write(ballast, new byte[6 << 20]);
+    try (StoreResources resources = StoreResources.open(StoreTesting.SMALL);
+        KeyValueStore store =
+            RocksDbStore.open(disk.resolve("store"), StoreTesting.SMALL, resources)) {
+      StoreTesting.apply(store, "first", "1", 0);
+      long applied = fillUntilRefused(store);
+
+      Files.delete(ballast);
+
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(30))
+          .pollInterval(Duration.ofMillis(50))
+          .ignoreException(StoreException.class)
+          .until(() -> store.checkpoint(disk.resolve("copy")) == applied);
+    }
+  }
+
   private static byte[] value(KeyValueStore store, String key) {
     StoredRecord record = store.get(bytes(key));
     assertThat(record).as(key).isNotNull();
