@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.v1.CutRequest;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PutRequest;
@@ -36,10 +37,18 @@ public final class Malformed {
 
   /**
    * These calls look for their stand-ins themselves. That saves gets and puts an object each, and a
-   * pipelined stream must be ended by the thread that writes its answers.
+   * stream must be ended by the code that writes its answers. A cut refuses any empty request.
    */
   private static final Map<Class<?>, Message> KNOWN =
-      Map.of(GetRequest.class, GET, PutRequest.class, PUT, PipelineRequest.class, PIPELINE);
+      Map.of(
+          GetRequest.class,
+          GET,
+          PutRequest.class,
+          PUT,
+          PipelineRequest.class,
+          PIPELINE,
+          CutRequest.class,
+          CutRequest.getDefaultInstance());
 
   private Malformed() {}
 
