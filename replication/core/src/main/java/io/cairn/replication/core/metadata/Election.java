@@ -74,9 +74,8 @@ record Election(ClusterMetadata metadata) {
    */
   private int turnOf(int shard, int candidates) {
     long fraction = Integer.toUnsignedLong(shard * 0x9E3779B9);
-    return metadata.level() < FeatureLevel.SPREAD_ELECTIONS
-        ? 0
-        : (int) ((fraction * candidates) >> 32);
+    // Only nodes of feature level 2 agree on a random id, and they all have this rule.
+    return metadata.settings().randomId().isEmpty() ? 0 : (int) ((fraction * candidates) >> 32);
   }
 
   private static LogEnd endOf(int shard, int nodeId, List<LogEnd> known) {

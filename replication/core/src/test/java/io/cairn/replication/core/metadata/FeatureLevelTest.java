@@ -76,6 +76,9 @@ class FeatureLevelTest {
                             List.of(1, 2, 3),
                             0))
                 .toList()));
+    if (cluster.metadata.level() >= FeatureLevel.CLUSTER_ID) {
+      cluster.apply(new AssignId("a".repeat(32)));
+    }
     cluster.apply(new NodeChange.Failed(1, MetadataFixture.disk(1), 1, List.of()));
     return cluster.metadata.shards().values().stream()
         .collect(Collectors.groupingBy(ShardMetadata::leader, Collectors.counting()));
