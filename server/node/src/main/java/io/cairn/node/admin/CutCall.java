@@ -3,6 +3,7 @@ package io.cairn.node.admin;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
+import io.cairn.node.request.Malformed;
 import io.cairn.node.shard.PendingPause;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
@@ -18,6 +19,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -33,6 +35,11 @@ final class CutCall implements StreamObserver<CutRequest> {
     RESUMING,
     ENDED
   }
+
+  private static final FailureStatus OUT_OF_TURN =
+      FailureStatus.ofRead(
+          Failure.INVALID_OPERATION,
+          "A cut has two steps: send PAUSE, and after its answer RESUME.");
 
   private final long cut;
   private final Supplier<List<Shard>> held;
@@ -83,10 +90,7 @@ final class CutCall implements StreamObserver<CutRequest> {
       maybeAnswer();
     } else if (end()) {
       caller.onError(
-          FailureStatus.ofRead(
-                  Failure.INVALID_OPERATION,
-                  "A cut has two steps: send PAUSE, and after its answer RESUME.")
-              .toException());
+          Objects.requireNonNullElse(Malformed.problemOrNull(request), OUT_OF_TURN).toException());
     }
   }
 

@@ -34,10 +34,11 @@ public final class Malformed {
   private static final GetRequest GET = GetRequest.newBuilder().build();
   private static final PutRequest PUT = PutRequest.newBuilder().build();
   private static final PipelineRequest PIPELINE = PipelineRequest.newBuilder().build();
+  private static final CutRequest CUT = CutRequest.newBuilder().build();
 
   /**
    * These calls look for their stand-ins themselves. That saves gets and puts an object each, and a
-   * stream must be ended by the code that writes its answers. A cut refuses any empty request.
+   * stream must be ended by the code that writes its answers.
    */
   private static final Map<Class<?>, Message> KNOWN =
       Map.of(
@@ -48,13 +49,15 @@ public final class Malformed {
           PipelineRequest.class,
           PIPELINE,
           CutRequest.class,
-          CutRequest.getDefaultInstance());
+          CUT);
 
   private Malformed() {}
 
   @SuppressWarnings("ReferenceEquality") // an equal request is merely empty
-  static @Nullable FailureStatus problemOrNull(Message request) {
-    return request == GET || request == PUT || request == PIPELINE ? FAILURE : null;
+  public static @Nullable FailureStatus problemOrNull(Message request) {
+    return request == GET || request == PUT || request == PIPELINE || request == CUT
+        ? FAILURE
+        : null;
   }
 
   public static ServerServiceDefinition refusedBy(ServerServiceDefinition service) {
