@@ -82,7 +82,9 @@ final class ConfigReader {
     int nodeId = integer(Settings.NODE_ID);
     NodeConfig.Cluster cluster = new ClusterReader(problems).clusterOrNull(this, nodeId);
     List<String> splitKeys = splitKeys();
-    number(Settings.SHARDS); // it has no effect, but a wrong value is still a mistake
+    // These have no effect, but a wrong value is still a mistake.
+    number(Settings.SHARDS);
+    number(Settings.SYNC_TOGETHER);
     long drainTimeoutMillis = number(Settings.DRAIN_TIMEOUT);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
