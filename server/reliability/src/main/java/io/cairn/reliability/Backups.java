@@ -46,6 +46,7 @@ final class Backups implements AutoCloseable {
   private final Bookings bookings;
   private final Path backups;
   private final List<String> violations = new ArrayList<>();
+  private int faults;
 
   /** When each process of {@code follow} was started. */
   private final NavigableSet<Long> startMillis = new TreeSet<>();
@@ -89,9 +90,11 @@ final class Backups implements AutoCloseable {
         .start();
   }
 
-  /** Called after each fault. Kills {@code follow} after one in three, and starts it again. */
+  /**
+   * Called after each fault. Kills {@code follow} after the first and each third, and restarts it.
+   */
   void maybeKill(Stage stage) throws IOException {
-    if (stage.random().nextInt(3) == 0) {
+    if (faults++ % 3 == 0) {
       killFollow();
       follow = startFollow();
       stage.tell("kill -9 of backup follow");
