@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueue;
@@ -74,7 +75,7 @@ final class ActiveSegment implements AutoCloseable {
   private volatile long forcedEnd;
 
   /** End of the last entry. An index page may lie between it and the next entry. */
-  private volatile long position;
+  private final AtomicLong position = new AtomicLong();
 
   /**
    * Everything before this position holds records or zeros. Advances only under this object's lock.
@@ -181,7 +182,7 @@ final class ActiveSegment implements AutoCloseable {
    * record needs.
    */
   private void start(long end) {
-    position = end;
+    position.setRelease(end);
     filledEnd = filledEnd(end, options.segmentBytes());
     try (DocumentContext entry = appender.writingDocument()) {
       long start = entry.wire().bytes().writePosition();
@@ -216,7 +217,7 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   long position() {
-    return position;
+    return position.get();
   }
 
   long filledEnd() {
@@ -233,7 +234,7 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   private long needed(int recordBytes) {
-    return position + SLACK_BYTES + Entry.OVERHEAD_BYTES + recordBytes;
+    return position.get() + SLACK_BYTES + Entry.OVERHEAD_BYTES + recordBytes;
   }
 
   /**
@@ -281,13 +282,15 @@ final class ActiveSegment implements AutoCloseable {
       appending = Thread.currentThread();
       appender.singleThreadedCheckReset(); // the previous thread has finished
     }
+    long start;
+    long end;
     try (DocumentContext entry = appender.writingDocument()) {
       boolean written = false;
       try {
         Bytes<?> target = entry.wire().bytes();
-        long start = target.writePosition();
+        start = target.writePosition();
         Invariant.check(
-            start >= position && start + Entry.PREFIX_BYTES + bytes.length <= filledEnd,
+            start >= position.get() && start + Entry.PREFIX_BYTES + bytes.length <= filledEnd,
             "an entry lies after the last one, in the filled part",
             start,
             filledEnd);
@@ -295,15 +298,18 @@ final class ActiveSegment implements AutoCloseable {
         target.writeLong(durableEndOffset);
         target.writeInt(Entry.check(salt, durableEndOffset, record.crc()));
         writeBytes(target, bytes);
-        position = Entry.align(target.writePosition());
+        end = Entry.align(target.writePosition());
         written = true;
-        return start - Entry.HEADER_WORD_BYTES;
       } finally {
         if (!written) {
           entry.rollbackOnClose();
         }
       }
     }
+    // Only now, when the entry has its header word: another thread may force up to this position.
+    // A release is enough here and for the log's other ends. A full fence waits for the page.
+    position.setRelease(end);
+    return start - Entry.HEADER_WORD_BYTES;
   }
 
   /**
@@ -351,7 +357,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /** Forces all records to disk. {@link #activate} has already made the segment's name durable. */
   void force() throws IOException {
-    long end = position;
+    long end = position.get();
     synchronized (forcing) {
       forceFile();
     }
@@ -380,7 +386,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /** True if this segment's own file has all records on disk. */
   boolean isForced() {
-    return forcedEnd >= position;
+    return forcedEnd >= position.get();
   }
 
   /**
@@ -393,7 +399,7 @@ final class ActiveSegment implements AutoCloseable {
     if (closed) {
       return isForced();
     }
-    long end = position;
+    long end = position.get();
     if (forcedEnd < end) {
       try {
         forceFile();

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,14 +15,14 @@ final class LogContents {
 
   private final long cutOffset;
   private volatile SegmentList segments;
-  private volatile long endOffset;
+  private final AtomicLong endOffset = new AtomicLong();
   private volatile @Nullable LogContents next;
 
   /** Creates the contents after a cut or after opening the log. All segments are sealed. */
   LogContents(long cutOffset, SegmentList segments) {
     this.cutOffset = cutOffset;
     this.segments = segments;
-    this.endOffset = segments.sealedEndOffset();
+    endOffset.setRelease(segments.sealedEndOffset());
   }
 
   /** The offset at which the log was cut. A reader past this offset cannot continue. */
@@ -43,11 +44,11 @@ final class LogContents {
 
   /** The log's end. Readers can find all records below it. */
   long endOffset() {
-    return endOffset;
+    return endOffset.get();
   }
 
   void endOffset(long newEndOffset) {
-    endOffset = newEndOffset;
+    endOffset.setRelease(newEndOffset);
   }
 
   /** The contents that replaced these when the log was cut; null if these are current. */

@@ -1,5 +1,7 @@
 package io.cairn.replication.journal;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 /**
  * The positions of some of a segment's records, for readers that begin in the middle. The log
  * thread writes, any thread reads.
@@ -11,7 +13,7 @@ final class PositionIndex {
   private final long[] positions;
   private final int[] previousCrcs;
   private volatile int count;
-  private volatile long endPosition;
+  private final AtomicLong endPosition = new AtomicLong();
   private long nextPosition = STRIDE_BYTES;
 
   PositionIndex(long segmentBytes) {
@@ -23,11 +25,11 @@ final class PositionIndex {
 
   /** End of the last record that readers may see. */
   long endPosition() {
-    return endPosition;
+    return endPosition.get();
   }
 
   void endPosition(long position) {
-    endPosition = position;
+    endPosition.setRelease(position);
   }
 
   void maybeAdd(long offset, long position, int previousCrc) {

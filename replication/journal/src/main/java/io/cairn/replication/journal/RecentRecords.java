@@ -1,6 +1,7 @@
 package io.cairn.replication.journal;
 
 import io.cairn.replication.core.record.LogRecord;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +15,8 @@ final class RecentRecords {
   private final AtomicReferenceArray<@Nullable LogRecord> slots = new AtomicReferenceArray<>(SLOTS);
   private final long limitBytes;
   private long bytes;
-  private volatile long first;
-  private volatile long end;
+  private final AtomicLong first = new AtomicLong();
+  private final AtomicLong end = new AtomicLong();
 
   RecentRecords(long limitBytes) {
     this.limitBytes = limitBytes;
@@ -27,36 +28,36 @@ final class RecentRecords {
 
   void add(LogRecord record) {
     bytes += record.lengthBytes();
-    while (end > first && (bytes > limitBytes || end - first == SLOTS)) {
+    while (end.get() > first.get() && (bytes > limitBytes || end.get() - first.get() == SLOTS)) {
       dropFirst();
     }
     if (bytes > limitBytes) {
       bytes = 0;
       return;
     }
-    long number = end;
+    long number = end.get();
     slots.setRelease(slot(number), record);
-    end = number + 1;
+    end.setRelease(number + 1);
   }
 
   private void dropFirst() {
-    long number = first;
+    long number = first.get();
     LogRecord record = slots.getPlain(slot(number));
-    first = number + 1;
+    first.setRelease(number + 1);
     slots.setRelease(slot(number), null);
     bytes -= record == null ? 0 : record.lengthBytes();
   }
 
   void clear() {
-    while (end > first) {
+    while (end.get() > first.get()) {
       dropFirst();
     }
   }
 
   /** Returns the record that contains the offset; null if it is not in memory. */
   @Nullable LogRecord findOrNull(long offset) {
-    long low = first;
-    long high = end;
+    long low = first.get();
+    long high = end.get();
     while (low < high) {
       long middle = (low + high) >>> 1;
       LogRecord record = slots.getAcquire(slot(middle));
