@@ -47,7 +47,7 @@ final class BucketTarget implements Target {
     this.prefix = address.prefix();
   }
 
-  /** What neither address nor environment names, the SDK looks for in its usual places. */
+  /** Settings come from the address, then the environment, then the defaults of the AWS SDK. */
   static Target open(String text, Map<String, String> environment) throws IOException {
     BucketAddress address = BucketAddress.parse(text, environment);
     UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder();
