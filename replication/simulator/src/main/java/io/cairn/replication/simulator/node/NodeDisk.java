@@ -60,12 +60,17 @@ public final class NodeDisk {
     number = cluster.nextDiskNumber();
   }
 
+  /** True if another disk has run under this store id. */
+  boolean hasTwin() {
+    return isCopy || isOvertaken;
+  }
+
   /** Makes the folder of a shard. */
   Folder create(int shard, Snapshot content) {
     Folder folder = empty(new FolderTruth(cluster.truth.shard(shard)));
     folder.install(content);
-    if (isCopy) {
-      folder.truth.mayBeOld(); // the original may have had this folder
+    if (hasTwin()) {
+      folder.truth.mayBeOld(); // the twin may have had this folder
     }
     put(shard, folder);
     return folder;
@@ -111,7 +116,7 @@ public final class NodeDisk {
   /** True if the disk is a copy that may lack committed records of the shard. */
   boolean isOld(int shard) {
     Folder folder = folders.get(shard);
-    return folder == null ? isCopy : folder.truth.isOld();
+    return folder == null ? hasTwin() : folder.truth.isOld();
   }
 
   /** Returns a copy of the disk's current state. The copy may replace the disk later. */

@@ -223,7 +223,7 @@ public final class SimulatedNode {
       return;
     }
     Failure.require(
-        standing == Registration.Standing.OLD_COPY && (disk.isCopy || disk.isOvertaken),
+        standing == Registration.Standing.OLD_COPY && disk.hasTwin(),
         "node {} has ended, but its disk is not an old copy",
         id);
     outdated.end();
