@@ -194,6 +194,12 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<Written> putIf(
       byte[] key, byte[] value, Condition condition, WriteOption... options) {
+    return putAfterDelete(key, value, condition, 0, options);
+  }
+
+  /** Like {@link #putIf}, but the node may first wait so long for the key's deletion. */
+  CompletableFuture<Written> putAfterDelete(
+      byte[] key, byte[] value, Condition condition, int waitMillis, WriteOption... options) {
     WriteOptions all = WriteOptions.ofStrong(options);
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
@@ -211,6 +217,7 @@ public final class AsyncCairnClient {
                 .setCondition(condition.toWire())
                 .setTtlMillis(all.ttlMillis())
                 .setKeepExpiry(all.keepsExpiry())
+                .setAwaitDeleteMillis(waitMillis)
                 .build());
   }
 

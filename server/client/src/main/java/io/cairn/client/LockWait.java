@@ -39,6 +39,9 @@ final class LockWait implements Dependents.Dependent {
   /** How long a waiter that was passed over asks without a pause. */
   private static final long INSIST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** How long each request of such a waiter waits at the node for the release. */
+  private static final long AT_NODE_MILLIS = 250;
+
   /** The pause between two looks at the lock while a watch reports its release. */
   private static final long WATCHED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -63,6 +66,7 @@ final class LockWait implements Dependents.Dependent {
   private @Nullable WatchStreams watch;
   private boolean isWatched;
   private boolean isFree;
+  private boolean isPassedOver;
   private long freeSinceNanos;
 
   /** The holder that this waiter comes right after; null if others are ahead. */
@@ -155,11 +159,16 @@ final class LockWait implements Dependents.Dependent {
   private @Nullable Lock takeOrNull() {
     long sentNanos = state.timer().nanoTime();
     byte[] owner = (holder + " " + randomId()).getBytes(UTF_8);
+    int waitMillis = millisAtNode();
     CompletableFuture<Written> put =
-        state.ownCalls().putIf(key, owner, Condition.absent(), expires);
+        state.ownCalls().putAfterDelete(key, owner, Condition.absent(), waitMillis, expires);
     try {
       Written written = answerOf(put);
       if (!written.done()) {
+        long tookMillis = TimeUnit.NANOSECONDS.toMillis(state.timer().nanoTime() - sentNanos);
+        if (waitMillis > 0 && tookMillis >= AT_NODE_MILLIS / 5) {
+          insistUntilNanos = System.nanoTime() + INSIST_NANOS; // cheap, because the node waits
+        }
         onHeld(written.found());
         return null;
       }
@@ -175,6 +184,15 @@ final class LockWait implements Dependents.Dependent {
     }
     onLate(undo(put, owner));
     return null;
+  }
+
+  /** The time to live counts from the request, so the wait may take only a small part of it. */
+  private int millisAtNode() {
+    if (!isPassedOver || isFree) {
+      return 0;
+    }
+    long leftMillis = TimeUnit.NANOSECONDS.toMillis(Math.max(0, leftNanos()));
+    return (int) Math.min(AT_NODE_MILLIS, Math.min(leftMillis, ttl.toMillis() / 8));
   }
 
   /** Releases the lock if the put has taken it, or still does. */
@@ -198,13 +216,14 @@ final class LockWait implements Dependents.Dependent {
   /**
    * Insists after the lock went from one holder to another although this waiter was first. That
    * client knows no queue, and asks again the moment its release is confirmed. Only a request that
-   * arrives while the release is being forced to disk comes before it.
+   * waits at the node comes before it; at an older node, one that arrives during the release.
    */
   private void onHeld(@Nullable VersionedValue found) {
     isFree = false;
     inTimeNanos = System.nanoTime();
     byte[] owner = found == null ? null : requireLock(found).value();
     if (predecessor != null && !Arrays.equals(predecessor, owner)) {
+      isPassedOver = true;
       insistUntilNanos = System.nanoTime() + INSIST_NANOS;
     }
     predecessor = queue.ahead().isEmpty() ? owner : null;

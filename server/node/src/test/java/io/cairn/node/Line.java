@@ -3,6 +3,7 @@ package io.cairn.node;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PutRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -19,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** The way from one client to a node, on which a test holds back requests or answers. */
 final class Line implements ClientInterceptor {
   final AtomicInteger puts = new AtomicInteger();
+  final AtomicInteger waitingPuts = new AtomicInteger();
   final AtomicInteger deletes = new AtomicInteger();
 
   private volatile CompletableFuture<Boolean> requests = CompletableFuture.completedFuture(true);
@@ -61,6 +63,13 @@ final class Line implements ClientInterceptor {
       @Override
       public void start(Listener<A> listener, Metadata headers) {
         super.start(isPut ? held(listener) : listener, headers);
+      }
+
+      @Override
+      public void sendMessage(Q request) {
+        boolean waits = request instanceof PutRequest put && put.getAwaitDeleteMillis() > 0;
+        waitingPuts.addAndGet(waits ? 1 : 0);
+        super.sendMessage(request);
       }
 
       @Override

@@ -3,12 +3,21 @@ package io.cairn.node;
 import static io.cairn.client.WriteOption.expireAfter;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.Lock;
+import io.cairn.v1.Condition;
+import io.cairn.v1.DeleteRequest;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.PutResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -97,10 +106,43 @@ class LockTurnsTest extends SharedNodeTest {
             () -> {
               // It has released the lock, and taken it again.
               other.put("job", "old " + turn.incrementAndGet(), expireAfter(LONG));
-              return line.puts.get() > 20; // the queue's renewals alone would take too long
+              return line.waitingPuts.get() > 0;
             });
 
     other.delete("job");
     assertThat(waiter.get().isHeld()).isTrue();
+  }
+
+  @Test
+  void aPutThatAwaitsTheReleaseComesBeforeTheHoldersNext() {
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client()).usePlaintext().build();
+    try {
+      await().until(() -> handsOver(KvGrpc.newFutureStub(channel)));
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  /** Returns false if the machine stalled, so that the put's wait was over before the release. */
+  private static boolean handsOver(KvGrpc.KvFutureStub kv) throws Exception {
+    other.put("job", "old");
+    ByteString key = ByteString.copyFromUtf8("job");
+    PutRequest take =
+        PutRequest.newBuilder()
+            .setKey(key)
+            .setCondition(Condition.newBuilder().setAbsent(true))
+            .build();
+    PutRequest waiting = take.toBuilder().setAwaitDeleteMillis(1000).build();
+    assertThat(kv.put(waiting.toBuilder().setAwaitDeleteMillis(1).build()).get().getNotMet())
+        .isTrue();
+
+    Future<PutResponse> waiter = kv.put(waiting);
+    Condition present = Condition.newBuilder().setPresent(true).build();
+    kv.delete(DeleteRequest.newBuilder().setKey(key).setCondition(present).build()).get();
+    Future<PutResponse> again = kv.put(take);
+
+    assertThat(again.get().getNotMet()).isNotEqualTo(waiter.get().getNotMet());
+    return again.get().getNotMet();
   }
 }

@@ -47,6 +47,7 @@ public final class CommandCalls {
   private final Surroundings around;
   private final DiskReads diskReads;
   private final Commits commits;
+  private final Successors successors;
   private final Limits limits;
 
   public CommandCalls(
@@ -54,6 +55,7 @@ public final class CommandCalls {
     this.around = around;
     this.diskReads = diskReads;
     this.commits = commits;
+    successors = new Successors(commits.timer());
     limits =
         new Limits(
             config.limits().maxMessageBytes(),
@@ -81,7 +83,14 @@ public final class CommandCalls {
           Value found = foundOrNull(answer, request.getReturnFound());
           call.answer((found == null ? response : response.setFound(found)).build());
         };
-    new Call<>(command, bytes, caller, respond).run(request.getWriteId());
+    if (request.getAwaitDeleteMillis() == 0) {
+      new Call<>(command, bytes, caller, respond).run(request.getWriteId());
+    } else {
+      successors.hold(
+          request.getKey(),
+          Integer.toUnsignedLong(request.getAwaitDeleteMillis()),
+          () -> new Call<>(command, bytes, caller, respond).runHeld(request.getWriteId()));
+    }
   }
 
   public void delete(DeleteRequest request, long bytes, Caller<DeleteResponse> caller) {
@@ -89,6 +98,9 @@ public final class CommandCalls {
     Command command = conditional(delete, request.hasCondition() ? request.getCondition() : null);
     BiConsumer<Call<DeleteResponse>, Answer> respond =
         (call, answer) -> {
+          if (answer.done()) {
+            successors.onDeleted(request.getKey());
+          }
           DeleteResponse.Builder response =
               DeleteResponse.newBuilder()
                   .setHeader(call.header())
@@ -211,6 +223,16 @@ public final class CommandCalls {
     void run(WriteId id) {
       Stage whole = new Stage.Whole(CommandCodec.writeId(id));
       new CommandRun(this, command, whole, limits, this::onReply).begin();
+    }
+
+    /** Runs a call that was held back, on any thread. */
+    void runHeld(WriteId id) {
+      if (caller.isGone()) {
+        fail(FailureStatus.ofRead(Failure.CANCELLED, "The client no longer waits."));
+      } else {
+        run(id);
+      }
+      flush();
     }
 
     void onReply(Reply reply) {

@@ -32,6 +32,7 @@ import io.cairn.replication.core.transaction.TransactionId;
 import io.cairn.v1.ResponseHeader;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -116,6 +117,10 @@ public final class Commits implements AutoCloseable {
   /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
   void run(Runnable task) {
     thread.execute(task);
+  }
+
+  ScheduledExecutorService timer() {
+    return thread;
   }
 
   /** Returns the keys of the shards, as requests are routed now. Any thread. */

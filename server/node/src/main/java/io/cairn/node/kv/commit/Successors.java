@@ -1,0 +1,46 @@
+package io.cairn.node.kv.commit;
+
+import com.google.protobuf.ByteString;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Puts that wait for the deletion of their key, at most one for each key. This is how a waiter gets
+ * a lock from a client that asks again the moment it has released it. A put only begins later, so
+ * nothing here decides what is written. Thread-safe.
+ */
+final class Successors {
+  private static final long MAX_WAIT_MILLIS = 1000;
+
+  private final ScheduledExecutorService timer;
+  private final Map<ByteString, Runnable> waiting = new ConcurrentHashMap<>();
+
+  Successors(ScheduledExecutorService timer) {
+    this.timer = timer;
+  }
+
+  /** Runs the put once: after the deletion or the wait, or now if another put is waiting. */
+  void hold(ByteString key, long millis, Runnable put) {
+    if (waiting.putIfAbsent(key, put) != null) {
+      put.run();
+      return;
+    }
+    Runnable giveUp =
+        () -> {
+          if (waiting.remove(key, put)) {
+            put.run();
+          }
+        };
+    var unused = timer.schedule(giveUp, Math.min(millis, MAX_WAIT_MILLIS), TimeUnit.MILLISECONDS);
+  }
+
+  /** Must be called before the deletion is answered. */
+  void onDeleted(ByteString key) {
+    Runnable put = waiting.isEmpty() ? null : waiting.remove(key);
+    if (put != null) {
+      put.run();
+    }
+  }
+}
