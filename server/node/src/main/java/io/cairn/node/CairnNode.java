@@ -459,7 +459,12 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   @Override
   public List<String> placementObstacles() {
-    return cluster().placementObstacles();
+    return cluster().placementPlan().obstacles();
+  }
+
+  @Override
+  public Map<String, Integer> stuckReplicas() {
+    return cluster().placementPlan().stuck();
   }
 
   @Override

@@ -7,8 +7,8 @@ import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;
 import io.cairn.v1.ShardDescription;
-import io.cairn.v1.StatusResponse;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -86,9 +86,10 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
   private void refuseObstacles(DescribeResponse now) {
     List<String> obstacles =
         ClusterView.ask(now, this::connectOnce).statuses().values().stream()
-            .map(StatusResponse::getPlacementObstaclesList)
-            .flatMap(List::stream)
-            .filter(obstacle -> obstacle.contains("ode " + nodeId + ","))
+            .flatMap(status -> status.getStuckReplicasMap().entrySet().stream())
+            .filter(obstacle -> obstacle.getValue() == nodeId)
+            .map(Map.Entry::getKey)
+            .sorted()
             .toList();
     if (!obstacles.isEmpty()) {
       throw CliException.failed(

@@ -120,6 +120,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setDataDirectory(node.dataDirectory().toString())
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.placementObstacles())
+            .putAllStuckReplicas(node.stuckReplicas())
             .setCalls(metrics.callCounts())
             .setSecurity(node.securityStatus())
             .setDisk(disk());

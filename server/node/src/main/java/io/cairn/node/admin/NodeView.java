@@ -7,6 +7,7 @@ import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The facts about the node that the cluster service reports. Any thread. */
@@ -37,6 +38,9 @@ public interface NodeView {
    * is the controller.
    */
   List<String> placementObstacles();
+
+  /** Returns those obstacles that keep a replica on a node, each with that node's id. */
+  Map<String, Integer> stuckReplicas();
 
   /** The metadata on which the cluster has agreed. */
   MetadataQuorum metadataQuorum();

@@ -26,6 +26,7 @@ import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.SoleMetadata;
 import java.io.IOException;
@@ -274,9 +275,9 @@ public final class ClusterNode implements AutoCloseable {
    * Why replicas or leaders are not where they should be, one sentence each. Empty unless this node
    * is the controller.
    */
-  public List<String> placementObstacles() {
+  public Placement.Plan placementPlan() {
     Membership started = membership;
-    return started == null ? List.of() : started.placementObstacles();
+    return started == null ? Placement.Plan.NONE : started.placementPlan();
   }
 
   /** The address at which clients call a node, or null if it is unknown. */

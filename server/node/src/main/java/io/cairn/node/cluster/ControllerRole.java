@@ -13,6 +13,7 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.HashMap;
 import java.util.List;
@@ -104,9 +105,9 @@ final class ControllerRole {
     return ticksUntilLevelRises;
   }
 
-  /** See {@link PlacementRole#obstacles}. Any thread. */
-  List<String> placementObstacles() {
-    return placement.obstacles();
+  /** See {@link PlacementRole#plan}. Any thread. */
+  Placement.Plan placementPlan() {
+    return placement.plan();
   }
 
   /** Handles the heartbeat of another process. */

@@ -23,6 +23,7 @@ import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Registration;
+import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
 import java.util.List;
@@ -210,9 +211,9 @@ final class Membership {
     return registered;
   }
 
-  /** See {@link PlacementRole#obstacles}. Any thread. */
-  List<String> placementObstacles() {
-    return controllerRole.placementObstacles();
+  /** See {@link PlacementRole#plan}. Any thread. */
+  Placement.Plan placementPlan() {
+    return controllerRole.placementPlan();
   }
 
   /**

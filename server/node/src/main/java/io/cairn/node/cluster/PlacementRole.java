@@ -75,14 +75,11 @@ final class PlacementRole {
   /** The number of unanswered proposals. No new plan is made until their outcome is known. */
   private int unanswered;
 
-  private volatile List<String> obstacles = List.of(); // written by the cluster's thread
+  private volatile Placement.Plan newest = Placement.Plan.NONE; // written by the cluster's thread
 
-  /**
-   * Why replicas or leaders cannot be placed as they should be, one sentence each; empty unless
-   * this node is the controller.
-   */
-  List<String> obstacles() {
-    return obstacles;
+  /** Returns the last plan, for its obstacles; an empty one unless this node is the controller. */
+  Placement.Plan plan() {
+    return newest;
   }
 
   /** Forgets the collected reports. Called when this node becomes or ceases to be controller. */
@@ -96,7 +93,7 @@ final class PlacementRole {
     unusedSince.clear();
     repaired.clear();
     unanswered = 0;
-    obstacles = List.of();
+    newest = Placement.Plan.NONE;
   }
 
   void onReport(int nodeId, Heartbeat heartbeat, ClusterMetadata metadata) {
@@ -157,7 +154,7 @@ final class PlacementRole {
                 mergeable(metadata)));
     plan.changes().forEach(change -> tell(change, metadata));
     unanswered = plan.changes().size();
-    obstacles = plan.obstacles();
+    newest = plan;
     return plan.changes();
   }
 

@@ -15,6 +15,7 @@ import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -136,8 +137,12 @@ public final class Placement {
   /**
    * @param changes the metadata changes to propose now
    * @param obstacles why something cannot be done, a sentence each
+   * @param stuck those obstacles that keep a replica on a node, each with that node's id
    */
-  public record Plan(List<MetadataChange> changes, List<String> obstacles) {}
+  public record Plan(
+      List<MetadataChange> changes, List<String> obstacles, Map<String, Integer> stuck) {
+    public static final Plan NONE = new Plan(List.of(), List.of(), Map.of());
+  }
 
   private final ClusterMetadata metadata;
   private final Facts facts;
@@ -145,6 +150,7 @@ public final class Placement {
   private final LeaderPlacement leaders;
   private final List<MetadataChange> changes = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
+  private final Map<String, Integer> stuck = new HashMap<>();
 
   private Placement(ClusterMetadata metadata, Facts facts) {
     this.metadata = metadata;
@@ -157,7 +163,10 @@ public final class Placement {
   public static Plan next(ClusterMetadata metadata, Facts facts) {
     Placement placement = new Placement(metadata, facts);
     placement.decide();
-    return new Plan(List.copyOf(placement.changes), List.copyOf(placement.obstacles));
+    return new Plan(
+        List.copyOf(placement.changes),
+        List.copyOf(placement.obstacles),
+        Map.copyOf(placement.stuck));
   }
 
   private void decide() {
@@ -258,7 +267,7 @@ public final class Placement {
         continue;
       }
       for (ShardMetadata shard : metadata.shards().values()) {
-        if (shard.leader() == node.nodeId()) {
+        if (shard.leader() == node.nodeId() && shard.replicas().size() > 1) {
           leaders.handOver(shard);
         } else if (shard.pending() == null && shard.replicas().contains(node.nodeId())) {
           replace(shard, node.nodeId(), REPAIR_FULL);
@@ -390,7 +399,7 @@ public final class Placement {
     if (target != null) {
       add(shard, target, removing);
     } else if (!reasons.isEmpty() || !layout.hasMoves()) {
-      obstacles.add(
+      String obstacle =
           "Shard "
               + shard.shard()
               + (removing == NodeMetadata.NONE
@@ -398,7 +407,11 @@ public final class Placement {
                   : " cannot leave node " + removing)
               + ", because no other node can hold it"
               + (reasons.isEmpty() ? "" : " (" + String.join(", ", reasons) + ")")
-              + ": add a node.");
+              + ": add a node.";
+      obstacles.add(obstacle);
+      if (removing != NodeMetadata.NONE) {
+        stuck.put(obstacle, removing);
+      }
     }
   }
 

@@ -393,8 +393,21 @@ class PlacementProperties {
         .containsExactly(
             "Shard 0 cannot leave node 3, because no other node can hold it (node 4 is leaving): add"
                 + " a node.");
+    assertThat(plan().stuck()).isEqualTo(Map.of(plan().obstacles().get(0), 3));
     apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 2));
     assertThat(plan().changes()).containsExactly(new ReplicaChange.RemoveReplica(0, 3));
+  }
+
+  @Test
+  void theOnlyReplicaOfAShardLeavesADrainedNode() {
+    start(1, "");
+    start(2, "");
+    apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 1));
+    apply(new ReplicaChange.CreateShard(0, List.of(1), 0));
+    apply(new NodeChange.Leave(1, true));
+    settle();
+    assertThat(shard(0).replicas()).containsExactly(2);
+    assertThat(shard(0).leader()).isEqualTo(2);
   }
 
   @Test
@@ -433,7 +446,7 @@ class PlacementProperties {
       disks.put(nodeId, new Disk(nodeId == 5 ? 0 : 100 * GIB, nodeId == 5 ? 0 : 100 * GIB));
     }
     apply(new ReplicaChange.CreateShard(0, List.of(1, 2, 3, 4), 0));
-    assertThat(plan()).isEqualTo(new Plan(List.of(), List.of()));
+    assertThat(plan()).isEqualTo(Plan.NONE);
     apply(new NodeChange.Leave(4, true));
     apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 4));
     assertThat(plan().obstacles())
@@ -449,7 +462,7 @@ class PlacementProperties {
     }
     apply(new ReplicaChange.CreateShard(0, List.of(1, 2), 0));
     apply(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
-    assertThat(plan()).isEqualTo(new Plan(List.of(), List.of()));
+    assertThat(plan()).isEqualTo(Plan.NONE);
     apply(new NodeChange.Leave(2, true));
     assertThat(plan().changes()).containsExactly(new ReplicaChange.AddReplica(0, 3, 2));
   }
