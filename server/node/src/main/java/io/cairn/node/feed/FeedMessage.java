@@ -35,6 +35,9 @@ final class FeedMessage implements ShardFeed.Sink {
    */
   private static final int BYTES = 16 << 10;
 
+  /** The same for a message with entries, for each of which the store is searched anew. */
+  private static final int COPY_BYTES = 128 << 10;
+
   /** The approximate size of a change in a message, without its key and value. */
   private static final int CHANGE_OVERHEAD_BYTES = 32;
 
@@ -42,6 +45,7 @@ final class FeedMessage implements ShardFeed.Sink {
   private final ShardClock clock;
   private final WatchResponse.Builder message = WatchResponse.newBuilder();
   private long bytes;
+  private int fullBytes = BYTES;
 
   /**
    * @param clock gives the remaining time to live of keys
@@ -53,7 +57,7 @@ final class FeedMessage implements ShardFeed.Sink {
 
   @Override
   public boolean isFull() {
-    return bytes >= BYTES;
+    return bytes >= fullBytes;
   }
 
   int changes() {
@@ -100,6 +104,7 @@ final class FeedMessage implements ShardFeed.Sink {
 
   @Override
   public void entry(FeedSource.Copy copy) {
+    fullBytes = COPY_BYTES;
     StoredRecord record = ((StoreCopy) copy).record();
     Value.Builder value =
         Value.newBuilder()
