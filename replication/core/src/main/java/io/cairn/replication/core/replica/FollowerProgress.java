@@ -182,7 +182,8 @@ final class FollowerProgress {
   }
 
   /** Notes that an in-sync follower no longer has all committed records on its disk. */
-  void onCommittedLost(long highWatermark) {
+  void onCommittedLost(long commonEndOffset, long highWatermark) {
+    ackedOffset = Math.min(ackedOffset, commonEndOffset); // also if it cannot join without a copy
     lostEndOffset = highWatermark;
   }
 

@@ -296,7 +296,7 @@ final class Leader {
     context.clock().onFollowerTime(join.clockMillis());
     FollowerProgress follower = followers.progress(from.nodeId());
     if (common.offset() < status.highWatermark() && isInSync(from)) {
-      follower.onCommittedLost(status.highWatermark());
+      follower.onCommittedLost(common.offset(), status.highWatermark());
     }
     if (common.offset() < log.logStartOffset()) {
       follower.onSnapshotNeeded();

@@ -106,4 +106,22 @@ class OldDiskTest {
                     .extracting(ProcessId::nodeId)
                     .containsExactly(1, 2));
   }
+
+  /** It cannot fetch a copy while it counts as in sync, so it would never catch up. */
+  @Test
+  void aFollowerThatNeedsACopyIsNotJudgedByWhatItAcknowledgedBefore() {
+    lead(ALL);
+    join(TWO, 60, 60);
+    join(THREE, 60, 60);
+    step(new Input.LogDurable(0, 61, 60));
+    step(new Input.Received(TWO, new PeerMessage.Ack(2, 61, 61, 0, 0, 0)));
+    step(new Input.Received(THREE, new PeerMessage.Ack(2, 61, 61, 0, 0, 0)));
+
+    join(THREE, 40, 40);
+
+    assertThat(step(new Input.Tick(0)))
+        .filteredOn(Effect.ProposeIsr.class::isInstance)
+        .map(proposal -> ((Effect.ProposeIsr) proposal).change().isr())
+        .containsExactly(List.of(ONE, TWO));
+  }
 }
