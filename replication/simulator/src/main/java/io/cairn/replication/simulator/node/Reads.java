@@ -11,6 +11,7 @@ import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.SessionRead;
 import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.replication.simulator.check.Ledger;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.Machine;
@@ -44,9 +45,10 @@ final class Reads {
   }
 
   /**
-   * @param waited true if the read has already waited for the transactions that may write the key
+   * @param beforeWait null unless the read has already waited for the transactions that may write
+   *     the key. One that prepares later may count as later than the read.
    */
-  void get(Request.Get get, Consumer<Response> client, boolean waited) {
+  void get(Request.Get get, Consumer<Response> client, Ledger.@Nullable Sight beforeWait) {
     Key key = get.firstKey();
     KeySelection.Range only = KeySelection.Range.only(key);
     Consumer<WriteResult.Refusal> refuse = reason -> client.accept(requests.refusal(reason, key));
@@ -57,8 +59,9 @@ final class Reads {
     }
     Request.Seen seen = get.seen();
     boolean eventual = get.level() == Consistency.EVENTUAL && seen == null;
-    if (!waited && !eventual && machine.transactionMayWrite(key)) {
-      Runnable again = () -> requests.later(() -> get(get, client, true));
+    if (beforeWait == null && !eventual && machine.transactionMayWrite(key)) {
+      Ledger.Sight sight = cluster.truth.ledger.sight(get.key());
+      Runnable again = () -> requests.later(() -> get(get, client, sight));
       requests.await(ReadBarrier.applied(Keys.select(only), new PendingRead(false, again, refuse)));
       return;
     }
@@ -68,6 +71,9 @@ final class Reads {
       return;
     }
     StrongRead strong = new StrongRead(process, replica, List.of(get.key()));
+    if (beforeWait != null) {
+      strong.owesOnly(get.key(), beforeWait.due());
+    }
     PendingTail.Entry pending = machine.newestPendingOrNull(key);
     Versioned found = find(get.key(), pending);
     Map<String, @Nullable Versioned> saw = Collections.singletonMap(get.key(), found);

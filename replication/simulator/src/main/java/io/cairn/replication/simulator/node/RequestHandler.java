@@ -47,7 +47,7 @@ final class RequestHandler {
     if (request instanceof Request.Write write) {
       later(() -> write(write, client));
     } else if (request instanceof Request.Get get) {
-      later(() -> reads.get(get, client, false));
+      later(() -> reads.get(get, client, null));
     } else if (request instanceof Request.Scan scan) {
       reads.scan(scan, client);
     } else if (request instanceof Request.Run run) {

@@ -36,6 +36,11 @@ final class StrongRead {
         keys.stream().anyMatch(key -> cluster.truth.isTakenOver(Keys.key(key), replica.shard()));
   }
 
+  /** Of the transactions over several shards, only the one with this value must be seen. */
+  void owesOnly(String key, @Nullable String due) {
+    sights.computeIfPresent(key, (unused, now) -> new Ledger.Sight(now.endOffset(), due));
+  }
+
   /**
    * Answers at once if the replica may, and otherwise after a barrier.
    *
