@@ -29,6 +29,7 @@ final class PeerChannels {
   ManagedChannel open(String address, ClientInterceptor... interceptors) {
     return NettyChannelBuilder.forTarget(address, credentials)
         .directExecutor()
+        .disableRetry()
         .intercept(interceptors)
         .maxInboundMessageSize(PeerNetwork.MAX_MESSAGE_BYTES)
         .keepAliveTime(PeerNetwork.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

@@ -63,7 +63,7 @@ final class KeyCounts {
         held.stream().sorted(Comparator.comparing(shard -> madeAt(shard, now))).toList();
     for (Shard shard : ordered) {
       try {
-        maybeEstimate(shard.number(), shard.store());
+        maybeEstimate(shard.number(), shard.store(), shard.status().logEndOffset());
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("Shard {}: its keys are not counted: {}", shard.number(), failed.getMessage());
       }
@@ -75,10 +75,11 @@ final class KeyCounts {
     return count == null ? Long.MIN_VALUE : count.atNanos - now;
   }
 
-  private void maybeEstimate(int shard, KeyValueStore store) {
+  private void maybeEstimate(int shard, KeyValueStore store, long logEnd) {
     Count last = counts.get(shard);
     long applied = store.appliedOffset();
-    boolean isQuiet = Long.valueOf(applied).equals(seenOffsets.put(shard, applied));
+    // By the log: the store of a busy shard may get a batch only once a second.
+    boolean isQuiet = Long.valueOf(logEnd).equals(seenOffsets.put(shard, logEnd));
     if (last != null && last.store == store && !isDue(last, applied, isQuiet)) {
       return;
     }
