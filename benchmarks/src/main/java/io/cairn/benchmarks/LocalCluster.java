@@ -48,7 +48,7 @@ public final class LocalCluster implements AutoCloseable {
   private final List<Map<String, String>> settings = new ArrayList<>();
 
   private LocalCluster() throws IOException {
-    jvm.addAll(List.of("-Xmx1g", "-XX:+UseParallelGC"));
+    jvm.addAll(JvmFlags.ofNode());
   }
 
   public static LocalCluster start(int size, boolean inProcesses) throws IOException {
