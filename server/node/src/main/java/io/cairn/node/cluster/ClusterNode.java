@@ -398,5 +398,8 @@ public final class ClusterNode implements AutoCloseable {
       client.close();
     }
     quorum.close();
+    if (network != null) {
+      network.endThreads();
+    }
   }
 }

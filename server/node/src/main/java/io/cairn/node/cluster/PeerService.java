@@ -99,7 +99,11 @@ final class PeerService extends PeerGrpc.PeerImplBase {
         return;
       }
       try {
-        inbox.onMessage(known, message);
+        if (message.hasBatch()) {
+          message.getBatch().getMessagesList().forEach(each -> inbox.onMessage(known, each));
+        } else {
+          inbox.onMessage(known, message);
+        }
       } catch (CorruptRecordException damaged) {
         LOG.warn("A message of {} cannot be read: {}", known, damaged.getMessage());
         end();

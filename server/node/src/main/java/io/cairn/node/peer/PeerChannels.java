@@ -1,5 +1,14 @@
 package io.cairn.node.peer;
 
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.cairn.api.GrpcProviders;
 import io.cairn.node.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
@@ -11,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the channels on which this node calls other nodes. Thread-safe. */
-final class PeerChannels {
+final class PeerChannels implements AutoCloseable {
   /**
    * The connect timeout. It is needed because, if no machine has the address, connecting hangs
    * instead of being refused.
@@ -20,6 +29,13 @@ final class PeerChannels {
 
   private final ChannelCredentials credentials;
 
+  /** The event loops of the links. Each thread starts with its first link. */
+  private final EventLoopGroup loops =
+      new MultiThreadIoEventLoopGroup(
+          Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+          new DefaultThreadFactory("cairn-peer", true),
+          Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+
   PeerChannels(@Nullable TlsFiles tls) {
     GrpcProviders.complete();
     credentials = TlsFiles.ofCalls(tls);
@@ -27,6 +43,22 @@ final class PeerChannels {
 
   /** Opens a channel to "host:port". Its callbacks run on network threads. */
   ManagedChannel open(String address, ClientInterceptor... interceptors) {
+    return builder(address, interceptors).build();
+  }
+
+  /** The same, but all its work is done on this loop. */
+  ManagedChannel open(EventLoop loop, String address, ClientInterceptor... interceptors) {
+    return builder(address, interceptors)
+        .eventLoopGroup(loop)
+        .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
+        .build();
+  }
+
+  EventLoop nextLoop() {
+    return loops.next();
+  }
+
+  private NettyChannelBuilder builder(String address, ClientInterceptor... interceptors) {
     return NettyChannelBuilder.forTarget(address, credentials)
         .directExecutor()
         .disableRetry()
@@ -35,7 +67,12 @@ final class PeerChannels {
         .keepAliveTime(PeerNetwork.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(PeerNetwork.ANSWER_SECONDS, TimeUnit.SECONDS)
         .keepAliveWithoutCalls(true)
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-        .build();
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS);
+  }
+
+  /** Ends the loops. The links must be closed. */
+  @Override
+  public void close() {
+    loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
   }
 }

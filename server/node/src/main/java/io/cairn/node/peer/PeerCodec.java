@@ -218,7 +218,7 @@ public final class PeerCodec {
               wire.getSliceAck().getEpoch(),
               wire.getSliceAck().getNumber());
       case STALE_EPOCH -> new PeerMessage.StaleEpoch(epoch);
-      case HELLO, HEARTBEAT, COMMIT ->
+      case HELLO, HEARTBEAT, COMMIT, BATCH ->
           throw new CorruptRecordException("a " + wire.getMessageCase() + " belongs to no shard");
       case MESSAGE_NOT_SET ->
           throw new CorruptRecordException(
@@ -258,6 +258,7 @@ public final class PeerCodec {
                 .setVersion(release.version())
                 .setOldestLevel(release.oldestLevel())
                 .setNewestLevel(release.newestLevel()))
+        .setTakesBatches(true)
         .setClusterId(clusterId)
         .setNodeId(process.nodeId())
         .setStoreId(text(process.storeId()))

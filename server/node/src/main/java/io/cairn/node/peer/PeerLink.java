@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import java.util.concurrent.Executor;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
@@ -52,6 +53,8 @@ final class PeerLink implements AutoCloseable {
 
   private final int nodeId;
   private final Function<String, ManagedChannel> newChannel;
+  private final Executor loop;
+  private final Runnable drain = this::drain;
   private final Hello hello;
   private final ScheduledExecutorService timer;
   private final PeerNetwork.Listener listener;
@@ -63,6 +66,8 @@ final class PeerLink implements AutoCloseable {
   private @Nullable ClientCallStreamObserver<PeerMessage> stream; // guarded by this
   private @Nullable ClientCallStreamObserver<PeerMessage> heartbeats; // guarded by this
   private @Nullable ProcessId peer; // guarded by this
+  private final Outbox outbox = new Outbox(); // for the stream; guarded by this
+  private boolean takesBatches; // guarded by this
   private boolean closed; // guarded by this
   private boolean nobodyThere; // guarded by this
   private @Nullable String stranger; // guarded by this
@@ -73,17 +78,20 @@ final class PeerLink implements AutoCloseable {
 
   /**
    * @param addresses possible addresses of the node, the likeliest first; at least one
+   * @param loop the thread that writes to the channels
    */
   PeerLink(
       int nodeId,
       List<String> addresses,
       Function<String, ManagedChannel> newChannel,
+      Executor loop,
       Hello hello,
       ScheduledExecutorService timer,
       PeerNetwork.Listener listener) {
     this.nodeId = nodeId;
     this.addresses = List.copyOf(addresses);
     this.newChannel = newChannel;
+    this.loop = loop;
     this.hello = hello;
     this.timer = timer;
     this.listener = listener;
@@ -141,24 +149,29 @@ final class PeerLink implements AutoCloseable {
 
   /** Returns false if there is no open stream to this process. */
   boolean send(ProcessId to, PeerMessage message) {
-    synchronized (this) {
-      if (stream == null || !to.equals(peer)) {
-        return false;
-      }
-      stream.onNext(message);
-      return true;
-    }
+    return queue(to, message);
   }
 
   /** Sends to whichever process is connected. Returns false if none is. */
   boolean send(PeerMessage message) {
-    synchronized (this) {
-      if (stream == null) {
-        return false;
-      }
-      stream.onNext(message);
-      return true;
+    return queue(null, message);
+  }
+
+  private synchronized boolean queue(@Nullable ProcessId to, PeerMessage message) {
+    if (stream == null || (to != null && !to.equals(peer))) {
+      return false;
     }
+    if (outbox.add(message)) {
+      loop.execute(drain); // it ends only after the link is closed
+    }
+    return true;
+  }
+
+  private synchronized void drain() {
+    if (stream != null) {
+      outbox.drain(takesBatches, stream::onNext);
+    }
+    outbox.clear();
   }
 
   /** Drops the heartbeat if earlier ones still wait, or if no process is connected. */
@@ -212,6 +225,7 @@ final class PeerLink implements AutoCloseable {
     ManagedChannel last;
     synchronized (this) {
       closed = true;
+      drain();
       open = Stream.of(stream, heartbeats).filter(Objects::nonNull).toList();
       stream = null;
       heartbeats = null;
@@ -279,6 +293,8 @@ final class PeerLink implements AutoCloseable {
         if (closed) {
           return;
         }
+        outbox.clear(); // they were meant for the previous connection
+        takesBatches = answer.getTakesBatches();
         stream = requests;
         heartbeats = open(new HeartbeatAnswers());
         peer = process;

@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.tls.TlsFiles;
@@ -155,11 +156,13 @@ public final class PeerNetwork implements AutoCloseable {
             known.mayBeAt(places);
             return;
           }
+          EventLoop loop = channels.nextLoop();
           PeerLink link =
               new PeerLink(
                   nodeId,
                   places,
-                  this::newChannel,
+                  address -> channels.open(loop, address, strangers),
+ loop,
                   hello.toBuilder().setToNodeId(nodeId).build(),
                   timer,
                   listener);
@@ -238,5 +241,10 @@ public final class PeerNetwork implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /** Call it after {@link #close}, when nobody uses a link's channel any more. */
+  public void endThreads() {
+    channels.close();
   }
 }

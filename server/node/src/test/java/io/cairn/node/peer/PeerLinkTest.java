@@ -43,6 +43,7 @@ class PeerLinkTest {
             2,
             List.of("two:7401"),
             address -> InProcessChannelBuilder.forName(name).build(),
+            timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
             new Listener())) {
@@ -80,6 +81,7 @@ class PeerLinkTest {
             2,
             List.of("old:7401", "new:7401"),
             channels,
+            timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
             new Listener())) {
@@ -103,6 +105,7 @@ class PeerLinkTest {
             2,
             List.of("two:7401"),
             address -> InProcessChannelBuilder.forName(name).build(),
+            timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
             new Listener())) {
@@ -128,6 +131,7 @@ class PeerLinkTest {
             2,
             List.of("two:7401"),
             address -> InProcessChannelBuilder.forName(name).build(),
+            timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
             new Listener())) {

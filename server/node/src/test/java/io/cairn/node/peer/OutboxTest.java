@@ -1,0 +1,48 @@
+package io.cairn.node.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.cairn.peer.v1.Append;
+import io.cairn.peer.v1.PeerMessage;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OutboxTest {
+  private final Outbox outbox = new Outbox();
+
+  @Test
+  void smallMessagesLeaveTogetherAndInOrder() {
+    add(10, 10, Outbox.BATCH_BYTES, 10, Outbox.BATCH_BYTES / 2, Outbox.BATCH_BYTES / 2);
+    assertThat(drain(true)).containsExactly(List.of(0, 1), List.of(2), List.of(3, 4), List.of(5));
+    assertThat(drain(true)).isEmpty();
+  }
+
+  @Test
+  void anOlderNodeGetsThemOneByOne() {
+    add(10, 10);
+    assertThat(drain(false)).containsExactly(List.of(0), List.of(1));
+  }
+
+  private void add(int... sizes) {
+    for (int shard = 0; shard < sizes.length; shard++) {
+      Append.Builder append =
+          Append.newBuilder().setRecords(ByteString.copyFrom(new byte[sizes[shard]]));
+      assertThat(outbox.add(PeerMessage.newBuilder().setShard(shard).setAppend(append).build()))
+          .isEqualTo(shard == 0);
+    }
+  }
+
+  /** Returns the shards in each message that leaves. */
+  private List<List<Integer>> drain(boolean inBatches) {
+    List<List<Integer>> sent = new ArrayList<>();
+    outbox.drain(
+        inBatches,
+        message ->
+            sent.add(
+                (message.hasBatch() ? message.getBatch().getMessagesList() : List.of(message))
+                    .stream().map(PeerMessage::getShard).toList()));
+    return sent;
+  }
+}
