@@ -59,8 +59,11 @@ final class ActiveSegment implements AutoCloseable {
   private ChronicleSetup.@Nullable Failable owner;
   private boolean closed;
 
-  /** Held by the log thread while it forces. Other threads hold this object's lock for that. */
+  /** Held by the log thread while it forces. */
   private final Object forcing = new Object();
+
+  /** The same for other threads. Not this object's lock, or a force would wait for each fill. */
+  private final Object forcingAside = new Object();
 
   /** The error of a force, by any thread. Final, because Linux reports it to one caller only. */
   private volatile @Nullable IOException forceFailure;
@@ -266,7 +269,9 @@ final class ActiveSegment implements AutoCloseable {
   /** Forces the zeros that were filled ahead to disk, so that the log thread need not do it. */
   synchronized void forceFilled() throws IOException {
     if (!closed) {
-      forceFile();
+      synchronized (forcingAside) {
+        forceFile();
+      }
     }
   }
 
@@ -361,7 +366,7 @@ final class ActiveSegment implements AutoCloseable {
     synchronized (forcing) {
       forceFile();
     }
-    synchronized (this) { // waits for another thread's force, which may have got the error
+    synchronized (forcingAside) { // waits for another thread's force, which may have got the error
       checkNoForceFailed();
       forcedEnd = Math.max(forcedEnd, end);
     }
@@ -402,18 +407,24 @@ final class ActiveSegment implements AutoCloseable {
     long end = position.get();
     if (forcedEnd < end) {
       try {
-        forceFile();
-        synchronized (forcing) { // waits for the log thread's force, which may have got the error
-          checkNoForceFailed();
-        }
+        forceAside(end);
       } catch (IOException e) {
         Invariant.checkPresent(owner, "a log writes this segment")
             .fail("forcing the records that are in the shared journal failed: " + e, e);
         return false;
       }
-      forcedEnd = end;
     }
     return true;
+  }
+
+  private void forceAside(long end) throws IOException {
+    synchronized (forcingAside) {
+      forceFile();
+      synchronized (forcing) { // waits for the log thread's force, which may have got the error
+        checkNoForceFailed();
+      }
+      forcedEnd = Math.max(forcedEnd, end);
+    }
   }
 
   /** Closes the files without changing them. */

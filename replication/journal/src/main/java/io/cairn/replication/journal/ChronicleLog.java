@@ -224,6 +224,9 @@ public final class ChronicleLog implements ReplicaLog {
       return open;
     }
     sealActive();
+    if (record.epoch() != lastEpoch) {
+      housekeeper.onNewEpoch();
+    }
     return startSegment(record);
   }
 

@@ -71,6 +71,9 @@ final class Housekeeper implements AutoCloseable {
    */
   private volatile long appendedBytes;
 
+  /** {@link #appendedBytes} when the epoch began. */
+  private volatile long earlierEpochsBytes;
+
   Housekeeper(
       Path directory,
       JournalOptions options,
@@ -138,6 +141,14 @@ final class Housekeeper implements AutoCloseable {
     active = segment;
     wakeAtPosition = 0;
     wake();
+  }
+
+  /**
+   * Begins again with little space ahead. The epoch's first forces would have to write all of it,
+   * while every client waits. No segment is active. Log thread.
+   */
+  void onNewEpoch() {
+    earlierEpochsBytes = appendedBytes;
   }
 
   /** Deletes the prepared segment. No segment is active. Log thread. */
@@ -336,12 +347,12 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * Returns how many bytes to preallocate after the last record; fewer for a log with few records.
-   * While puts are refused, it is the least: else deletes would take more space than they free.
+   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While
+   * puts are refused, it is the least: else deletes would take more space than they free.
    */
   private long aheadBytes(ActiveSegment segment) {
-    long appended =
-        shared.usableBytes() < options.reserveBytes() ? 0 : appendedBytes + segment.position();
+    long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
+    long appended = shared.usableBytes() < options.reserveBytes() ? 0 : inEpoch;
     return Math.max(LEAST_AHEAD_BYTES, Math.min(appended, options.inFlightBytes()))
         + ActiveSegment.OWN_BYTES;
   }

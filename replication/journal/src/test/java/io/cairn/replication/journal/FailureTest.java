@@ -284,6 +284,21 @@ final class FailureTest {
   }
 
   @Test
+  void aNewEpochBeginsWithLittleAhead() {
+    JournalOptions options = new JournalOptions(32 << 20, 1 << 20, 0, 64 << 20, 16 << 20, 0);
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, disk)) {
+      for (int i = 0; i < 100; i++) {
+        TestLogs.append(log, 100_000);
+      }
+      TestLogs.append(log, log.lastEpoch() + 1, 100);
+      int asked = disk.spaceAsked();
+      await().until(() -> disk.spaceAsked() >= asked + 10);
+
+      assertThat(log.sizeBytes()).isLessThan(16 << 20);
+    }
+  }
+
+  @Test
   void whenNobodyCanTellTheSpaceTheLastAnswerStays() {
     try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
       disk.usableBytes(TestLogs.SMALL.reserveBytes() - 1);
