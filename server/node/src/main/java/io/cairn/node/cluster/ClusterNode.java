@@ -52,7 +52,7 @@ public final class ClusterNode implements AutoCloseable {
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
-  private final MetadataQuorum quorum;
+  private final PlannedMoves quorum;
 
   /** Null if this node is not a member of a metadata quorum. */
   private final @Nullable QuorumMember member;
@@ -79,10 +79,11 @@ public final class ClusterNode implements AutoCloseable {
         member = null;
         client = null;
         quorum =
-            SoleMetadata.open(
-                directory.identity().nodeId(),
-                directory.soleMetadata(),
-                NodeThread.factory("cairn-metadata", failStop));
+            withPlannedMoves(
+                SoleMetadata.open(
+                    directory.identity().nodeId(),
+                    directory.soleMetadata(),
+                    NodeThread.factory("cairn-metadata", failStop)));
         return;
       }
       PeerNetwork peers =
@@ -93,12 +94,12 @@ public final class ClusterNode implements AutoCloseable {
         client = null;
         member =
             QuorumMember.open(config, directory, tls, hello, peers::newChannel, timer, failStop);
-        quorum = member.metadata();
+        quorum = withPlannedMoves(member.metadata());
       } else {
         member = null;
         client =
             new MetadataClient(directory, cluster.members(), peers::newChannel, timer, failStop);
-        quorum = client.metadata();
+        quorum = withPlannedMoves(client.metadata());
       }
       router.attach(peers, member);
     } catch (IOException | RuntimeException failed) {
@@ -110,6 +111,11 @@ public final class ClusterNode implements AutoCloseable {
               + Advice.after(failed),
           failed);
     }
+  }
+
+  private PlannedMoves withPlannedMoves(MetadataQuorum plain) {
+    return new PlannedMoves(
+        plain, hello.getNodeId(), hello.getClusterId(), network, () -> shards, timer);
   }
 
   /** A node outside the quorum cannot harm it, and learns the id with the metadata. */
@@ -206,7 +212,7 @@ public final class ClusterNode implements AutoCloseable {
               directory.process(),
               peers::hello,
               router,
-              () -> quorum.current().level(),
+              quorum,
               member == null ? null : member.answers(),
               source);
       Address listening = peers.listen(cluster.peerListen(), service);

@@ -8,6 +8,8 @@ import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.MetadataVersion;
+import io.cairn.peer.v1.MoveAnswer;
+import io.cairn.peer.v1.MoveRequest;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.ProposeRequest;
@@ -22,7 +24,6 @@ import io.cairn.replication.core.record.CorruptRecordException;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,12 +48,11 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final ProcessId self;
   private final Supplier<Hello> ownHello;
   private final Inbox inbox;
-  private final IntSupplier level;
+  private final PlannedMoves metadata;
   private final @Nullable QuorumAnswers quorum;
   private final SnapshotSource snapshots;
 
   /**
-   * @param level the cluster's feature level, as far as this node knows
    * @param quorum null if this node is not a member of the metadata quorum
    */
   PeerService(
@@ -60,14 +60,14 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       ProcessId self,
       Supplier<Hello> ownHello,
       Inbox inbox,
-      IntSupplier level,
+      PlannedMoves metadata,
       @Nullable QuorumAnswers quorum,
       SnapshotSource snapshots) {
     this.clusterId = clusterId;
     this.self = self;
     this.ownHello = ownHello;
     this.inbox = inbox;
-    this.level = level;
+    this.metadata = metadata;
     this.quorum = quorum;
     this.snapshots = snapshots;
   }
@@ -160,7 +160,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       return "node " + hello.getNodeId() + " runs an older version of Cairn: upgrade it.";
     }
     Release release = new Release(wire.getVersion(), wire.getOldestLevel(), wire.getNewestLevel());
-    int current = level.getAsInt();
+    int current = metadata.current().level();
     return release.knows(current)
         ? null
         : "node " + hello.getNodeId() + " is refused: " + release.misfit(current) + ".";
@@ -274,6 +274,23 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   private static void refuse(String problem, StreamObserver<?> observer) {
     observer.onError(Status.FAILED_PRECONDITION.withDescription(problem).asRuntimeException());
+  }
+
+  @Override
+  public void prepareMove(MoveRequest request, StreamObserver<MoveAnswer> observer) {
+    String problem = clusterProblemOrNull(request.getClusterId());
+    if (problem != null) {
+      refuse(problem, observer);
+      return;
+    }
+    ((ServerCallStreamObserver<MoveAnswer>) observer).setOnCancelHandler(() -> {});
+    metadata.prepareHere(
+        request.getShard(),
+        request.getEpoch(),
+        () -> {
+          observer.onNext(MoveAnswer.getDefaultInstance());
+          observer.onCompleted();
+        });
   }
 
   // Copies of stores

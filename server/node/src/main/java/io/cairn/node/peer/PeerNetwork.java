@@ -1,6 +1,5 @@
 package io.cairn.node.peer;
 
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.tls.TlsFiles;
@@ -12,6 +11,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -162,7 +162,7 @@ public final class PeerNetwork implements AutoCloseable {
                   nodeId,
                   places,
                   address -> channels.open(loop, address, strangers),
- loop,
+                  loop,
                   hello.toBuilder().setToNodeId(nodeId).build(),
                   timer,
                   listener);

@@ -236,6 +236,14 @@ public final class Shard {
     held().report(input);
   }
 
+  /** See {@link Input.Moving}. */
+  public void holdWrites(long epoch) {
+    RunningReplica own = running;
+    if (own != null) {
+      own.reportNow(new Input.Moving(epoch));
+    }
+  }
+
   public void onMessage(ProcessId from, PeerMessage message) {
     RunningReplica own = running;
     if (own != null) {

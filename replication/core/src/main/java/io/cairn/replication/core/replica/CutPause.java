@@ -64,6 +64,13 @@ final class CutPause {
     }
   }
 
+  /** Pauses in the same way before this leader is moved. */
+  void pauseWithoutCut() {
+    if (!isPausing()) {
+      ticksLeft = PAUSE_TICKS;
+    }
+  }
+
   /** Names the bound once no transaction is prepared. Returns true if it does so now. */
   boolean maybeAnswer(Consumer<Effect> effects) {
     ReadBarrier pause = unanswered;

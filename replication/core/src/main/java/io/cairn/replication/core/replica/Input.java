@@ -57,6 +57,9 @@ public sealed interface Input {
    */
   record Withdraw() implements Input {}
 
+  /** The leader of this epoch is about to be moved, and lets new writes wait for a moment. */
+  record Moving(long epoch) implements Input {}
+
   /** The log or the store is damaged. The replica stops, in any role, until it is replaced. */
   record Damaged() implements Input {}
 

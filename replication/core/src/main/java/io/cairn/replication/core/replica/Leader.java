@@ -124,6 +124,11 @@ final class Leader {
     reads.seal(reshaping.isSealed() && isr.agreed().keys().mergePlan() != null);
   }
 
+  void onMoving(Consumer<Effect> effects) {
+    cut.pauseWithoutCut();
+    pause(effects);
+  }
+
   private boolean isPausing() {
     return reshaping.isPausing() || cut.isPausing();
   }

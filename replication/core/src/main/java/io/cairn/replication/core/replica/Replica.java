@@ -165,6 +165,10 @@ public final class Replica {
       clock.continueFrom(inherited.clock());
     } else if (input instanceof Input.LogSpaceChanged changed) {
       log.onSpace(changed.space());
+    } else if (input instanceof Input.Moving moving) {
+      if (leader != null && status.epoch() == moving.epoch()) {
+        leader.onMoving(effects);
+      }
     } else if (input instanceof Input.Withdraw) {
       withdraw(Role.WITHDRAWN, effects);
     } else if (input instanceof Input.Damaged) {

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  *   split KEY                      an operator wants the shard to be divided at the key
  *   return NODE                    the node is reachable again, and the controller notices
  *   remove NODE                    an operator takes the replica from the node
+ *   moving NODE                    the node hears that another one is to lead
  *   withdraw NODE                  the node ends its replica, because others hold the shard
  *   ticks N                        time passes
  * </pre>
@@ -71,6 +72,7 @@ final class ClusterScenario {
       case "return" -> comeBack(node(words));
       case "split" -> agree(new SplitChange.PlanSplit(0, Key.of(words[1].getBytes(UTF_8))));
       case "remove" -> agree(new ReplicaChange.RemoveReplica(0, Integer.parseInt(words[1])));
+      case "moving" -> node(words).hear(new Input.Moving(node(words).replica.status().epoch()));
       case "withdraw" -> node(words).hear(new Input.Withdraw());
       case "ticks" -> tick(Integer.parseInt(words[1]));
       default -> throw new IllegalArgumentException("unknown line: " + line);
