@@ -63,7 +63,7 @@ public final class Main {
                   children.close();
                   Directories.delete(directory);
                 }));
-    List<Store> stores = stores(installation, options.stores());
+    List<Store> stores = stores(installation, options);
     if (!outage) {
       new Comparison(options, about(arguments, stores, directory))
           .run(children, installation, stores, directory);
@@ -81,17 +81,19 @@ public final class Main {
     report.forEach(System.out::println);
   }
 
-  private static List<Store> stores(Installation installation, Set<String> names) {
+  private static List<Store> stores(Installation installation, Options options) {
     List<Store> all =
         List.of(
-            new CairnStore(installation, false, 0),
-            new CairnStore(installation, false, READ_LEASE_MILLIS),
-            new CairnStore(installation, true, 0),
+            new CairnStore(installation, false, 0, List.of()),
+            new CairnStore(installation, false, READ_LEASE_MILLIS, List.of()),
+            new CairnStore(installation, true, 0, List.of()),
+            new CairnStore(installation, false, 0, options.splitKeys(24)),
             new EtcdStore(installation),
-            new RedisStore(installation),
+            new RedisStore(installation, "Redis"),
+            new RedisStore(installation, "Valkey"),
             new RheaKvStore(installation),
             new EchoStore(installation));
-    return all.stream().filter(store -> names.contains(store.name())).toList();
+    return all.stream().filter(store -> options.stores().contains(store.name())).toList();
   }
 
   private static List<String> about(List<String> arguments, List<Store> stores, Path data)

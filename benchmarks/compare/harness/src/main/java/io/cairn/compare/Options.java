@@ -1,5 +1,6 @@
 package io.cairn.compare;
 
+import io.cairn.compare.client.Dataset;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -7,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * The options of the command line.
@@ -28,7 +30,16 @@ record Options(
     Path output) {
 
   static final List<String> STORES =
-      List.of("cairn", "cairn-lease", "cairn-two-shards", "etcd", "redis", "rheakv", "echo");
+      List.of(
+          "cairn",
+          "cairn-lease",
+          "cairn-two-shards",
+          "cairn-24-shards",
+          "etcd",
+          "redis",
+          "valkey",
+          "rheakv",
+          "echo");
 
   private static final int SMALL_BYTES = 128;
   private static final int LARGE_BYTES = 1024;
@@ -148,6 +159,13 @@ record Options(
       throw new IllegalArgumentException(name + " takes seconds, not \"" + value + "\"", wrong);
     }
     throw new IllegalArgumentException(name + " takes seconds, more than 0, below 3600");
+  }
+
+  /** Returns the keys that divide the small values evenly among so many shards. */
+  List<String> splitKeys(int shards) {
+    return IntStream.range(1, shards)
+        .mapToObj(shard -> Dataset.name(SMALL_BYTES, (int) ((long) shard * keyCount / shards)))
+        .toList();
   }
 
   Set<Integer> valueSizes() {

@@ -3,6 +3,7 @@ package io.cairn.compare;
 import io.cairn.compare.client.Operation;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Lists the comparison's {@link Section}s and the {@link Contender}s in each. */
 final class Plan {
@@ -16,6 +17,9 @@ final class Plan {
   private static final Contender CAIRN_TWO_SHARDS =
       new Contender("cairn-two-shards", "", "Cairn, keys in two shards");
 
+  private static final Contender CAIRN_24_SHARDS =
+      new Contender("cairn-24-shards", "", "Cairn, 24 shards");
+
   private static final List<Section> ALL =
       List.of(
           new Section(
@@ -26,6 +30,7 @@ final class Plan {
               List.of(
                   CAIRN,
                   CAIRN_UNARY,
+                  CAIRN_24_SHARDS,
                   new Contender("etcd", "", "etcd"),
                   new Contender("rheakv", "", "RheaKV, batching"),
                   new Contender("rheakv", "unbatched", "RheaKV, a call each"),
@@ -86,6 +91,7 @@ final class Plan {
                   CAIRN,
                   CAIRN_UNARY,
                   CAIRN_LEASE,
+                  CAIRN_24_SHARDS,
                   new Contender("etcd", "", "etcd, linearizable"),
                   new Contender("rheakv", "", "RheaKV, ReadIndex, batching"),
                   new Contender("rheakv", "unbatched", "RheaKV, ReadIndex, a call each")),
@@ -150,7 +156,18 @@ final class Plan {
         section.title(),
         section.nodes(),
         section.operation(),
-        section.contenders().stream().filter(one -> stores.contains(one.store())).toList(),
+        section.contenders().stream()
+            .flatMap(Plan::withValkey)
+            .filter(one -> stores.contains(one.store()))
+            .toList(),
         section.subjects().stream().filter(one -> stores.contains(one.store())).toList());
+  }
+
+  /** Valkey does whatever Redis does. */
+  private static Stream<Contender> withValkey(Contender one) {
+    String label = one.label().replace("Redis", "Valkey");
+    return one.store().equals("redis")
+        ? Stream.of(one, new Contender("valkey", one.variant(), label))
+        : Stream.of(one);
   }
 }

@@ -49,7 +49,7 @@ class OptionsTest {
     wrong("--rounds takes numbers from 1 on", "--rounds", "0");
     wrong("--nodes is 1, 3 or 1,3", "--nodes", "5");
     wrong(
-        "--stores takes some of cairn,cairn-lease,cairn-two-shards,etcd,redis,rheakv,echo",
+        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-24-shards,etcd,redis,valkey,rheakv,echo",
         "--stores",
         "zookeeper");
     wrong("--seconds takes seconds, more than 0, below 3600", "--seconds", "-1");

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Random;
 
 /** Keys of 16 bytes and random values, created before the measurement. */
-final class Dataset {
+public final class Dataset {
   private static final int VALUES = 256;
   private static final long SEED = 20_261_128;
 
@@ -16,15 +16,17 @@ final class Dataset {
   Dataset(int keyCount, int valueBytes) {
     keys = new byte[keyCount][];
     for (int i = 0; i < keyCount; i++) {
-      keys[i] =
-          String.format(Locale.ROOT, "%06d%010d", valueBytes, i)
-              .getBytes(StandardCharsets.US_ASCII);
+      keys[i] = name(valueBytes, i).getBytes(StandardCharsets.US_ASCII);
     }
     Random random = new Random(SEED);
     for (int i = 0; i < VALUES; i++) {
       values[i] = new byte[valueBytes];
       random.nextBytes(values[i]);
     }
+  }
+
+  public static String name(int valueBytes, int index) {
+    return String.format(Locale.ROOT, "%06d%010d", valueBytes, index);
   }
 
   int size() {

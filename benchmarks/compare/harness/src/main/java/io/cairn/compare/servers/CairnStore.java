@@ -17,12 +17,17 @@ import java.util.stream.Collectors;
  * @param divided true for a second shard, which holds the second key of each transfer
  * @param readLeaseMillis time in which a leader answers STRONG reads without asking the followers;
  *     0, the default, disables this
+ * @param splitKeys where the first shards begin, but for the first one
  */
-public record CairnStore(Installation installation, boolean divided, int readLeaseMillis)
+public record CairnStore(
+    Installation installation, boolean divided, int readLeaseMillis, List<String> splitKeys)
     implements Store {
 
   @Override
   public String name() {
+    if (!splitKeys.isEmpty()) {
+      return "cairn-" + (splitKeys.size() + 1) + "-shards";
+    }
     return divided ? "cairn-two-shards" : readLeaseMillis == 0 ? "cairn" : "cairn-lease";
   }
 
@@ -33,8 +38,8 @@ public record CairnStore(Installation installation, boolean divided, int readLea
 
   @Override
   public String version() throws IOException {
-    if (divided) {
-      return "in two shards where it says so";
+    if (divided || !splitKeys.isEmpty()) {
+      return "in " + (divided ? "two" : splitKeys.size() + 1) + " shards where it says so";
     }
     return readLeaseMillis == 0
         ? Installation.firstLine(launcher(), "version")
@@ -62,6 +67,9 @@ public record CairnStore(Installation installation, boolean divided, int readLea
       lines.add("node-id: " + (i + 1));
       lines.add("listen: " + endpoint);
       lines.add("metrics-listen: \"off\"");
+      if (!splitKeys.isEmpty()) {
+        lines.add("split-keys: \"" + String.join(",", splitKeys) + "\"");
+      }
       if (nodes > 1) {
         lines.add("cluster.name: compare");
         lines.add("cluster.members: " + String.join(",", members));

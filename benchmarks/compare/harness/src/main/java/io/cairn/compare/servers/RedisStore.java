@@ -6,24 +6,34 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
- * Redis with an append-only file that is forced to disk before each answer, on replicas too. The
- * first server is the master. Snapshots are off, because they would cost time and add no safety.
+ * Redis or Valkey with an append-only file that is forced to disk before each answer, on replicas
+ * too. The first server is the master. Snapshots are off, because they would cost time and add no
+ * safety.
+ *
+ * @param product "Redis" or "Valkey"
  */
-public record RedisStore(Installation installation) implements Store {
+public record RedisStore(Installation installation, String product) implements Store {
 
   @Override
   public String name() {
+    return product.toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public String module() {
     return "redis";
   }
 
   @Override
   public String version() throws IOException {
     String version =
-        Installation.firstLine("redis-server", "--version").replaceAll(".* v=(\\S+) .*", "$1");
-    return "Redis "
+        Installation.firstLine(name() + "-server", "--version").replaceAll(".* v=(\\S+) .*", "$1");
+    return product
+        + " "
         + version
         + ", Lettuce "
         + installation.libraryVersion(module(), "lettuce-core");
@@ -55,8 +65,8 @@ public record RedisStore(Installation installation) implements Store {
       servers.add(
           new Server(
               children.server(
-                  "redis " + i,
-                  List.of("redis-server", config.toString()),
+                  name() + " " + i,
+                  List.of(name() + "-server", config.toString()),
                   Map.of(),
                   directory.resolve("node-" + i + ".log")),
               Ports.endpoint(ports.get(i))));
