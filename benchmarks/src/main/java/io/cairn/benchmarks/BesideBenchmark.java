@@ -155,6 +155,7 @@ public class BesideBenchmark {
         LANES,
         count / LANES,
         observer -> {
+          Planted.maybeSlowDown();
           byte[] key = dataset.key(ThreadLocalRandom.current().nextInt(Dataset.KEYS));
           InFlight.tell(async.put(key, dataset.value()), observer);
         });

@@ -3,6 +3,8 @@ package io.cairn.benchmarks;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
+import io.cairn.client.Txn;
+import io.cairn.client.TxnResult;
 import io.cairn.client.Written;
 import java.io.IOException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -99,7 +101,24 @@ public class ClientBenchmark {
     InFlight.<Written>run(
         inFlight,
         RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> InFlight.tell(async.putIf(randomKey(), value, unchanged), observer));
+        observer -> {
+          Planted.maybeSlowDown();
+          InFlight.tell(async.putIf(randomKey(), value, unchanged), observer);
+        });
+  }
+
+  /** Transactions that check one key and write it. */
+  @Benchmark
+  @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
+  public void transaction() throws InterruptedException {
+    InFlight.<TxnResult>run(
+        inFlight,
+        RawGrpcEcho.OPERATIONS / inFlight,
+        observer -> {
+          Planted.maybeSlowDown();
+          byte[] key = randomKey();
+          InFlight.tell(async.txn(new Txn().ifValue(key, value).put(key, value)), observer);
+        });
   }
 
   /** Increments of a single key, all of which depend on each other. */

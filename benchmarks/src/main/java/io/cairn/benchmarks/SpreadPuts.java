@@ -49,11 +49,11 @@ final class SpreadPuts {
   /** Returns true if no measured put has failed. */
   boolean run(List<Integer> shardCounts) throws IOException, InterruptedException {
     long failed = 0;
-    try (LocalCluster one = start(1);
+    try (LocalCluster one = start(1, true);
         CairnClient toOne = client(one)) {
       put(toOne, warmUpSeconds);
       for (int shards : shardCounts) {
-        try (LocalCluster many = start(shards);
+        try (LocalCluster many = start(shards, true);
             CairnClient toMany = client(many)) {
           put(toMany, warmUpSeconds);
           Tally ofOne = Tally.NONE;
@@ -74,12 +74,16 @@ final class SpreadPuts {
     return String.format(Locale.ROOT, "%016d", number);
   }
 
-  private static LocalCluster start(int shards) throws IOException {
+  static byte[] randomKey() {
+    return KEYS[ThreadLocalRandom.current().nextInt(KEYS.length)];
+  }
+
+  static LocalCluster start(int shards, boolean inProcesses) throws IOException {
     String splitKeys =
         IntStream.range(1, shards)
             .mapToObj(shard -> key(shard * KEYS.length / shards))
             .collect(Collectors.joining(","));
-    return LocalCluster.start(3, true, Map.of("split-keys", splitKeys));
+    return LocalCluster.start(3, inProcesses, Map.of("split-keys", splitKeys));
   }
 
   private static CairnClient client(LocalCluster cluster) {
@@ -89,10 +93,7 @@ final class SpreadPuts {
   private static List<Second> put(CairnClient client, int seconds) throws InterruptedException {
     byte[] value = new byte[Dataset.VALUE_BYTES];
     ThreadLocalRandom.current().nextBytes(value);
-    return new SteadyPuts(
-            Long.MAX_VALUE / 2,
-            number ->
-                client.async().put(KEYS[ThreadLocalRandom.current().nextInt(KEYS.length)], value))
+    return new SteadyPuts(Long.MAX_VALUE / 2, number -> client.async().put(randomKey(), value))
         .run(seconds, second -> {});
   }
 
