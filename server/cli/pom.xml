@@ -13,7 +13,7 @@
     <cairn.module>io.cairn.cli</cairn.module>
     <cairn.internal>true</cairn.internal>
     <tests.forks>2</tests.forks>
-    <tests.programs.forks>1C</tests.programs.forks>
+    <tests.programs.forks>0.5C</tests.programs.forks>
   </properties>
 
   <dependencyManagement>

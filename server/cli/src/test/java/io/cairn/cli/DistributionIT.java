@@ -310,6 +310,7 @@ class DistributionIT {
     try (CairnProcess node = CairnProcess.startNodeByJar(folder, folder.resolve("data"))) {
       Result put =
           CairnProcess.runJar(folder, "put", "greeting", "hello", "--endpoints", node.address());
+      succeeds(put);
       assertThat(put.out()).startsWith("ok, version ");
       assertThat(run(node, "get", "greeting").out()).isEqualTo("hello\n");
       assertThat(node.process().stop()).isZero();
