@@ -29,12 +29,8 @@ final class PeerChannels implements AutoCloseable {
 
   private final ChannelCredentials credentials;
 
-  /** The event loops of the links. Each thread starts with its first link. */
-  private final EventLoopGroup loops =
-      new MultiThreadIoEventLoopGroup(
-          Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-          new DefaultThreadFactory("cairn-peer", true),
-          Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+  /** The event loops of the links; null until there is one. */
+  private @Nullable EventLoopGroup loops; // guarded by this
 
   PeerChannels(@Nullable TlsFiles tls) {
     GrpcProviders.complete();
@@ -54,7 +50,14 @@ final class PeerChannels implements AutoCloseable {
         .build();
   }
 
-  EventLoop nextLoop() {
+  synchronized EventLoop nextLoop() {
+    if (loops == null) {
+      loops =
+          new MultiThreadIoEventLoopGroup(
+              Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+              new DefaultThreadFactory("cairn-peer", true),
+              Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    }
     return loops.next();
   }
 
@@ -72,7 +75,9 @@ final class PeerChannels implements AutoCloseable {
 
   /** Ends the loops. The links must be closed. */
   @Override
-  public void close() {
-    loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
+  public synchronized void close() {
+    if (loops != null) {
+      loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
+    }
   }
 }
