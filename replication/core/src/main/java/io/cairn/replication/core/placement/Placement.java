@@ -14,11 +14,12 @@ import io.cairn.replication.core.placement.DataBalance.Move;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -150,7 +151,7 @@ public final class Placement {
   private final LeaderPlacement leaders;
   private final List<MetadataChange> changes = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
-  private final Map<String, Integer> stuck = new HashMap<>();
+  private final Map<String, Integer> stuck = new TreeMap<>();
 
   private Placement(ClusterMetadata metadata, Facts facts) {
     this.metadata = metadata;
@@ -166,7 +167,7 @@ public final class Placement {
     return new Plan(
         List.copyOf(placement.changes),
         List.copyOf(placement.obstacles),
-        Map.copyOf(placement.stuck));
+        Collections.unmodifiableMap(placement.stuck));
   }
 
   private void decide() {

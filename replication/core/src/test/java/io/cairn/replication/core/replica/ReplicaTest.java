@@ -103,6 +103,7 @@ class ReplicaTest {
             new Input.Tick(0),
             new Input.LogSpaceChanged(LogSpace.DELETES_ONLY),
             new Input.DiskFailed("test"),
+            new Input.Moving(1),
             new Input.Withdraw(),
             new Input.Damaged());
     assertThat(inputs.stream().<Class<?>>map(Object::getClass).toList())
