@@ -58,6 +58,10 @@ final class PlannedMoves implements MetadataQuorum {
     this.timer = timer;
   }
 
+  MetadataQuorum plain() {
+    return quorum;
+  }
+
   @Override
   public CompletableFuture<ChangeResult> propose(MetadataChange change) {
     ClusterMetadata now = quorum.current();
