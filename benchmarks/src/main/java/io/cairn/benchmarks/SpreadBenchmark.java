@@ -38,6 +38,11 @@ public class SpreadBenchmark {
   public void start() throws IOException {
     cluster = SpreadPuts.start(shards, false);
     client = CairnClient.builder().endpoints(cluster.endpoints()).build();
+    // The first put of each shard makes files and loads classes. All at once, they can take so long
+    // on a busy machine that followers drop out.
+    for (int i = 0; i < 4 * shards; i++) {
+      client.put(SpreadPuts.randomKey(), value);
+    }
   }
 
   @TearDown
