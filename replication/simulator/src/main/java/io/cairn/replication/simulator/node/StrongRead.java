@@ -36,7 +36,7 @@ final class StrongRead {
         keys.stream().anyMatch(key -> cluster.truth.isTakenOver(Keys.key(key), replica.shard()));
   }
 
-  /** Of the transactions over several shards, only the one with this value must be seen. */
+  /** Replaces the value that a committed transaction has yet to write; null for none. */
   void owesOnly(String key, @Nullable String due) {
     sights.computeIfPresent(key, (unused, now) -> new Ledger.Sight(now.endOffset(), due));
   }
