@@ -87,12 +87,24 @@ final class ClusterRounds implements AutoCloseable {
               experiment, cluster, new Clients(clients, cluster::yieldToStartingNode), cold);
     }
     reshaper = reshapes ? new Reshaper(cluster, new Random(random.nextLong())) : null;
+    Faults faults = shuffled(names, random);
     while (report.good() && System.nanoTime() - begin < duration.toNanos()) {
       long faultsEnd = System.nanoTime() + FAULTS_OF_A_ROUND_NANOS;
-      round(() -> System.nanoTime() < faultsEnd ? names.get(random.nextInt(names.size())) : "");
+      round(() -> System.nanoTime() < faultsEnd ? faults.next() : "");
     }
     finish();
     return report;
+  }
+
+  /** Deals the names in a random order, again and again: none comes twice before all have come. */
+  static Faults shuffled(List<String> names, Random random) {
+    List<String> left = new ArrayList<>();
+    return () -> {
+      if (left.isEmpty()) {
+        left.addAll(names);
+      }
+      return left.remove(random.nextInt(left.size()));
+    };
   }
 
   /** Runs one round with exactly these faults. */
