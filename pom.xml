@@ -88,9 +88,6 @@
     <!-- What libraries do and nobody needs. project.build.directory, because Chronicle would make a folder target in the
          temporary folder, for tests of its own. Netty's search for lost buffers takes 2 % of the processor time. -->
     <library.flags>-Dchronicle.announcer.disable=true -Dchronicle.analytics.disable=true -Dchronicle.disk.monitor.disable=true -Dproject.build.directory=/dev/null -Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled</library.flags>
-    <!-- For a node. By default the compiler copies gRPC's long chains of calls into each other, and competes with the
-         requests for a minute. This takes a third less time, and the code is as fast. -->
-    <node.flags>-XX:+UseParallelGC -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:FreqInlineSize=150</node.flags>
     <compiler.lint>-Xlint:all,-processing,-serial,-options,-requires-automatic,-requires-transitive-automatic</compiler.lint>
     <!-- For modules of generated code: what an old protoc generates uses classes that newer versions of protobuf-java call
          deprecated. -->

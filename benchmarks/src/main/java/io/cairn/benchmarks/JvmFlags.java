@@ -15,11 +15,6 @@ final class JvmFlags {
     return List.of(Resources.read("jvm-flags.txt").strip().split("\\s+"));
   }
 
-  /** Returns the further flags of a node, as {@code cairn start} sets them. */
-  static List<String> ofNode() throws IOException {
-    return List.of(Resources.read("node-flags.txt").strip().split("\\s+"));
-  }
-
   /**
    * Sets the flags that are system properties, because {@code java -jar} started this process
    * without them.

@@ -48,7 +48,7 @@ public final class LocalCluster implements AutoCloseable {
   private final List<Map<String, String>> settings = new ArrayList<>();
 
   private LocalCluster() throws IOException {
-    jvm.addAll(JvmFlags.ofNode());
+    jvm.addAll(List.of("-Xmx1g", "-XX:+UseParallelGC"));
   }
 
   public static LocalCluster start(int size, boolean inProcesses) throws IOException {
@@ -116,9 +116,9 @@ public final class LocalCluster implements AutoCloseable {
     return clientPorts().stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
   }
 
-  /** Ends the process that leads the first shard, as {@code kill -9} does. */
-  void killLeader() {
-    processes.get(clientPorts().indexOf(leaderPort())).close();
+  /** Ends a node's process as {@code kill -9} does. */
+  void kill(int nodeId) {
+    processes.get(nodeId - 1).close();
   }
 
   /** Ends all processes as {@code kill -9} does, and restarts them all at once on their data. */
@@ -147,6 +147,10 @@ public final class LocalCluster implements AutoCloseable {
   /** Stops a node as an operator does, and starts it again. */
   void restart(int nodeId) {
     processes.get(nodeId - 1).stop();
+    startAgain(nodeId);
+  }
+
+  void startAgain(int nodeId) {
     processes.set(nodeId - 1, newProcess(settings.get(nodeId - 1)));
   }
 

@@ -81,7 +81,7 @@ final class RightsCost {
   private static NodeProcess start(TemporaryDirectory folder, String name, String accessFile)
       throws IOException {
     List<String> jvm = new ArrayList<>(JvmFlags.read());
-    jvm.addAll(JvmFlags.ofNode());
+    jvm.addAll(List.of("-Xmx1g", "-XX:+UseParallelGC"));
     return new NodeProcess(
         NodeProcess.java(jvm, folder.resolve("")),
         Map.of(

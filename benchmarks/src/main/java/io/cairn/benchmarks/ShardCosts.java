@@ -2,10 +2,13 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
+import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,6 +37,9 @@ final class ShardCosts {
   private static final long WARM_UP_SECONDS = 10;
   private static final long LOAD_SECONDS = 10;
 
+  /** The median of so many starts is printed. Each has writes to recover. */
+  private static final int STARTS = 3;
+
   private final int nodes;
   private final PrintStream out;
 
@@ -49,7 +55,7 @@ final class ShardCosts {
     out.printf(
         Locale.ROOT,
         "%d node(s); for each node: processor at rest in %% of one, threads, memory and disk%n"
-            + "%6s %10s %8s %10s %8s %14s %15s %11s %14s %13s%n",
+            + "%6s %10s %8s %10s %8s %14s %15s %11s %13s %14s %13s%n",
         nodes,
         "shards",
         "at rest",
@@ -59,6 +65,7 @@ final class ShardCosts {
         "puts/s in all",
         "puts/s in one",
         "failover s",
+        "controller s",
         "start again s",
         "threads then");
     for (int shards : shardCounts) {
@@ -92,21 +99,58 @@ final class ShardCosts {
         long inOne = putsPerSecond(async, () -> 0);
         out.printf(Locale.ROOT, " %14d %15d", inAll, inOne);
         if (nodes > 1) {
-          cluster.killLeader();
-          out.printf(Locale.ROOT, " %11.2f", secondsUntilAllTakePuts(async, shards));
+          failOver(cluster, async, shards);
         } else {
-          out.printf(" %11s", "-");
+          out.printf(" %11s %13s", "-", "-");
         }
       }
-      long began = System.nanoTime();
-      cluster.killAndStartAgain();
-      cluster.leaderPort();
-      out.printf(
-          Locale.ROOT,
-          " %14.1f %13d%n",
-          (System.nanoTime() - began) / 1e9,
-          status(cluster, "Threads"));
+      double[] starts = new double[STARTS];
+      for (int i = 0; i < STARTS; i++) {
+        if (i > 0) {
+          try (CairnClient client = client(cluster)) {
+            putFor(
+                client.async(),
+                () -> ThreadLocalRandom.current().nextInt(shards),
+                LOAD_SECONDS / 2);
+          }
+        }
+        long began = System.nanoTime();
+        cluster.killAndStartAgain();
+        cluster.leaderPort();
+        starts[i] = (System.nanoTime() - began) / 1e9;
+      }
+      Arrays.sort(starts);
+      out.printf(Locale.ROOT, " %14.1f %13d%n", starts[STARTS / 2], status(cluster, "Threads"));
     }
+  }
+
+  /**
+   * Kills the node that leads the most shards without being the controller; then the controller.
+   */
+  private void failOver(LocalCluster cluster, AsyncCairnClient client, int shards)
+      throws InterruptedException {
+    DescribeResponse before = cluster.describe();
+    int victim =
+        IntStream.rangeClosed(1, nodes)
+            .filter(nodeId -> nodeId != before.getController())
+            .boxed()
+            .max(Comparator.comparing(nodeId -> led(before, nodeId)))
+            .orElseThrow();
+    if (led(before, victim) > 0) {
+      cluster.kill(victim);
+      out.printf(Locale.ROOT, " %11.2f", secondsUntilAllTakePuts(client, shards));
+      cluster.startAgain(victim);
+      cluster.leaderPort();
+      putFor(client, () -> ThreadLocalRandom.current().nextInt(shards), WARM_UP_SECONDS);
+    } else {
+      out.printf(" %11s", "-");
+    }
+    cluster.kill(cluster.describe().getController());
+    out.printf(Locale.ROOT, " %13.2f", secondsUntilAllTakePuts(client, shards));
+  }
+
+  private static long led(DescribeResponse cluster, int nodeId) {
+    return cluster.getShardsList().stream().filter(shard -> shard.getLeader() == nodeId).count();
   }
 
   private static CairnClient client(LocalCluster cluster) {

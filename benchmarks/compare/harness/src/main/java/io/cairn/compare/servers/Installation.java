@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
 public record Installation(Path home, Path cairn, Path temporary) {
 
   /**
-   * The heap and collector that Cairn's launcher sets for a node. All other Java processes get the
-   * same: all clients, and RheaKV, which has no launcher.
+   * The flags that Cairn's launcher sets for a node. All other Java processes get the same: all
+   * clients, and RheaKV, which has no launcher.
    */
   private static final List<String> JVM_FLAGS = List.of("-Xms64m", "-Xmx1g", "-XX:+UseParallelGC");
 
