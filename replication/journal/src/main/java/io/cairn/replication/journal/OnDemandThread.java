@@ -17,23 +17,23 @@ public final class OnDemandThread {
   private volatile boolean started;
 
   /**
-   * The current thread; null before {@link #start} and during a {@link #rest}. After the task has
-   * ended for good, the last thread that ran it.
+   * The current thread; null before the first {@link #wake} and during a {@link #rest}. After the
+   * task has ended for good, the last thread that ran it.
    */
   private volatile @Nullable Thread thread; // written under lock
 
   /**
    * @param name of the thread
-   * @param task runs on a new thread at the start and after each rest. It must sleep by parking.
+   * @param task runs on a new thread at first and after each rest. It must sleep by parking.
    */
   public OnDemandThread(String name, Runnable task) {
     this.name = name;
     this.task = task;
   }
 
+  /** Lets {@link #wake} start the thread from now on. */
   public void start() {
     started = true;
-    startIfAway();
   }
 
   private Thread startIfAway() {
@@ -50,10 +50,7 @@ public final class OnDemandThread {
     }
   }
 
-  /**
-   * Unparks the thread, or starts a new one after {@link #rest}. Does nothing before {@link
-   * #start}.
-   */
+  /** Unparks the thread, or starts one if there is none. Does nothing before {@link #start}. */
   public void wake() {
     Thread own = thread;
     if (own != null) {
@@ -63,7 +60,7 @@ public final class OnDemandThread {
     }
   }
 
-  /** True if there is no thread: before {@link #start}, and during a {@link #rest}. */
+  /** True if there is no thread: before the first {@link #wake}, and during a {@link #rest}. */
   public boolean isAway() {
     return thread == null;
   }

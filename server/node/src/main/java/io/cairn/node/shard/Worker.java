@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
  * also do the work itself ({@link #workOrWake}). Only one thread works at a time, so the worker's
  * state needs no lock. The queue has no limit of its own; each subclass explains what bounds it.
  *
- * <p>The thread ends after ten seconds with nothing to do, and the next item starts another one.
+ * <p>The first {@link #wake} starts the thread. It ends after ten seconds with nothing to do.
  *
  * <p>Any exception stops the node: a worker never continues after a failure. Nothing interrupts the
  * thread, because an interrupt would close the file channel during a sync.
@@ -80,6 +80,9 @@ abstract class Worker<T> {
   final void start() {
     started = true;
     thread.start();
+    if (isNeeded()) {
+      thread.wake();
+    }
   }
 
   final boolean isStopping() {

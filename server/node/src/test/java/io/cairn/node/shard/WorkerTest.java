@@ -7,7 +7,9 @@ import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -24,14 +26,20 @@ class WorkerTest {
     final List<Integer> done = new ArrayList<>();
     final AtomicInteger inside = new AtomicInteger();
     final AtomicInteger doneByOthers = new AtomicInteger();
+    final String name;
     private volatile int doneCount;
 
     Recorder() {
-      super("recorder", failStop);
+      this(TimeUnit.SECONDS.toNanos(10));
     }
 
     Recorder(long patienceNanos) {
-      super("recorder", failStop, patienceNanos);
+      this("recorder " + UUID.randomUUID(), patienceNanos);
+    }
+
+    private Recorder(String name, long patienceNanos) {
+      super(name, failStop, patienceNanos);
+      this.name = name;
     }
 
     @Override
@@ -39,7 +47,7 @@ class WorkerTest {
       assertThat(inside.incrementAndGet()).isEqualTo(1);
       done.addAll(items);
       doneCount = done.size();
-      if (!Thread.currentThread().getName().equals("recorder")) {
+      if (!Thread.currentThread().getName().equals(name)) {
         doneByOthers.addAndGet(items.size());
       }
       inside.decrementAndGet();
@@ -56,6 +64,21 @@ class WorkerTest {
     worker.stop();
     worker.join();
     assertThat(worker.done).containsExactly(1);
+  }
+
+  /** A node opens hundreds of replicas at once, and most never need a thread of their own. */
+  @Test
+  void noThreadStartsUntilItIsWoken() {
+    Recorder worker = new Recorder();
+    worker.start();
+    worker.put(1);
+    worker.workOrWake();
+    assertThat(worker.doneByOthers).hasValue(1);
+    assertThat(Thread.getAllStackTraces().keySet())
+        .extracting(Thread::getName)
+        .doesNotContain(worker.name);
+    worker.stop();
+    worker.join();
   }
 
   /** An ended worker must not leak: replicas come and go, and each has megabytes of buffers. */
