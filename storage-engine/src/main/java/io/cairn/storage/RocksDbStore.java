@@ -77,8 +77,14 @@ public final class RocksDbStore implements KeyValueStore {
    *     read
    */
   public static RocksDbStore open(Path path, StoreOptions options, StoreResources resources) {
+    return open(path, options, resources, Integer.MAX_VALUE);
+  }
+
+  /** The same with a first {@link #limitOpenFiles}, which then need not write a file. */
+  public static RocksDbStore open(
+      Path path, StoreOptions options, StoreResources resources, int tableFiles) {
     Path absolute = path.toAbsolutePath().normalize();
-    RocksHandles handles = RocksHandles.open(absolute, options, resources);
+    RocksHandles handles = RocksHandles.open(absolute, options, resources, tableFiles);
     try {
       RocksDbStore store = new RocksDbStore(absolute, handles);
       store.appliedOffset = handles.readAppliedOffset(handles.readOptions);

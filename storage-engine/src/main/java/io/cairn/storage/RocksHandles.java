@@ -55,13 +55,14 @@ final class RocksHandles {
   private final int mostOpenFiles;
   private int openFiles; // guarded by this
 
-  static RocksHandles open(Path path, StoreOptions options, StoreResources resources) {
+  static RocksHandles open(
+      Path path, StoreOptions options, StoreResources resources, int tableFiles) {
     StoreErrors errors = new StoreErrors("store " + path);
     Deque<AutoCloseable> owned = new ArrayDeque<>();
     try {
       Files.createDirectories(path);
       StoreFolder.check(path);
-      return new RocksHandles(path, options, resources, errors, owned);
+      return new RocksHandles(path, options, resources, tableFiles, errors, owned);
     } catch (RocksDBException e) {
       closeAll(owned);
       throw openFailed(path, errors, e);
@@ -79,15 +80,19 @@ final class RocksHandles {
       Path path,
       StoreOptions options,
       StoreResources resources,
+      int tableFiles,
       StoreErrors errors,
       Deque<AutoCloseable> owned)
       throws RocksDBException {
     this.errors = errors;
     this.owned = owned;
     mostOpenFiles = options.maxOpenFiles() < 0 ? Integer.MAX_VALUE : options.maxOpenFiles();
-    openFiles = mostOpenFiles;
+    openFiles = openFilesWith(tableFiles);
     guard = new CloseGuard("store " + path);
     DBOptions dbOptions = own(resources.use((cache, buffers) -> RocksOptions.db(options, buffers)));
+    if (openFiles < mostOpenFiles) {
+      dbOptions.setMaxOpenFiles(openFiles);
+    }
     long storeBytes = bytesIn(path);
     ColumnFamilyOptions familyOptions =
         own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, storeBytes)));
@@ -197,11 +202,15 @@ final class RocksHandles {
 
   /** Call it between {@link #enter} and {@link #exit}. */
   synchronized void limitOpenFiles(int tableFiles) throws RocksDBException {
-    int wanted = (int) Math.min(mostOpenFiles, (long) tableFiles + OTHER_FILES);
+    int wanted = openFilesWith(tableFiles);
     if (wanted != openFiles) {
       db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(wanted).build());
       openFiles = wanted;
     }
+  }
+
+  private int openFilesWith(int tableFiles) {
+    return (int) Math.min(mostOpenFiles, (long) tableFiles + OTHER_FILES);
   }
 
   /** Notes in {@link #errors} if a compaction has met damage. Call it after {@link #enter}. */

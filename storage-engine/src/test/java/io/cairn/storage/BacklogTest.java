@@ -18,7 +18,8 @@ class BacklogTest {
   @Test
   void aStoreWhoseCompactionsAreFarBehindSaysSoAndStillTakesWrites() throws RocksDBException {
     try (StoreResources resources = StoreResources.open(StoreTesting.SMALL)) {
-      RocksHandles handles = RocksHandles.open(directory, StoreTesting.SMALL, resources);
+      RocksHandles handles =
+          RocksHandles.open(directory, StoreTesting.SMALL, resources, Integer.MAX_VALUE);
       try {
         handles.db.setOptions(
             handles.data,

@@ -11,6 +11,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Options;
@@ -40,7 +42,7 @@ class StoreCostTest {
         new StoreOptions(
             1 << 20, 1 << 20, 1 << 20, 2, 8192, loading.compressionByLevel(), 10, 100, 2);
     try (StoreResources resources = StoreResources.open(tight)) {
-      RocksHandles handles = RocksHandles.open(directory, tight, resources);
+      RocksHandles handles = RocksHandles.open(directory, tight, resources, Integer.MAX_VALUE);
       try {
         handles.db.compactRange(handles.data);
         Random random = new Random(1);
@@ -81,12 +83,16 @@ class StoreCostTest {
     }
   }
 
-  @Test
-  void aStoreKeepsNoMoreFilesOpenThanItsShare() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aStoreKeepsNoMoreFilesOpenThanItsShare(boolean fromItsStart) throws IOException {
     assumeTrue(Files.isDirectory(OPEN_FILES));
     try (StoreResources resources = StoreResources.open(StoreTesting.SMALL);
-        KeyValueStore store = RocksDbStore.open(directory, StoreTesting.SMALL, resources)) {
-      store.limitOpenFiles(12);
+        KeyValueStore store =
+            RocksDbStore.open(directory, StoreTesting.SMALL, resources, fromItsStart ? 12 : 500)) {
+      if (!fromItsStart) {
+        store.limitOpenFiles(12);
+      }
       for (int i = 10; i < 50; i++) {
         StoreTesting.apply(store, "key " + i, "value", i);
         store.flush(); // files that do not overlap are never joined

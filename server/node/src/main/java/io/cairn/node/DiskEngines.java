@@ -6,6 +6,7 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.FileBudget;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -46,6 +47,7 @@ final class DiskEngines implements Engines {
   private final StoreResources storeResources;
   private final SharedJournal journal;
   private final DiskRoom room;
+  private final FileBudget files = FileBudget.ofThisProcess();
 
   DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
@@ -183,7 +185,8 @@ final class DiskEngines implements Engines {
 
   @Override
   public KeyValueStore openStore(int shard) {
-    return RocksDbStore.open(directory.store(shard), storeOptions, storeResources);
+    return RocksDbStore.open(
+        directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()));
   }
 
   @Override

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Divides the files that the process may open among the stores, and warns before they run out. A
  * node that cannot open a file of its log stops. One thread calls {@link #check}.
  */
-final class FileBudget {
+public final class FileBudget {
   private static final Logger LOG = LoggerFactory.getLogger(FileBudget.class);
 
   /** For Java, connections, change feeds and the metadata quorum. */
@@ -36,7 +36,7 @@ final class FileBudget {
     this.open = open;
   }
 
-  static FileBudget ofThisProcess() {
+  public static FileBudget ofThisProcess() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
             && system.getMaxFileDescriptorCount() > 0
         ? new FileBudget(system.getMaxFileDescriptorCount(), () -> openFiles(system))
@@ -51,14 +51,19 @@ final class FileBudget {
     }
   }
 
-  void check(List<KeyValueStore> stores) {
-    int shards = Math.max(1, stores.size());
+  /** Returns how many table files each of so many stores may keep open. */
+  public int tableFiles(int shards) {
     long left = limit - NODE_FILES - (long) SHARD_FILES * shards;
     // Half is left for clients. A power of two seldom changes, and each change writes a file.
     long share = Math.max(LEAST_TABLE_FILES, Long.highestOneBit(Math.max(0, left) / 2 / shards));
+    return (int) Math.min(Integer.MAX_VALUE, share);
+  }
+
+  void check(List<KeyValueStore> stores) {
+    int shards = Math.max(1, stores.size());
     for (KeyValueStore store : stores) {
       try {
-        store.limitOpenFiles((int) Math.min(Integer.MAX_VALUE, share));
+        store.limitOpenFiles(tableFiles(shards));
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("A store keeps its limit of open files for now: {}", failed.getMessage());
       }
