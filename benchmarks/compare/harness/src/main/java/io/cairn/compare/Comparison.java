@@ -29,7 +29,7 @@ final class Comparison {
    */
   Comparison(Options options, List<String> about) {
     this.options = options;
-    this.sections = Plan.of(options.nodes(), options.stores());
+    this.sections = Plan.of(options.nodes(), options.stores(), options.only());
     this.about = about;
   }
 

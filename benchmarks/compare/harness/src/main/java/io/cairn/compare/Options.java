@@ -8,11 +8,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
  * The options of the command line.
  *
+ * @param only a regular expression for the sections that are measured
  * @param settleMillis time under load before each measurement window
  * @param warmUpMillis time under load for each client before its first window
  * @param keyCount keys in each data set
@@ -20,6 +22,7 @@ import java.util.stream.IntStream;
 record Options(
     Set<String> stores,
     Set<Integer> nodes,
+    Pattern only,
     int rounds,
     long windowMillis,
     long settleMillis,
@@ -48,6 +51,7 @@ record Options(
   private static final class Draft {
     private Set<String> stores = new LinkedHashSet<>(STORES);
     private Set<Integer> nodes = new TreeSet<>(Set.of(1, 3));
+    private Pattern only = Pattern.compile("");
     private int rounds = 3;
     private double windowSeconds = 2.5;
     private double warmUpSeconds = 60;
@@ -87,6 +91,7 @@ record Options(
       switch (name) {
         case "--stores" -> draft.stores = stores(value);
         case "--nodes" -> draft.nodes = new TreeSet<>(numbers(name, value));
+        case "--only" -> draft.only = Pattern.compile(value);
         case "--rounds" -> draft.rounds = numbers(name, value).get(0);
         case "--seconds" -> draft.windowSeconds = seconds(name, value);
         case "--warm-up" -> draft.warmUpSeconds = seconds(name, value);
@@ -112,6 +117,7 @@ record Options(
     return new Options(
         draft.stores,
         draft.nodes,
+        draft.only,
         draft.rounds,
         windowMillis,
         Math.min(700, windowMillis / 2),

@@ -3,6 +3,7 @@ package io.cairn.compare;
 import io.cairn.compare.client.Operation;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Lists the comparison's {@link Section}s and the {@link Contender}s in each. */
@@ -107,6 +108,9 @@ final class Plan {
                   new Contender("rheakv", "", "RheaKV, stale, batching"),
                   new Contender("redis", "", "Redis, master")),
               List.of(CAIRN)),
+          ycsb("a", "A: half gets, half puts", Operation.YCSB_A),
+          ycsb("b", "B: 95 % gets", Operation.YCSB_B),
+          ycsb("c", "C: gets alone", Operation.YCSB_C),
           new Section(
               "one-put",
               "One node, durable put",
@@ -137,14 +141,30 @@ final class Plan {
 
   private Plan() {}
 
+  private static Section ycsb(String letter, String title, Operation workload) {
+    return new Section(
+        "three-ycsb-" + letter,
+        "Three nodes, YCSB " + title,
+        3,
+        workload,
+        List.of(
+            CAIRN,
+            CAIRN_24_SHARDS,
+            new Contender("etcd", "", "etcd, linearizable"),
+            new Contender("rheakv", "", "RheaKV, ReadIndex, batching"),
+            new Contender("redis", "", "Redis, master and WAIT 2")),
+        List.of(CAIRN));
+  }
+
   /**
    * Selects the sections with these numbers of nodes, and in them the contenders with these stores.
    *
+   * @param only a regular expression for a part of a section's id
    * @return the sections that still have contenders
    */
-  static List<Section> of(Set<Integer> nodes, Set<String> stores) {
+  static List<Section> of(Set<Integer> nodes, Set<String> stores, Pattern only) {
     return ALL.stream()
-        .filter(section -> nodes.contains(section.nodes()))
+        .filter(section -> nodes.contains(section.nodes()) && only.matcher(section.id()).find())
         .map(section -> only(section, stores))
         .filter(section -> !section.contenders().isEmpty())
         .toList();

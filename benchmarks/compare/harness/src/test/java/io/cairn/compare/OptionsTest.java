@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class OptionsTest {
@@ -62,11 +63,20 @@ class OptionsTest {
 
   @Test
   void planHasOnlyTheStoresThatTakePart() {
-    List<Section> plan = Plan.of(Set.of(3), Set.of("etcd"));
+    List<Section> plan = Plan.of(Set.of(3), Set.of("etcd"), Pattern.compile(""));
 
     assertThat(plan).extracting(Section::id).doesNotContain("one-put", "three-eventual-put");
     assertThat(plan).allSatisfy(one -> assertThat(one.contenders()).hasSize(1));
     assertThat(plan).allSatisfy(one -> assertThat(one.subjects()).isEmpty());
+  }
+
+  @Test
+  void planHasOnlyTheSectionsThatAreAskedFor() {
+    Options options = parse("--only", "ycsb-[ab]");
+
+    assertThat(Plan.of(options.nodes(), options.stores(), options.only()))
+        .extracting(Section::id)
+        .containsExactly("three-ycsb-a", "three-ycsb-b");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.cairn.compare.client.Client;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
 import io.cairn.compare.client.WatchedPuts;
+import io.cairn.compare.client.Ycsb;
 import io.cairn.v1.DescribeResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +48,8 @@ public final class CairnTarget implements Target {
   public Call call(Operation operation) {
     AsyncCairnClient async = client.async();
     return switch (operation) {
+      case YCSB_A, YCSB_B, YCSB_C ->
+          Ycsb.mix(operation, call(Operation.STRONG_GET), call(Operation.STRONG_PUT));
       case STRONG_PUT -> put(async, ConsistencyLevel.STRONG);
       case EVENTUAL_PUT -> put(async, ConsistencyLevel.EVENTUAL);
       case CONDITIONAL_PUT ->

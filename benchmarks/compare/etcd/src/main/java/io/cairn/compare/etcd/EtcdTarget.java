@@ -4,6 +4,7 @@ import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
 import io.cairn.compare.client.WatchedPuts;
+import io.cairn.compare.client.Ycsb;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -62,6 +63,8 @@ public final class EtcdTarget implements Target {
     KV kv = client().getKVClient();
     GetOption serializable = GetOption.builder().withSerializable(true).build();
     return switch (operation) {
+      case YCSB_A, YCSB_B, YCSB_C ->
+          Ycsb.mix(operation, call(Operation.STRONG_GET), call(Operation.STRONG_PUT));
       case STRONG_PUT -> put(kv);
       case WATCHED_PUT -> {
         if (watcher == null) {

@@ -60,9 +60,12 @@ public final class Client {
       case "ready" -> awaitReady(Integer.parseInt(words[1]));
       case "fill" -> Load.fill(target.call(Operation.STRONG_PUT), data(words[1], words[2]));
       case "run" -> {
+        Operation operation = Operation.valueOf(words[1]);
+        Dataset data = data(words[3], words[4]);
         return Load.measure(
-                target.call(Operation.valueOf(words[1])),
-                data(words[3], words[4]),
+                target.call(operation),
+                data,
+                Ycsb.keys(operation, data.size()),
                 Integer.parseInt(words[2]),
                 Long.parseLong(words[5]),
                 Long.parseLong(words[6]),

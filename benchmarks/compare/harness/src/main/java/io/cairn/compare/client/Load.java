@@ -1,7 +1,7 @@
 package io.cairn.compare.client;
 
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
@@ -39,13 +39,15 @@ final class Load {
   }
 
   /**
-   * Repeats an operation on random keys.
+   * Repeats an operation.
    *
+   * @param keys draws the index of the next key
    * @param onWindow runs when the warm-up ends and the measurement begins
    */
   static Measured measure(
       Call call,
       Dataset data,
+      IntSupplier keys,
       int inFlight,
       long warmUpMillis,
       long windowMillis,
@@ -54,12 +56,7 @@ final class Load {
     Stop stop = new Stop();
     Recorder latencies = recorder();
     Lanes lanes =
-        new Lanes(
-            inFlight,
-            call,
-            data,
-            () -> stop.asked ? -1 : ThreadLocalRandom.current().nextInt(data.size()),
-            latencies);
+        new Lanes(inFlight, call, data, () -> stop.asked ? -1 : keys.getAsInt(), latencies);
     lanes.start();
     Thread.sleep(warmUpMillis);
     onWindow.run();

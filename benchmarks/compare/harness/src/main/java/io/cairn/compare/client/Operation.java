@@ -33,7 +33,13 @@ public enum Operation {
   /** A linearizable read. */
   STRONG_GET,
   /** A read of one node's data, which may be out of date. */
-  EVENTUAL_GET;
+  EVENTUAL_GET,
+  /** The mix of YCSB's workload A: half STRONG_GET, half STRONG_PUT. See {@link Ycsb}. */
+  YCSB_A,
+  /** The same with 95 % gets. */
+  YCSB_B,
+  /** The same with gets alone. */
+  YCSB_C;
 
   /** The first byte of every {@link #counterpart} key, and of no other key. */
   public static final char COUNTERPARTS = 'z';

@@ -55,6 +55,7 @@ class LoadTest {
                 store.execute(answer::succeeded);
               },
               new Dataset(10, 128),
+              () -> 0,
               1,
               50,
               50,

@@ -5,6 +5,7 @@ import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
+import io.cairn.compare.client.Ycsb;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
@@ -70,6 +71,7 @@ public final class RedisTarget implements Target {
   @Override
   public Call call(Operation operation) throws Exception {
     return switch (operation) {
+      case YCSB_A, YCSB_B, YCSB_C -> Ycsb.mix(operation, this::get, call(Operation.STRONG_PUT));
       case STRONG_PUT -> replicas == 0 ? this::set : waiting(commands::set, "OK"::equals);
       case CONDITIONAL_PUT -> {
         var loaded = commands.scriptLoad(PUT_IF);

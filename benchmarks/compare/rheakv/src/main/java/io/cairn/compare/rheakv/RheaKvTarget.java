@@ -13,6 +13,7 @@ import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
+import io.cairn.compare.client.Ycsb;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -64,6 +65,8 @@ public final class RheaKvTarget implements Target {
   @Override
   public Call call(Operation operation) {
     return switch (operation) {
+      case YCSB_A, YCSB_B, YCSB_C ->
+          Ycsb.mix(operation, call(Operation.STRONG_GET), call(Operation.STRONG_PUT));
       case STRONG_PUT ->
           (key, value, answer) -> answer.from(store.put(key, value), Boolean.TRUE::equals);
       case CONDITIONAL_PUT ->
