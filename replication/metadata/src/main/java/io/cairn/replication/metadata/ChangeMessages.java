@@ -13,6 +13,7 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.v1.AddReplica;
@@ -35,6 +36,7 @@ import io.cairn.replication.metadata.v1.Register;
 import io.cairn.replication.metadata.v1.RemoveNode;
 import io.cairn.replication.metadata.v1.RemoveReplica;
 import io.cairn.replication.metadata.v1.Resign;
+import io.cairn.replication.metadata.v1.ShardChanges;
 import io.cairn.replication.metadata.v1.Split;
 import java.util.List;
 import java.util.UUID;
@@ -120,6 +122,13 @@ final class ChangeMessages {
       batch.changes().forEach(change -> all.addChanges(alterIsr(change).getAlterIsr()));
       batch.elections().forEach(election -> all.addElections(elect(election).getElect()));
       return message().setIsrBatch(all);
+    }
+
+    @Override
+    public MetadataChangeMessage.Builder shardBatch(ShardBatch batch) {
+      ShardChanges.Builder all = ShardChanges.newBuilder();
+      batch.parts().forEach(part -> all.addParts(toMessage(part)));
+      return message().setShardBatch(all);
     }
 
     @Override
@@ -312,6 +321,9 @@ final class ChangeMessages {
               message.getIsrBatch().getElectionsList().stream()
                   .map(ChangeMessages::elect)
                   .toList());
+      case SHARD_BATCH ->
+          new ShardBatch(
+              message.getShardBatch().getPartsList().stream().map(ChangeMessages::part).toList());
       case TRANSFER -> {
         LeaderChange transfer = message.getTransfer();
         yield new IsrChange.Transfer(
@@ -389,6 +401,13 @@ final class ChangeMessages {
               message.getRaiseLevel().getLevel(), message.getRaiseLevel().getByOperator());
       case CHANGE_NOT_SET -> throw MetadataCodec.unknown("has a change");
     };
+  }
+
+  private static ShardBatch.Part part(MetadataChangeMessage message) {
+    if (fromMessage(message) instanceof ShardBatch.Part part) {
+      return part;
+    }
+    throw MetadataCodec.unknown("has a part of a batch");
   }
 
   private static NodeChange.Register register(Register message) {

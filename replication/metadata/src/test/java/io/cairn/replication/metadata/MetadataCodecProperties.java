@@ -21,6 +21,7 @@ import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.v1.ClusterMetadataMessage;
 import io.cairn.replication.metadata.v1.MetadataChangeMessage;
@@ -217,6 +218,12 @@ class MetadataCodecProperties {
                             .ofMaxSize(3)
                             .map(elections -> new IsrBatch(changes, elections))),
             Combinators.combine(ints, longs, ints).as(IsrChange.Transfer::new),
+            Arbitraries.<ShardBatch.Part>oneOf(
+                    Combinators.combine(ints, longs, ints).as(IsrChange.Transfer::new),
+                    Combinators.combine(ints, ints, ints).as(ReplicaChange.AddReplica::new))
+                .list()
+                .ofMaxSize(3)
+                .map(ShardBatch::new),
             Combinators.combine(ints, longs, ints).as(IsrChange.ForceLeader::new),
             Combinators.combine(ints, ints.list().ofMaxSize(3), longs)
                 .as(ReplicaChange.CreateShard::new),

@@ -2,6 +2,7 @@ package io.cairn.node.admin;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
@@ -12,6 +13,7 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
@@ -31,8 +33,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Turns an operator's request into metadata changes, often one for each shard. They are proposed
- * one after the other. The first refusal ends the request, and the changes before it stay.
+ * Turns an operator's request into metadata changes, often one for each shard. They are proposed as
+ * one {@link ShardBatch} if that will be accepted. Otherwise they are proposed one after the other:
+ * the first refusal ends the request, and the changes before it stay.
  */
 final class OperatorChange {
   private final MetadataQuorum quorum;
@@ -118,8 +121,16 @@ final class OperatorChange {
               ? "The cluster has no shards yet: wait until all of its first nodes run."
               : "There is nothing to change: no shard matches the request.");
     } else {
-      next(new ArrayDeque<>(changes), metadata.version());
+      next(new ArrayDeque<>(together(changes)), metadata.version());
     }
+  }
+
+  private List<? extends MetadataChange> together(List<? extends MetadataChange> changes) {
+    if (changes.size() == 1 || !changes.stream().allMatch(ShardBatch.Part.class::isInstance)) {
+      return changes;
+    }
+    ShardBatch batch = new ShardBatch(changes.stream().map(ShardBatch.Part.class::cast).toList());
+    return metadata.apply(batch) instanceof ChangeResult.Applied ? List.of(batch) : changes;
   }
 
   /** Returns the shards in {@code named}. If it is empty, returns all that match the predicate. */

@@ -12,11 +12,13 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -65,16 +67,25 @@ final class PlannedMoves implements MetadataQuorum {
   @Override
   public CompletableFuture<ChangeResult> propose(MetadataChange change) {
     ClusterMetadata now = quorum.current();
-    if (!(change instanceof IsrChange.Transfer move)) {
+    List<? extends MetadataChange> parts =
+        change instanceof ShardBatch batch ? batch.parts() : List.of(change);
+    // No write waits for a move that will be refused.
+    if (parts.stream().noneMatch(IsrChange.Transfer.class::isInstance)
+        || !(now.apply(change) instanceof ChangeResult.Applied)) {
       return quorum.propose(change);
     }
-    ShardMetadata shard = now.shards().get(move.shard());
-    if (shard == null || !(now.apply(move) instanceof ChangeResult.Applied)) {
-      return quorum.propose(change); // no write waits for a move that will be refused
+    List<CompletableFuture<Boolean>> all = new ArrayList<>();
+    for (MetadataChange part : parts) {
+      ShardMetadata shard =
+          part instanceof IsrChange.Transfer move ? now.shards().get(move.shard()) : null;
+      if (shard != null) {
+        CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+        all.add(prepared);
+        prepare(shard, () -> prepared.complete(true));
+      }
     }
-    CompletableFuture<Boolean> prepared = new CompletableFuture<>();
-    prepare(shard, () -> prepared.complete(true));
-    return prepared.thenCompose(unused -> quorum.propose(change));
+    return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
+        .thenCompose(unused -> quorum.propose(change));
   }
 
   private void prepare(ShardMetadata shard, Runnable then) {

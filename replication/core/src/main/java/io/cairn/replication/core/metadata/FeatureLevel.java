@@ -29,6 +29,9 @@ public final class FeatureLevel {
   /** The level from which a node writes its journal, which is a Chronicle queue. */
   public static final int JOURNAL_QUEUE = 2;
 
+  /** The level from which the metadata quorum knows a {@link ShardBatch}. */
+  public static final int SHARD_BATCH = 2;
+
   private FeatureLevel() {}
 
   /** Returns the newest level that all of these nodes know. */

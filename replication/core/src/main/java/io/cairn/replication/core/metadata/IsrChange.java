@@ -218,7 +218,7 @@ public sealed interface IsrChange extends MetadataChange {
   }
 
   /** Makes another in-sync replica the leader. */
-  record Transfer(int shard, long epoch, int target) implements IsrChange {
+  record Transfer(int shard, long epoch, int target) implements IsrChange, ShardBatch.Part {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.transfer(this);

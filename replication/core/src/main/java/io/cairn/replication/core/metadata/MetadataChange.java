@@ -8,6 +8,8 @@ public sealed interface MetadataChange
     permits NodeChange,
         IsrChange,
         IsrBatch,
+        ShardBatch,
+        ShardBatch.Part,
         ReplicaChange,
         SplitChange,
         MergeChange,
@@ -31,6 +33,8 @@ public sealed interface MetadataChange
           ReplicaChange.Cases<R>,
           SplitChange.Cases<R>,
           MergeChange.Cases<R> {
+    R shardBatch(ShardBatch batch);
+
     R changeSetting(ChangeSetting change);
 
     R assignId(AssignId change);

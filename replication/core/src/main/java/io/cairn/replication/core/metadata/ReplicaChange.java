@@ -139,7 +139,7 @@ public sealed interface ReplicaChange extends MetadataChange {
    *
    * @param removing the replica that it then replaces, or {@link NodeMetadata#NONE}
    */
-  record AddReplica(int shard, int adding, int removing) implements ReplicaChange {
+  record AddReplica(int shard, int adding, int removing) implements ReplicaChange, ShardBatch.Part {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.addReplica(this);
@@ -172,7 +172,7 @@ public sealed interface ReplicaChange extends MetadataChange {
   }
 
   /** Takes back an {@link AddReplica}. */
-  record CancelAdd(int shard) implements ReplicaChange {
+  record CancelAdd(int shard) implements ReplicaChange, ShardBatch.Part {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.cancelAdd(this);
@@ -192,7 +192,7 @@ public sealed interface ReplicaChange extends MetadataChange {
   }
 
   /** Removes a node's replica. If that node is the leader, another in-sync replica takes over. */
-  record RemoveReplica(int shard, int removing) implements ReplicaChange {
+  record RemoveReplica(int shard, int removing) implements ReplicaChange, ShardBatch.Part {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.removeReplica(this);
