@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * inputs, steps the replica, wakes the log, sends to the other nodes, answers, and wakes the store.
  *
  * <p>Only one thread at a time has the turn, but any thread may take it while it is free: an event
- * loop, the ticker, the threads of log and store, or the replica's own. This saves most of the
- * wake-ups of a write through three nodes. A wake-up takes a third as long as a sync.
+ * loop, the ticker, the threads of log and store, or one of the node's helpers. This saves most of
+ * the wake-ups of a write through three nodes. A wake-up takes a third as long as a sync.
  *
  * <p>The queue needs no limit of its own. Calls hold a share of the node's bytes in flight, and
  * log, store and flush have at most one report each under way.
@@ -70,7 +70,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       ApplyRule applyRule,
       Consumer<Effect.ReadLog> logReads,
       Consumer<Effect.ReadKeys> keyReads) {
-    super("cairn-replica-" + around.shard(), around.failStop());
+    super("cairn-replica-" + around.shard(), around.failStop(), around.helpers());
     this.replica = replica;
     this.log = log;
     this.applier = applier;

@@ -38,6 +38,7 @@ final class RunningReplica {
    * @param shards number of shards that share the node's memory
    * @param reopened number of times that this process has opened the shard before
    * @param logs writes the logs of all shards
+   * @param helpers run a replica when no other thread has time for it
    * @param catchUp reads the log for followers that are behind
    * @param commits notified when the high watermark has risen
    * @param onServing called when the replica leads and serves
@@ -52,6 +53,7 @@ final class RunningReplica {
       FailStop failStop,
       LogWriter logs,
       Appliers appliers,
+      Executor helpers,
       ShardMetrics metrics,
       ReplicaLinks links,
       Executor catchUp,
@@ -132,7 +134,7 @@ final class RunningReplica {
 
   /**
    * Reports an input that all shards of the node may get at once. With many shards, the input waits
-   * for the next tick. Starting a thread for each shard would delay the caller, which also sends or
+   * for the next tick. Waking a thread for each shard would delay the caller, which also sends or
    * reads heartbeats.
    */
   void reportNews(Input input, int shards) {

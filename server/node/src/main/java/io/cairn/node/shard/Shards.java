@@ -80,6 +80,7 @@ public final class Shards {
   private final LogWriter logs;
 
   private final Appliers appliers;
+  private final ThreadPoolExecutor helpers;
   private final ThreadPoolExecutor openers;
   private final UsageMeter meter;
   private final DiskWatch disk;
@@ -114,6 +115,9 @@ public final class Shards {
       ProcessId self) {
     this.self = self;
     appliers = new Appliers(failStop);
+    helpers =
+        pool(
+            "cairn-replicas-%d", Math.max(2, Runtime.getRuntime().availableProcessors()), failStop);
     reopen =
         number -> {
           RunningReplica.Surroundings around =
@@ -127,6 +131,7 @@ public final class Shards {
                   failStop,
                   logs(),
                   appliers,
+                  helpers,
                   metrics.shard(number),
                   links,
                   catchUp(),
@@ -139,20 +144,26 @@ public final class Shards {
     this.failStop = failStop;
     logs = new LogWriter(engines, failStop);
     catchUp = new NodeThread("cairn-catch-up", failStop);
-    openers =
-        new ThreadPoolExecutor(
-            OPENERS,
-            OPENERS,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(), // one job for each shard at most
-            NodeThread.factory("cairn-open-%d", failStop),
-            new ThreadPoolExecutor.DiscardPolicy());
-    openers.allowCoreThreadTimeOut(true);
+    openers = pool("cairn-open-%d", OPENERS, failStop);
     meter = new UsageMeter(engines);
     disk = new DiskWatch(open.values(), engines);
     reclaiming = new NodeThread("cairn-reclaim", failStop);
     damage = new Damage(this, config.cluster() == null);
+  }
+
+  /** Returns threads that end when they have no work. Each shard has one job in it at most. */
+  private static ThreadPoolExecutor pool(String name, int threads, FailStop failStop) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            NodeThread.factory(name, failStop),
+            new ThreadPoolExecutor.DiscardPolicy());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   /**
@@ -574,6 +585,7 @@ public final class Shards {
     changing.writeLock().lock();
     try {
       open.values().forEach(Shard::stop);
+      helpers.shutdown();
       appliers.close();
       logs.close();
       open.values().forEach(Shard::close);

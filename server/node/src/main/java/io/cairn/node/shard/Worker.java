@@ -4,9 +4,11 @@ import io.cairn.replication.journal.OnDemandThread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A thread with a queue. It takes all items that have gathered, and processes them together.
@@ -16,7 +18,8 @@ import java.util.concurrent.locks.LockSupport;
  * also do the work itself ({@link #workOrWake}). Only one thread works at a time, so the worker's
  * state needs no lock. The queue has no limit of its own; each subclass explains what bounds it.
  *
- * <p>The first {@link #wake} starts the thread. It ends after ten seconds with nothing to do.
+ * <p>The first {@link #wake} starts the thread. It ends after ten seconds with nothing to do. A
+ * worker with helpers wakes one of those instead, and needs a thread only to start and to end.
  *
  * <p>Any exception stops the node: a worker never continues after a failure. Nothing interrupts the
  * thread, because an interrupt would close the file channel during a sync.
@@ -34,6 +37,8 @@ abstract class Worker<T> {
   private final long patienceNanos;
   private final OnDemandThread thread;
   private final Runnable wakeUp;
+  private final @Nullable Executor helpers;
+  private final AtomicBoolean isHelpAsked = new AtomicBoolean();
 
   /** Held by the thread that does the work. */
   private final AtomicBoolean turn = new AtomicBoolean();
@@ -47,13 +52,19 @@ abstract class Worker<T> {
   private volatile boolean ended;
 
   Worker(String name, FailStop failStop) {
-    this(name, failStop, PATIENCE_NANOS);
+    this(name, failStop, null, PATIENCE_NANOS);
+  }
+
+  Worker(String name, FailStop failStop, Executor helpers) {
+    this(name, failStop, helpers, PATIENCE_NANOS);
   }
 
   /**
+   * @param helpers threads that many workers share, or null
    * @param patienceNanos the idle time after which the thread ends
    */
-  Worker(String name, FailStop failStop, long patienceNanos) {
+  Worker(String name, FailStop failStop, @Nullable Executor helpers, long patienceNanos) {
+    this.helpers = helpers;
     this.name = name;
     this.failStop = failStop;
     this.patienceNanos = patienceNanos;
@@ -98,10 +109,19 @@ abstract class Worker<T> {
   final void wake() {
     if (ended) {
       endAgain();
+    } else if (helpers != null && thread.isAway() && started && !failStop.hasFailed()) {
+      if (!queue.isEmpty() && isHelpAsked.compareAndSet(false, true)) {
+        helpers.execute(this::help);
+      }
     } else if ((sleeping || thread.isAway()) && !queue.isEmpty()) {
       sleeping = false;
       thread.wake();
     }
+  }
+
+  private void help() {
+    isHelpAsked.set(false);
+    workOrWake();
   }
 
   /**

@@ -9,10 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class WorkerTest {
@@ -34,11 +38,11 @@ class WorkerTest {
     }
 
     Recorder(long patienceNanos) {
-      this("recorder " + UUID.randomUUID(), patienceNanos);
+      this("recorder " + UUID.randomUUID(), null, patienceNanos);
     }
 
-    private Recorder(String name, long patienceNanos) {
-      super(name, failStop, patienceNanos);
+    Recorder(String name, @Nullable Executor helpers, long patienceNanos) {
+      super(name, failStop, helpers, patienceNanos);
       this.name = name;
     }
 
@@ -122,6 +126,32 @@ class WorkerTest {
   @Test
   void nothingIsLeftOutWhileThreadsEndForARest() throws InterruptedException {
     bringMuch(new Recorder(0));
+  }
+
+  @Test
+  void helpersLeaveNothingOut() throws InterruptedException {
+    ExecutorService helpers = Executors.newFixedThreadPool(2);
+    try {
+      bringMuch(new Recorder("helped", helpers, Long.MAX_VALUE));
+    } finally {
+      helpers.shutdown();
+    }
+  }
+
+  @Test
+  void aWorkerWithHelpersAsksForOneAtATimeAndStartsNoThread() {
+    List<Runnable> asked = new ArrayList<>();
+    Recorder worker = new Recorder("helped once", asked::add, Long.MAX_VALUE);
+    worker.start();
+    for (int item = 0; item < 3; item++) {
+      worker.put(item);
+      worker.wake();
+    }
+    assertThat(asked).hasSize(1);
+    asked.get(0).run();
+    assertThat(worker.doneByOthers).hasValue(3);
+    worker.stop();
+    worker.join();
   }
 
   private void bringMuch(Recorder worker) throws InterruptedException {
