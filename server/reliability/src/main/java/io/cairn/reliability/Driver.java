@@ -29,6 +29,7 @@ public final class Driver {
       case "growth" -> System.exit(Growth.run(experiment) ? 0 : 1);
       case "machines" -> System.exit(SixMachines.run(experiment) ? 0 : 1);
       case "scaling" -> System.exit(Scaling.run(experiment) ? 0 : 1);
+      case "relief" -> System.exit(Relief.run(experiment) ? 0 : 1);
       default -> {
         // an experiment with runs
       }

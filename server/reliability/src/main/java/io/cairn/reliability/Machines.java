@@ -10,9 +10,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -30,6 +32,7 @@ final class Machines implements AutoCloseable {
   private static final int PERIOD_MICROS = 10_000;
 
   private static final Path CGROUPS = Path.of("/sys/fs/cgroup");
+  private static final boolean IS_UNIFIED = Files.exists(CGROUPS.resolve("cgroup.controllers"));
 
   /** Small log segments and a short retention, because the disks are small. */
   private static final Map<String, String> SETTINGS =
@@ -162,9 +165,17 @@ final class Machines implements AutoCloseable {
       if (nodeId > FOUNDERS) {
         settings.put("CAIRN_PEER_LISTEN", address + ":" + PEER_PORT);
       }
+      // Java looks for its limits only once, so it must start inside its cgroups. The network's
+      // namespace is entered with nsenter, because `ip netns exec` would hide them.
+      StringBuilder enter = new StringBuilder();
+      for (Path group : groups()) {
+        make("mkdir " + group, "rmdir " + group);
+        enter.append("echo $$ >").append(group).append("/cgroup.procs && ");
+      }
+      enter.append("exec nsenter --net=/run/netns/").append(ownName).append(" \"$0\" \"$@\"");
       node =
           new RunningNode(
-              List.of("ip", "netns", "exec", ownName, experiment.cairn().toString()),
+              List.of("sh", "-c", enter.toString(), experiment.cairn().toString()),
               disk.resolve("data"),
               experiment.directory().resolve("node-" + nodeId + ".log"),
               settings,
@@ -196,20 +207,23 @@ final class Machines implements AutoCloseable {
 
     /** Limits this machine to a part of one processor. */
     void limitProcessor(int percent) throws IOException {
-      boolean isUnified = Files.exists(CGROUPS.resolve("cgroup.controllers"));
-      Path group = CGROUPS.resolve(isUnified ? "" : "cpu").resolve(ownName);
-      if (!Files.exists(group)) {
-        make("mkdir " + group, "rmdir " + group);
-      }
+      Path group = groups().get(0);
       int quota = PERIOD_MICROS * percent / 100;
-      if (isUnified) {
+      if (IS_UNIFIED) {
         Files.writeString(group.resolve("cpu.max"), quota + " " + PERIOD_MICROS);
       } else {
         Files.writeString(group.resolve("cpu.cfs_period_us"), Integer.toString(PERIOD_MICROS));
         Files.writeString(group.resolve("cpu.cfs_quota_us"), Integer.toString(quota));
       }
-      Files.writeString(
-          group.resolve("cgroup.procs"), Long.toString(node.process().handle().pid()));
+    }
+
+    /** The cgroups that limit and count its processor time. They are one on most systems. */
+    private List<Path> groups() throws IOException {
+      Set<Path> groups = new LinkedHashSet<>();
+      for (String controller : IS_UNIFIED ? List.of("") : List.of("cpu", "cpuacct")) {
+        groups.add(CGROUPS.resolve(controller).toRealPath().resolve(ownName));
+      }
+      return List.copyOf(groups);
     }
   }
 }

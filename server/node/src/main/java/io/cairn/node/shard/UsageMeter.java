@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,11 @@ final class UsageMeter {
   private double machineShare;
 
   /**
+   * The same for this process alone. It heeds a container's limit of less than whole processors.
+   */
+  private double quotaShare;
+
+  /**
    * How busy a shard is.
    *
    * @param worked nanoseconds in which its replica worked
@@ -84,7 +90,7 @@ final class UsageMeter {
 
   /** Measures the disk at once, because the first heartbeat reports its size. */
   UsageMeter(Engines engines) {
-    this(engines, UsageMeter::machineLoad);
+    this(engines, () -> load(OperatingSystemMXBean::getCpuLoad));
   }
 
   /**
@@ -109,7 +115,10 @@ final class UsageMeter {
   void measure(List<Shard> held, ClusterMetadata metadata) {
     long now = System.nanoTime();
     processors = processors.next(processorNanos(), now);
-    double ownShare = processors.perSecond() / 1e9 / Runtime.getRuntime().availableProcessors();
+    quotaShare += (load(OperatingSystemMXBean::getProcessCpuLoad) - quotaShare) / Rate.SECONDS;
+    double ownShare =
+        Math.max(
+            quotaShare, processors.perSecond() / 1e9 / Runtime.getRuntime().availableProcessors());
     machineShare += (machineLoad.getAsDouble() - machineShare) / Rate.SECONDS;
     Map<Integer, Load> newer = new HashMap<>();
     Map<Integer, ShardUsage> shards = new HashMap<>();
@@ -146,10 +155,10 @@ final class UsageMeter {
   }
 
   /** Returns 0 if it is unknown. */
-  private static double machineLoad() {
+  private static double load(ToDoubleFunction<OperatingSystemMXBean> figure) {
     double load =
         ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
-            ? system.getCpuLoad()
+            ? figure.applyAsDouble(system)
             : 0;
     return load > 0 ? load : 0; // also for NaN
   }
