@@ -70,6 +70,8 @@ class SimulationTest {
           CUTS,
           OFFERS_SUPERSEDED,
           FRESH_READS,
+          ANNOUNCED_MOVES,
+          SHARD_BATCHES,
           LOCKS_TAKEN ->
           100;
 

@@ -13,6 +13,7 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement;
@@ -165,11 +166,13 @@ public final class Authority {
         && cluster.second.isHarmful(register)) {
       return new ChangeResult.Refused(ChangeResult.Refusal.NODE_RUNS, "an operator has noticed");
     }
-    if (change instanceof RemoveReplica remove
-        && result instanceof ChangeResult.Applied removed
-        && !world.shape.has(Trait.FORCED_LEADERS)
-        && !hasADisk(removed.metadata(), remove.shard())) {
-      return result; // no operator would remove the last replica with an intact disk
+    for (MetadataChange part : partsOf(change)) {
+      if (part instanceof RemoveReplica remove
+          && result instanceof ChangeResult.Applied removed
+          && !world.shape.has(Trait.FORCED_LEADERS)
+          && !hasADisk(removed.metadata(), remove.shard())) {
+        return result; // no operator would remove the last replica with an intact disk
+      }
     }
     if (result instanceof ChangeResult.Applied applied
         && applied.metadata().version() > metadata.version()) {
@@ -184,6 +187,7 @@ public final class Authority {
       world.countIf(
           change instanceof MergeChange.PlanMerge merge && merge.plan() == null,
           Event.MERGES_GIVEN_UP);
+      world.countIf(partsOf(change).size() > 1, Event.SHARD_BATCHES);
       if (change instanceof ForceLeader force) {
         world.count(Event.FORCED_LEADERS);
         NodeDisk disk = cluster.node(force.target()).disk();
@@ -204,6 +208,11 @@ public final class Authority {
       world.log(() -> "refused " + change + ": " + refused.refusal());
     }
     return result;
+  }
+
+  /** Returns the changes in a batch, or else the change itself. */
+  public static List<? extends MetadataChange> partsOf(MetadataChange change) {
+    return change instanceof ShardBatch batch ? batch.parts() : List.of(change);
   }
 
   /** True if an in-sync replica still has its disk. */

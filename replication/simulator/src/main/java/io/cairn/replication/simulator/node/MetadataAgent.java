@@ -4,6 +4,7 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * heartbeats, and proposes changes.
  */
 final class MetadataAgent {
+  private static final Release RELEASE = new Release("", 1, FeatureLevel.SHARD_BATCH);
+
   private final SimulatedProcess process;
   private final Cluster cluster;
   private final World world;
@@ -71,7 +74,7 @@ final class MetadataAgent {
             self.incarnation(),
             List.of(process.node().address()),
             seen.version(),
-            Release.UNKNOWN),
+            RELEASE),
         result -> {
           if (result instanceof ChangeResult.Applied applied) {
             process.onMetadata(applied.metadata());

@@ -14,12 +14,17 @@ import io.cairn.replication.core.metadata.ReplicaChange.AddReplica;
 import io.cairn.replication.core.metadata.ReplicaChange.CancelAdd;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.simulator.node.Authority;
 import io.cairn.replication.simulator.node.Cluster;
+import io.cairn.replication.simulator.node.Shards;
 import io.cairn.replication.simulator.world.Chance;
+import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.Shape;
 import io.cairn.replication.simulator.world.Trait;
@@ -96,9 +101,46 @@ public final class Operator {
     world.network.deliver(() -> cluster.authority.onProposal(change, result -> {}));
   }
 
+  /** Tells the leaders that will be moved, and proposes the change a little later. */
+  private void announce(MetadataChange change) {
+    for (MetadataChange part : Authority.partsOf(change)) {
+      ShardMetadata shard =
+          part instanceof Transfer move ? cluster.metadata().shards().get(move.shard()) : null;
+      if (shard != null && shard.hasLeader()) {
+        world.count(Event.ANNOUNCED_MOVES);
+        world.network.deliver(
+            () -> cluster.node(shard.leader()).run(process -> holdWrites(process.shards(), shard)));
+      }
+    }
+    world.schedule(chance.between(1, 50_000), () -> propose(change));
+  }
+
+  private static void holdWrites(Shards leader, ShardMetadata shard) {
+    if (leader.replicaOrNull(shard.shard()) != null) {
+      leader.report(shard.shard(), new Input.Moving(shard.epoch()));
+    }
+  }
+
+  /** Changes most shards at once. */
+  private ShardBatch batch() {
+    return new ShardBatch(
+        cluster.metadata().shardsByKey().stream()
+            .filter(shard -> chance.perMille(700))
+            .map(this::change)
+            .filter(ShardBatch.Part.class::isInstance)
+            .map(ShardBatch.Part.class::cast)
+            .toList());
+  }
+
   private void act() {
-    MetadataChange change = change(chance.pick(cluster.metadata().shardsByKey()));
-    propose(change);
+    List<ShardMetadata> shards = cluster.metadata().shardsByKey();
+    MetadataChange change =
+        shards.size() > 1 && chance.perMille(250) ? batch() : change(chance.pick(shards));
+    if (chance.perMille(250)) {
+      announce(change);
+    } else {
+      propose(change);
+    }
     if (shape.readLeaseMillis() > 0 && change instanceof ChangeSetting set) {
       int millis = Math.min(set.value() * shape.readLeaseMillis() / 2, ReadLease.MAX_MILLIS);
       propose(new ChangeSetting(ClusterSetting.READ_LEASE, millis));

@@ -51,6 +51,10 @@ public enum Event {
   /** Writes that were cut off and dropped, because their key had a newer change. */
   OFFERS_SUPERSEDED,
   FORCED_LEADERS,
+  /** Leaders that were told before a transfer, so that they hold new writes. */
+  ANNOUNCED_MOVES,
+  /** Agreed changes of several shards at once. */
+  SHARD_BATCHES,
   SPLITS,
   MERGES,
   MERGES_GIVEN_UP,
