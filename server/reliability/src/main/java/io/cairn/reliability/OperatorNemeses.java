@@ -19,16 +19,15 @@ final class OperatorNemeses {
 
   /** Asks for another leader of the shard. The cluster may refuse it at that moment. */
   static void transfer(Stage stage, int shard) {
-    ChangeRequest request =
-        ChangeRequest.newBuilder()
-            .setTransfer(TransferLeadership.newBuilder().addShards(shard))
-            .build();
+    transfer(stage, TransferLeadership.newBuilder().addShards(shard), "shard " + shard);
+  }
+
+  private static void transfer(Stage stage, TransferLeadership.Builder transfer, String what) {
     try {
-      stage.cluster().change(request);
-      stage.tell("transfer of shard " + shard);
+      stage.cluster().change(ChangeRequest.newBuilder().setTransfer(transfer).build());
+      stage.tell("transfer of " + what);
     } catch (StatusRuntimeException refused) {
-      stage.tell(
-          "no transfer of shard " + shard + " (" + refused.getStatus().getDescription() + ")");
+      stage.tell("no transfer of " + what + " (" + refused.getStatus().getDescription() + ")");
     }
   }
 
@@ -57,7 +56,7 @@ final class OperatorNemeses {
     }
   }
 
-  /** Transfers the leadership of shards. */
+  /** Transfers the leadership of single shards, and then of all at once. */
   static final class Transfer implements Nemesis {
     @Override
     public void strike(Stage stage) {
@@ -65,6 +64,7 @@ final class OperatorNemeses {
         transfer(stage, stage.anyShard());
         stage.pause(100, 1_000);
       }
+      transfer(stage, TransferLeadership.newBuilder(), "all shards");
     }
   }
 
