@@ -136,7 +136,12 @@ final class ControllerRole {
   void onReport(ProcessId from, Heartbeat heartbeat) {
     List<LogEnd> ends = heartbeat.logEnds();
     detector.onHeartbeat(
-        from.nodeId(), from.storeId(), from.incarnation(), heartbeat.ready(), ends);
+        from.nodeId(),
+        from.storeId(),
+        from.incarnation(),
+        heartbeat.ready(),
+        ends,
+        heartbeat.knownVersion());
     detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), heartbeat.diskFull());
     Map<Integer, LogEnd> byShard = logEnds.computeIfAbsent(from.nodeId(), id -> new HashMap<>());
     ends.forEach(end -> byShard.put(end.shard(), end));

@@ -24,6 +24,8 @@ import java.util.stream.Collectors;
  * @param diskFull true if it refuses puts because its disk is full, or did so earlier and is still
  *     short of space
  * @param logEnds ends of its replicas' logs
+ * @param knownVersion version of the metadata that it had before it read those ends. A node that is
+ *     too old to say so counts as knowing every version.
  * @param firstStarts start keys of the shards that this node proposes for a new cluster, by shard
  *     number; empty once the cluster has shards
  * @param suspects processes to which a connection broke or failed since its last heartbeat
@@ -35,6 +37,7 @@ record Heartbeat(
     boolean leaving,
     boolean diskFull,
     List<LogEnd> logEnds,
+    long knownVersion,
     List<Key> firstStarts,
     List<ProcessId> suspects,
     Usage usage,
@@ -50,6 +53,7 @@ record Heartbeat(
   static Heartbeat of(
       ProcessId self,
       List<Shard> shards,
+      long knownVersion,
       List<Key> firstStarts,
       boolean ready,
       boolean leaving,
@@ -68,7 +72,15 @@ record Heartbeat(
                         shard.status().durableEndOffset()))
             .toList();
     return new Heartbeat(
-        ready, leaving, diskFull, logEnds, firstStarts, List.copyOf(suspects), usage, metadata);
+        ready,
+        leaving,
+        diskFull,
+        logEnds,
+        knownVersion,
+        firstStarts,
+        List.copyOf(suspects),
+        usage,
+        metadata);
   }
 
   static Heartbeat of(int fromNode, io.cairn.peer.v1.Heartbeat wire) {
@@ -82,6 +94,7 @@ record Heartbeat(
                     new LogEnd(
                         end.getShard(), fromNode, end.getLastEpoch(), end.getDurableEndOffset()))
             .toList(),
+        wire.hasKnownVersion() ? wire.getKnownVersion() : Long.MAX_VALUE,
         wire.getFirstStartsList().stream().map(start -> Key.of(start.toByteArray())).toList(),
         wire.getSuspectsList().stream()
             .map(
@@ -113,6 +126,7 @@ record Heartbeat(
             .setReady(ready)
             .setLeaving(leaving)
             .setDiskFull(diskFull)
+            .setKnownVersion(knownVersion)
             .setBusy(usage.busy())
             .addAllCopiedShards(usage.copied())
             .setDiskTotalBytes(usage.disk().totalBytes())

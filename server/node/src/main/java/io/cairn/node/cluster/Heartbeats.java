@@ -101,6 +101,7 @@ final class Heartbeats {
         Heartbeat.of(
             self,
             held,
+            metadata.version(),
             metadata.shards().isEmpty() ? firstStarts : List.of(),
             ready && !leaving,
             leaving,

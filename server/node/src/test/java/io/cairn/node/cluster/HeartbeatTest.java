@@ -23,6 +23,7 @@ class HeartbeatTest {
             false,
             true,
             List.of(new LogEnd(0, 7, 3, 90), new LogEnd(1, 7, 0, 0)),
+            12,
             List.of(Key.EMPTY, Key.of(new byte[] {'m'})),
             List.of(new ProcessId(2, new UUID(5, 6), 4)),
             new Usage(
@@ -34,5 +35,11 @@ class HeartbeatTest {
                 Set.of(1)),
             new MetadataDigests.Digest(17, -5));
     assertThat(Heartbeat.of(7, heartbeat.toMessage().getHeartbeat())).isEqualTo(heartbeat);
+  }
+
+  @Test
+  void theLogEndsOfANodeThatNamesNoVersionCount() {
+    Heartbeat old = Heartbeat.of(7, io.cairn.peer.v1.Heartbeat.getDefaultInstance());
+    assertThat(old.knownVersion()).isEqualTo(Long.MAX_VALUE);
   }
 }

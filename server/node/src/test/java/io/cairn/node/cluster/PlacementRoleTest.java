@@ -99,6 +99,7 @@ class PlacementRoleTest {
             false,
             false,
             List.of(),
+            metadata.version(),
             List.of(),
             List.of(),
             usage,

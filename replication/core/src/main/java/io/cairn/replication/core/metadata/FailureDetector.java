@@ -44,6 +44,7 @@ public final class FailureDetector {
    */
   private final SortedMap<Integer, Long> leaderlessSince = new TreeMap<>();
 
+  private final ReportedEnds reportedEnds = new ReportedEnds();
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private long now;
 
@@ -78,6 +79,7 @@ public final class FailureDetector {
 
   public void onMetadata(ClusterMetadata newer) {
     metadata = newer;
+    reportedEnds.onMetadata(newer);
     patience = newer.patience();
     processes.keySet().retainAll(newer.nodes().keySet());
     for (NodeMetadata node : newer.nodes().values()) {
@@ -97,12 +99,18 @@ public final class FailureDetector {
    *     stop sends false, so that a controller that is unaware of the shutdown does not elect it
    *     again.
    * @param ends the ends of its logs
+   * @param knownVersion the version of the metadata that it had before it read the ends
    */
   public void onHeartbeat(
-      int nodeId, UUID storeId, long incarnation, boolean ready, List<LogEnd> ends) {
+      int nodeId,
+      UUID storeId,
+      long incarnation,
+      boolean ready,
+      List<LogEnd> ends,
+      long knownVersion) {
     WatchedProcess process = processes.get(nodeId);
     if (process != null && process.is(storeId, incarnation)) {
-      process.onHeard(ready, ends);
+      process.onHeard(ready, ends, knownVersion);
     }
   }
 
@@ -234,7 +242,9 @@ public final class FailureDetector {
     List<LogEnd> ends =
         processes.values().stream()
             .filter(process -> !process.isInDoubt())
-            .flatMap(process -> Stream.ofNullable(process.ends.get(shard.shard())))
+            .flatMap(
+                process ->
+                    Stream.ofNullable(process.ends.get(shard.shard())).filter(process::counts))
             .toList();
     if ((waited || metadata.election().canElect(shard, ends)) && maybeProposeLeader(shard)) {
       elections.add(new IsrChange.Elect(shard.shard(), shard.epoch(), ends));
@@ -268,13 +278,13 @@ public final class FailureDetector {
   }
 
   /**
-   * Returns the reported log ends. Leaves out nodes that may have failed, so that none of them is
-   * elected.
+   * Returns the reported log ends that count. Leaves out nodes that may have failed, so that none
+   * of them is elected.
    */
   private List<LogEnd> knownEnds() {
     return processes.values().stream()
         .filter(process -> !process.isInDoubt())
-        .flatMap(process -> process.ends.values().stream())
+        .flatMap(process -> process.ends.values().stream().filter(process::counts))
         .toList();
   }
 
@@ -306,6 +316,9 @@ public final class FailureDetector {
     /** By shard. */
     private final Map<Integer, LogEnd> ends = new TreeMap<>();
 
+    /** The version of the metadata that the process had when it reported {@link #ends}. */
+    private long endsVersion;
+
     WatchedProcess(NodeMetadata node) {
       this.node = node;
       heardAt = now;
@@ -322,7 +335,8 @@ public final class FailureDetector {
       node = registered;
     }
 
-    void onHeard(boolean isReady, List<LogEnd> newest) {
+    void onHeard(boolean isReady, List<LogEnd> newest, long knownVersion) {
+      endsVersion = knownVersion;
       signsOfLife = 0;
       heardAt = now;
       reporters.clear();
@@ -331,6 +345,10 @@ public final class FailureDetector {
       newest.stream()
           .filter(end -> end.nodeId() == node.nodeId())
           .forEach(end -> ends.put(end.shard(), end));
+    }
+
+    boolean counts(LogEnd end) {
+      return reportedEnds.counts(end, endsVersion);
     }
 
     void onHint(int reporter) {

@@ -28,7 +28,8 @@ class FailureDetectorProperties {
     for (int i = 0; i < 4 * TIMEOUT_TICKS; i++) {
       for (NodeMetadata node : cluster.metadata.nodes().values()) {
         if (isIn(running, node.nodeId())) {
-          detector.onHeartbeat(node.nodeId(), node.storeId(), node.incarnation(), true, List.of());
+          detector.onHeartbeat(
+              node.nodeId(), node.storeId(), node.incarnation(), true, List.of(), 0);
         }
       }
       applyAll(cluster, detector, detector.tick());
@@ -69,7 +70,8 @@ class FailureDetectorProperties {
               node.storeId(),
               node.incarnation() - random.nextInt(2),
               random.nextBoolean(),
-              List.of());
+              List.of(),
+              0);
     }
   }
 

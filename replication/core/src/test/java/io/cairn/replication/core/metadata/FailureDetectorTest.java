@@ -122,9 +122,9 @@ class FailureDetectorTest {
     cluster.start(2, 2, 2);
     detector.onMetadata(cluster.metadata);
     ticksWith(TIMEOUT_TICKS - 1, 1, 3);
-    detector.onHeartbeat(2, disk(2), 1, true, List.of());
-    detector.onHeartbeat(2, disk(9), 2, true, List.of());
-    detector.onHeartbeat(9, disk(9), 1, true, List.of());
+    detector.onHeartbeat(2, disk(2), 1, true, List.of(), 0);
+    detector.onHeartbeat(2, disk(9), 2, true, List.of(), 0);
+    detector.onHeartbeat(9, disk(9), 1, true, List.of(), 0);
     detector.onHint(1, 3, disk(3), 2);
     detector.onLeaving(3, disk(9), 1);
     assertThat(ticks(1)).containsExactly(failed(2));
@@ -149,7 +149,7 @@ class FailureDetectorTest {
   void aNodeIsReadyWhenItSaysSoAndNoHintContradicts() {
     cluster.apply(cluster.register(2, 2, 2));
     detector.onMetadata(cluster.metadata);
-    detector.onHeartbeat(2, disk(2), 2, false, List.of());
+    detector.onHeartbeat(2, disk(2), 2, false, List.of(), 0);
     assertThat(ticks(1)).isEmpty();
     heard(2);
     detector.onHint(1, 2, disk(2), 2);
@@ -284,6 +284,64 @@ class FailureDetectorTest {
   }
 
   @Test
+  void anOldCopyDoesNotWinAgainstWhatANewcomerReportedBeforeItCaughtUp() {
+    setIsr(process(1), process(3));
+    restart(2);
+    restart(3);
+    long before = cluster.metadata.version();
+    heard(2, new LogEnd(SHARD, 2, 0, 0));
+    setIsr(process(1), process(2), new ProcessId(3, disk(3), IsrChange.AlterIsr.NOT_SEEN));
+    assertNode2LeadsOnceItReportsAgain(before);
+  }
+
+  @Test
+  void anOldCopyDoesNotWinAgainstWhatWasReportedBeforeItStarted() {
+    restart(2);
+    long before = cluster.metadata.version();
+    restart(3);
+    assertNode2LeadsOnceItReportsAgain(before);
+  }
+
+  @Test
+  void theEndOfAReplicaThatMayYetEnterTheIsrIsNotPassedOn() {
+    setIsr(process(1), process(3));
+    LogEnd inSync = new LogEnd(SHARD, 3, 1, 12);
+    heard(2, new LogEnd(SHARD, 2, 0, 0));
+    heard(3, inSync);
+    detector.onLeaving(1, disk(1), 1);
+    assertThat(ticks(1)).containsExactly(failed(1, inSync));
+  }
+
+  /** The leader fails. Node 3 is an old copy, and node 2 was last heard at an older version. */
+  private void assertNode2LeadsOnceItReportsAgain(long olderVersion) {
+    LogEnd oldCopy = new LogEnd(SHARD, 3, 1, 12);
+    detector.onLeaving(1, disk(1), 1);
+    for (int i = 0; i < 3; i++) {
+      heardAt(olderVersion, 2, new LogEnd(SHARD, 2, 1, 5));
+      heard(3, oldCopy);
+      ticks(1).forEach(this::applyAll);
+      assertThat(cluster.shard().hasLeader()).isFalse();
+    }
+    heard(2, new LogEnd(SHARD, 2, 1, 27));
+    ticks(1).forEach(this::applyAll);
+    assertThat(cluster.shard().leader()).isEqualTo(2);
+  }
+
+  private void restart(int nodeId) {
+    applyAll(cluster.register(nodeId, nodeId, 2));
+    applyAll(new NodeChange.Ready(nodeId, disk(nodeId), 2, List.of()));
+  }
+
+  private ProcessId process(int nodeId) {
+    return MetadataFixture.node(cluster.metadata, nodeId).process();
+  }
+
+  private void setIsr(ProcessId... isr) {
+    ShardMetadata shard = cluster.shard();
+    applyAll(new IsrChange.AlterIsr(SHARD, 1, shard.epoch(), shard.version(), List.of(isr)));
+  }
+
+  @Test
   void nobodyTakesOverWhoIsFullTooOrInDoubtOrNotReady() {
     heard(1);
     full(1, true);
@@ -316,8 +374,13 @@ class FailureDetectorTest {
   }
 
   private void heard(int nodeId, LogEnd... ends) {
+    heardAt(cluster.metadata.version(), nodeId, ends);
+  }
+
+  private void heardAt(long knownVersion, int nodeId, LogEnd... ends) {
     NodeMetadata node = MetadataFixture.node(cluster.metadata, nodeId);
-    detector.onHeartbeat(nodeId, node.storeId(), node.incarnation(), true, List.of(ends));
+    detector.onHeartbeat(
+        nodeId, node.storeId(), node.incarnation(), true, List.of(ends), knownVersion);
   }
 
   private void full(int nodeId, boolean full) {

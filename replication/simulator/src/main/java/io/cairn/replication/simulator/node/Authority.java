@@ -143,7 +143,8 @@ public final class Authority {
       Map<Integer, Placement.ShardUsage> led,
       long knownVersion) {
     ProcessId from = process.self();
-    detector.onHeartbeat(from.nodeId(), from.storeId(), from.incarnation(), ready, ends);
+    detector.onHeartbeat(
+        from.nodeId(), from.storeId(), from.incarnation(), ready, ends, knownVersion);
     detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), diskFull);
     placer.onHeartbeat(from.nodeId(), led);
     if (!isAway() && knownVersion < metadata.version()) {
