@@ -232,6 +232,12 @@ public final class Operation {
     return isSystemPut(operation) || isSystemDelete(operation);
   }
 
+  /** True for {@link #expire} and {@link #clock}, which a leader writes by itself. */
+  public static boolean isOfExpiry(byte[] operation) {
+    return operation[0] == Kind.CLOCK.code
+        || (operation[0] == Kind.DELETE.code && (operation[1] & FLAG_EXPIRED) != 0);
+  }
+
   public static boolean isSystemPut(byte[] operation) {
     return operation[0] == Kind.SYSTEM_PUT.code;
   }

@@ -39,9 +39,6 @@ final class Leader {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
-  /** The end of the epoch's first record. */
-  private long openedEndOffset;
-
   private ClusterMetadata metadata;
 
   Leader(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {
@@ -72,7 +69,6 @@ final class Leader {
   void open(long nowMillis, Consumer<Effect> effects) {
     status.role(Role.OPENING_EPOCH);
     writes.openEpoch(nowMillis, effects);
-    openedEndOffset = status.logEndOffset();
     if (earlierLeasesHaveExpired()) {
       writes.onEarlierLeasesExpired();
     }
@@ -167,14 +163,12 @@ final class Leader {
   }
 
   /**
-   * True if a client waits for the followers. Nobody waits for the epoch's first record, unless it
-   * brings the keys of a merge.
+   * True if a client waits for the followers. Nobody waits for expiries, or for the epoch's first
+   * record, unless it brings the keys of a merge.
    */
   private boolean isAwaited() {
     boolean bringsKeys = status.readRefusalOrNull(Consistency.STRONG) != null;
-    return waiting.reads() > 0
-        || status.logEndOffset() > Math.max(status.highWatermark(), openedEndOffset)
-        || bringsKeys;
+    return waiting.reads() > 0 || writes.areAwaited() || bringsKeys;
   }
 
   // Commit

@@ -50,6 +50,7 @@ final class LeaderWrites {
   private boolean sealed;
   private boolean mayConfirm;
   private long nowMillis;
+  private long awaitedEndOffset;
 
   /** Now, on the shard's clock. */
   private long clockMillis;
@@ -214,6 +215,11 @@ final class LeaderWrites {
     if (goesOn) {
       onReleased(effects);
     }
+  }
+
+  /** True if a write of this epoch is not committed yet, other than one that expires keys. */
+  boolean areAwaited() {
+    return awaitedEndOffset > status.highWatermark();
   }
 
   /** True if no accepted write is on its way into the log. */
@@ -442,6 +448,9 @@ final class LeaderWrites {
       setExpiry(operation);
     }
     long offset = nextOffset();
+    if (!Operation.isOfExpiry(operation)) {
+      awaitedEndOffset = offset + 1;
+    }
     if (Operation.isSystem(operation)) {
       transactions.onOperation(offset, operation);
     }

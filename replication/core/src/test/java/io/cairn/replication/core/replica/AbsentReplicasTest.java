@@ -9,6 +9,8 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -56,6 +58,22 @@ class AbsentReplicasTest {
     addTwoNodes();
     read();
     assertThat(proposedWithin(1)).containsExactly(1);
+  }
+
+  @Test
+  void aWriteEndsThatAtOnceIfMostNodesRun() {
+    addTwoNodes();
+    write(Operation.noOp());
+    assertThat(proposedWithin(1)).containsExactly(1);
+  }
+
+  @Test
+  void nobodyWaitsForAnExpiry() {
+    addTwoNodes();
+    write(Operation.expire(Key.of(new byte[] {'k'})));
+    write(Operation.clock(1_000));
+    assertThat(leader.status().logEndOffset()).isEqualTo(63);
+    assertThat(proposedWithin(2 * LONG_WAIT)).isEmpty();
   }
 
   /** Node 2 may be serving with node 3 by now, so the read is not answered either. */
@@ -107,6 +125,13 @@ class AbsentReplicasTest {
 
   private void read() {
     step(new Input.Read(List.of(ReadBarrier.committed(2, ReadBarrier.NOTHING_PENDING, "read"))));
+  }
+
+  /** EVENTUAL, because a STRONG write is accepted only until the failure is known. */
+  private void write(byte[] operation) {
+    Proposal proposal =
+        new Proposal(operation, Consistency.EVENTUAL, Operation.NO_CLIENT, 0, 0, true, "write");
+    step(new Input.Propose(List.of(proposal), 0, 0));
   }
 
   private void step(Input input) {
