@@ -38,7 +38,7 @@ import org.rocksdb.WriteOptions;
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(1)
-@Warmup(iterations = 25, time = 1) // the compiler needs that long if it has no processor of its own
+@Warmup(iterations = 60, time = 1) // the compiler needs that long if it has no processor of its own
 @Measurement(iterations = 5, time = 500, timeUnit = TimeUnit.MILLISECONDS)
 public class LargeDataBenchmark {
   private static final int VALUE_BYTES = 1024;
