@@ -24,8 +24,7 @@ import java.util.stream.Collectors;
  * @param diskFull true if it refuses puts because its disk is full, or did so earlier and is still
  *     short of space
  * @param logEnds ends of its replicas' logs
- * @param knownVersion version of the metadata that it had before it read those ends. A node that is
- *     too old to say so counts as knowing every version.
+ * @param knownVersion version of the metadata that it had before it read those ends
  * @param firstStarts start keys of the shards that this node proposes for a new cluster, by shard
  *     number; empty once the cluster has shards
  * @param suspects processes to which a connection broke or failed since its last heartbeat
@@ -94,7 +93,7 @@ record Heartbeat(
                     new LogEnd(
                         end.getShard(), fromNode, end.getLastEpoch(), end.getDurableEndOffset()))
             .toList(),
-        wire.hasKnownVersion() ? wire.getKnownVersion() : Long.MAX_VALUE,
+        knownVersion(wire),
         wire.getFirstStartsList().stream().map(start -> Key.of(start.toByteArray())).toList(),
         wire.getSuspectsList().stream()
             .map(
@@ -109,6 +108,18 @@ record Heartbeat(
                 .collect(Collectors.toMap(io.cairn.peer.v1.LogEnd::getShard, Heartbeat::usage)),
             Set.copyOf(wire.getCopiedShardsList())),
         new MetadataDigests.Digest(wire.getMetadataVersion(), wire.getMetadataCrc()));
+  }
+
+  /**
+   * A node of release 01994544 does not name the version. If it is a member of the metadata quorum,
+   * its digest does, because that is read before the log ends too. Any other counts as knowing
+   * every version: if its ends never counted, an old copy would always beat it.
+   */
+  private static long knownVersion(io.cairn.peer.v1.Heartbeat wire) {
+    if (wire.hasKnownVersion()) {
+      return wire.getKnownVersion();
+    }
+    return wire.getMetadataVersion() > 0 ? wire.getMetadataVersion() : Long.MAX_VALUE;
   }
 
   private static Placement.ShardUsage usage(io.cairn.peer.v1.LogEnd wire) {

@@ -38,6 +38,13 @@ class HeartbeatTest {
   }
 
   @Test
+  void theDigestSaysWhatAnOldMemberOfTheQuorumKnew() {
+    Heartbeat old =
+        Heartbeat.of(7, io.cairn.peer.v1.Heartbeat.newBuilder().setMetadataVersion(17).build());
+    assertThat(old.knownVersion()).isEqualTo(17);
+  }
+
+  @Test
   void theLogEndsOfANodeThatNamesNoVersionCount() {
     Heartbeat old = Heartbeat.of(7, io.cairn.peer.v1.Heartbeat.getDefaultInstance());
     assertThat(old.knownVersion()).isEqualTo(Long.MAX_VALUE);
