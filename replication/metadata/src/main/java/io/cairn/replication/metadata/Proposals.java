@@ -18,6 +18,8 @@ import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This member's proposals that wait for an answer. Each is sent to the known leader, and again if
@@ -48,6 +50,7 @@ final class Proposals {
     CompletableFuture<RaftClientReply> send(long callId, RaftPeerId leader, Message message);
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(Proposals.class);
   private static final long AGAIN_MILLIS = 20;
 
   /** Pause after the leader could not be reached. A change of leader triggers a retry at once. */
@@ -84,28 +87,19 @@ final class Proposals {
       Proposal proposal = new Proposal(callId, change, result);
       proposals.add(proposal);
       result.whenComplete((done, failure) -> proposals.remove(proposal));
-      later(proposal::giveUp, limitMillis);
-      later(proposal::attempt, 0);
+      proposal.later(proposal::giveUp, limitMillis);
+      proposal.later(proposal::attempt, 0);
     }
     return result;
   }
 
   void onLeaderChanged() {
-    proposals.forEach(proposal -> later(proposal::attempt, 0));
+    proposals.forEach(proposal -> proposal.later(proposal::attempt, 0));
   }
 
   void close() {
     thread.shutdownNow();
     pending.close();
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // the tasks report to their proposals
-  private void later(Runnable task, long millis) {
-    try {
-      thread.schedule(task, millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      pending.close();
-    }
   }
 
   private final class Proposal {
@@ -126,6 +120,28 @@ final class Proposals {
       message = Message.valueOf(ByteString.copyFrom(MetadataCodec.encode(change)));
       this.result = result;
       onlyTo = change instanceof NodeChange.Failed ? route.leaderOrNull() : null;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the step reports to the result
+    void later(Runnable step, long millis) {
+      try {
+        thread.schedule(() -> take(step), millis, TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException e) {
+        pending.close();
+      }
+    }
+
+    /** The executor would hide a step's failure, and the time limit would blame the quorum. */
+    private void take(Runnable step) {
+      try {
+        step.run();
+      } catch (RuntimeException | Error failed) {
+        if (!thread.isShutdown()) { // else it has met a part that is closed
+          LOG.error("A proposal to change the cluster's metadata failed on this node", failed);
+        }
+        PendingProposals.fail(
+            result, "this node failed (" + failed + "); the change may have been applied", failed);
+      }
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings

@@ -1,9 +1,11 @@
 package io.cairn.replication.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.MetadataUnavailableException;
 import io.cairn.replication.core.metadata.NodeChange;
 import java.util.List;
 import java.util.UUID;
@@ -15,6 +17,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.junit.jupiter.api.Test;
 
 class ProposalsTest implements Proposals.Route {
+  private static final long BROKEN_CALL = 9;
+
   private final List<String> sent = new CopyOnWriteArrayList<>();
   private volatile RaftPeerId leader = RatisSettings.peerId(1);
 
@@ -38,6 +42,18 @@ class ProposalsTest implements Proposals.Route {
     }
   }
 
+  @Test
+  void aProposalThatFailsOnThisNodeSaysWhy() {
+    Proposals proposals = new Proposals("proposals", this, 60_000);
+    try {
+      assertThatThrownBy(proposals.propose(BROKEN_CALL, Changes.minInsyncReplicas(1))::join)
+          .hasCauseInstanceOf(MetadataUnavailableException.class)
+          .hasRootCauseMessage("planted");
+    } finally {
+      proposals.close();
+    }
+  }
+
   @Override
   public RaftPeerId leaderOrNull() {
     return leader;
@@ -45,6 +61,9 @@ class ProposalsTest implements Proposals.Route {
 
   @Override
   public CompletableFuture<RaftClientReply> send(long callId, RaftPeerId to, Message message) {
+    if (callId == BROKEN_CALL) {
+      throw new NoClassDefFoundError("planted");
+    }
     sent.add("call " + callId + " to " + to);
     return new CompletableFuture<>();
   }
