@@ -4,20 +4,15 @@ import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
+import io.cairn.node.shard.EventLoops;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -30,23 +25,14 @@ final class NettyTransport implements Transport {
   private static final long KEEP_ALIVE_SECONDS = 30;
 
   private final NodeConfig config;
-  private final EventLoopGroup loops;
-  private final Class<? extends ServerChannel> channelType;
+  private final EventLoops loops;
   private final Lanes lanes;
   private volatile @Nullable Server server;
 
   NettyTransport(NodeConfig config, FailStop failStop) {
     this.config = config;
-    int threads = Runtime.getRuntime().availableProcessors();
-    DefaultThreadFactory factory = new DefaultThreadFactory("cairn-io", true);
-    if (Epoll.isAvailable()) {
-      loops = new MultiThreadIoEventLoopGroup(threads, factory, EpollIoHandler.newFactory());
-      channelType = EpollServerSocketChannel.class;
-    } else {
-      loops = new MultiThreadIoEventLoopGroup(threads, factory, NioIoHandler.newFactory());
-      channelType = NioServerSocketChannel.class;
-    }
-    lanes = new Lanes(loops, failStop);
+    loops = new EventLoops("cairn-io", Runtime.getRuntime().availableProcessors(), failStop);
+    lanes = new Lanes(loops.group(), failStop);
   }
 
   @Override
@@ -61,9 +47,10 @@ final class NettyTransport implements Transport {
         NettyServerBuilder.forAddress(
                 config.network().listen().resolve(), TlsFiles.ofClientPort(security.tlsOrNull()))
             .addTransportFilter(access.connections())
-            .bossEventLoopGroup(loops)
-            .workerEventLoopGroup(loops)
-            .channelType(channelType)
+            .bossEventLoopGroup(loops.group())
+            .workerEventLoopGroup(loops.group())
+            .channelType(
+                Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .directExecutor()
             .maxInboundMessageSize(config.limits().maxMessageBytes())
             .maxConcurrentCallsPerConnection(config.limits().maxCallsPerConnection())
@@ -92,7 +79,7 @@ final class NettyTransport implements Transport {
 
   @Override
   public void close() {
-    loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
+    loops.close();
     lanes.close();
   }
 }

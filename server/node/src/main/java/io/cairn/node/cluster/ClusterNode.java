@@ -88,7 +88,12 @@ public final class ClusterNode implements AutoCloseable {
       }
       PeerNetwork peers =
           new PeerNetwork(
-              hello, new StrangerCheck(directory, new Acquaintance()), tls, timer, router);
+              hello,
+              new StrangerCheck(directory, new Acquaintance()),
+              tls,
+              timer,
+              failStop,
+              router);
       network = peers;
       if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
         client = null;

@@ -1,6 +1,8 @@
 package io.cairn.node.peer;
 
 import io.cairn.api.GrpcProviders;
+import io.cairn.node.shard.EventLoops;
+import io.cairn.node.shard.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
@@ -8,14 +10,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
-import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +25,13 @@ final class PeerChannels implements AutoCloseable {
   private static final int CONNECT_MILLIS = 2_000;
 
   private final ChannelCredentials credentials;
+  private final FailStop failStop;
 
   /** The event loops of the links; null until there is one. */
-  private @Nullable EventLoopGroup loops; // guarded by this
+  private @Nullable EventLoops loops; // guarded by this
 
-  PeerChannels(@Nullable TlsFiles tls) {
+  PeerChannels(@Nullable TlsFiles tls, FailStop failStop) {
+    this.failStop = failStop;
     GrpcProviders.complete();
     credentials = TlsFiles.ofCalls(tls);
   }
@@ -52,13 +51,10 @@ final class PeerChannels implements AutoCloseable {
 
   synchronized EventLoop nextLoop() {
     if (loops == null) {
-      loops =
-          new MultiThreadIoEventLoopGroup(
-              Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-              new DefaultThreadFactory("cairn-peer", true),
-              Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+      int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+      loops = new EventLoops("cairn-peer", threads, failStop);
     }
-    return loops.next();
+    return loops.group().next();
   }
 
   private NettyChannelBuilder builder(String address, ClientInterceptor... interceptors) {
@@ -77,7 +73,7 @@ final class PeerChannels implements AutoCloseable {
   @Override
   public synchronized void close() {
     if (loops != null) {
-      loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
+      loops.close();
     }
   }
 }

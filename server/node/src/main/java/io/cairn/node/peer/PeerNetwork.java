@@ -2,6 +2,7 @@ package io.cairn.node.peer;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.shard.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
@@ -78,11 +79,12 @@ public final class PeerNetwork implements AutoCloseable {
       StrangerCheck strangers,
       @Nullable TlsFiles tls,
       ScheduledExecutorService timer,
+      FailStop failStop,
       Listener listener) {
     this.hello = hello;
     this.tls = tls;
     this.strangers = strangers;
-    channels = new PeerChannels(tls);
+    channels = new PeerChannels(tls, failStop);
     this.timer = timer;
     this.listener = listener;
   }

@@ -1,0 +1,51 @@
+package io.cairn.node.shard;
+
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A group of the node's event loops. A loop that dies stops the node: Netty starts no other, so its
+ * connections would hang while the node still counts as alive.
+ */
+public final class EventLoops implements AutoCloseable {
+  private final EventLoopGroup group;
+
+  /** Uses epoll where it is available. */
+  public EventLoops(String name, int threads, FailStop failStop) {
+    this(
+        name,
+        threads,
+        failStop,
+        Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the listener handles both endings
+  EventLoops(String name, int threads, FailStop failStop, IoHandlerFactory io) {
+    group = new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), io);
+    for (EventExecutor loop : group) {
+      loop.terminationFuture()
+          .addListener(
+              ended -> {
+                if (!ended.isSuccess()) {
+                  failStop.fail(name + " failed", ended.cause());
+                }
+              });
+    }
+  }
+
+  public EventLoopGroup group() {
+    return group;
+  }
+
+  @Override
+  public void close() {
+    group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
+  }
+}
