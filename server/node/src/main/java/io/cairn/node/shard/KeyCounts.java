@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +25,11 @@ final class KeyCounts {
   /** While a shard is written, estimates take one part in this many of the thread's time. */
   private static final int TIME_PARTS = 100;
 
-  private static final long MOST_SAVED_NANOS = TimeUnit.SECONDS.toNanos(2);
+  /** Small, because all that an idle node has saved is spent in the first seconds of a load. */
+  private static final long MOST_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** Limits how long one slow estimate delays the next. */
+  private static final long MOST_OWED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** An estimate is kept until one part in this many of the store may have changed. */
   private static final int CHANGED_PARTS = 20;
@@ -42,8 +47,14 @@ final class KeyCounts {
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
   private final Map<Integer, Long> seenOffsets = new HashMap<>();
+  private final LongSupplier nanos;
   private long savedNanos = MOST_SAVED_NANOS;
-  private long lastNanos = System.nanoTime();
+  private long lastNanos;
+
+  KeyCounts(LongSupplier nanos) {
+    this.nanos = nanos;
+    lastNanos = nanos.getAsLong();
+  }
 
   /** Returns 0 until the first estimate. Any thread. */
   long of(int shard) {
@@ -53,9 +64,7 @@ final class KeyCounts {
 
   /** Renews the estimates that may be wrong by now, the oldest first. */
   void update(List<Shard> held) {
-    long now = System.nanoTime();
-    savedNanos = Math.min(MOST_SAVED_NANOS, savedNanos + (now - lastNanos) / TIME_PARTS);
-    lastNanos = now;
+    long now = nanos.getAsLong();
     Set<Integer> numbers = held.stream().map(Shard::number).collect(Collectors.toSet());
     counts.keySet().retainAll(numbers);
     seenOffsets.keySet().retainAll(numbers);
@@ -75,7 +84,10 @@ final class KeyCounts {
     return count == null ? Long.MIN_VALUE : count.atNanos - now;
   }
 
-  private void maybeEstimate(int shard, KeyValueStore store, long logEnd) {
+  void maybeEstimate(int shard, KeyValueStore store, long logEnd) {
+    long began = nanos.getAsLong();
+    savedNanos = Math.min(MOST_SAVED_NANOS, savedNanos + (began - lastNanos) / TIME_PARTS);
+    lastNanos = began;
     Count last = counts.get(shard);
     long applied = store.appliedOffset();
     // By the log: the store of a busy shard may get a batch only once a second.
@@ -83,7 +95,6 @@ final class KeyCounts {
     if (last != null && last.store == store && !isDue(last, applied, isQuiet)) {
       return;
     }
-    long began = System.nanoTime();
     long bytes = liveBytes(store);
     boolean hasDeleted = store.deletedBytes() > 0;
     long keys = last == null ? 0 : last.keys;
@@ -91,7 +102,7 @@ final class KeyCounts {
       keys = store.estimateKeys();
     } finally { // a damaged store is not read again and again
       counts.put(shard, new Count(store, keys, applied, bytes, hasDeleted, began));
-      savedNanos = Math.max(-MOST_SAVED_NANOS / 10, savedNanos - (System.nanoTime() - began));
+      savedNanos = Math.max(-MOST_OWED_NANOS, savedNanos - (nanos.getAsLong() - began));
     }
   }
 

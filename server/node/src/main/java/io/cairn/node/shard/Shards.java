@@ -85,7 +85,7 @@ public final class Shards {
   private final UsageMeter meter;
   private final DiskWatch disk;
   private final FileBudget files = FileBudget.ofThisProcess();
-  private final KeyCounts keyCounts = new KeyCounts();
+  private final KeyCounts keyCounts = new KeyCounts(System::nanoTime);
 
   /** Not among the tickers, because only closing a store ends its work early. */
   private final NodeThread reclaiming;
