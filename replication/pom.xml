@@ -12,6 +12,7 @@
   <description>The parent of Cairn's modules for replication</description>
 
   <modules>
+    <module>files</module>
     <module>core</module>
     <!-- Early, so that it is done when the node's tests start their clusters. -->
     <module>simulator</module>

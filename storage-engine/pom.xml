@@ -15,6 +15,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-files</artifactId></dependency>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

@@ -15,6 +15,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-files</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>net.openhft</groupId><artifactId>chronicle-queue</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

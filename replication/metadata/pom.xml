@@ -16,6 +16,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-files</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId></dependency>

@@ -23,6 +23,7 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-storage-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-journal</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-files</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-metadata</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>${project.version}</version></dependency>

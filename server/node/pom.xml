@@ -23,6 +23,7 @@
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-storage-engine</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-journal</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-files</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-metadata</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>

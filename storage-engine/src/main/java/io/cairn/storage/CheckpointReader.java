@@ -1,5 +1,6 @@
 package io.cairn.storage;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -52,7 +53,7 @@ final class CheckpointReader {
   private static void deleteInfoLogs(Path directory) throws IOException {
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "LOG*")) {
       for (Path log : logs) {
-        Files.delete(log);
+        DurableFiles.delete(log);
       }
     }
   }

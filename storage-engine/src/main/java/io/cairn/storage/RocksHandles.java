@@ -1,10 +1,10 @@
 package io.cairn.storage;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.storage.StoreException.Category;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class RocksHandles {
     StoreErrors errors = new StoreErrors("store " + path);
     Deque<AutoCloseable> owned = new ArrayDeque<>();
     try {
-      Files.createDirectories(path);
+      DurableFiles.createUnforcedDirectory(path);
       StoreFolder.check(path);
       return new RocksHandles(path, options, resources, tableFiles, errors, owned);
     } catch (RocksDBException e) {

@@ -1,5 +1,6 @@
 package io.cairn.storage;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -37,11 +38,11 @@ final class StoreCheckpoint {
 
   private static boolean canLink(Path existing, Path link) throws IOException {
     try {
-      Files.createLink(link, existing);
+      DurableFiles.link(link, existing);
     } catch (IOException | UnsupportedOperationException refused) {
       return false;
     }
-    Files.delete(link);
+    DurableFiles.delete(link);
     return true;
   }
 
@@ -63,35 +64,29 @@ final class StoreCheckpoint {
             Category.NO_SPACE,
             "store " + store + ": without hard links its copy needs " + (bytes >> 20) + " MiB");
       }
-      Files.createDirectory(target);
+      DurableFiles.createNewDirectory(target);
       String manifest = "";
       for (String file : live.files) {
         String name = file.substring(1); // after the slash
         if (name.startsWith("MANIFEST-")) {
           manifest = name;
           // The manifest grows meanwhile, and then names files that are not in the list.
-          force(Files.copy(store.resolve(name), target.resolve(name)), live.manifestFileSize);
+          copy(store.resolve(name), target.resolve(name), live.manifestFileSize);
         } else if (!name.equals(CURRENT)) {
-          force(Files.copy(store.resolve(name), target.resolve(name)), Long.MAX_VALUE);
+          copy(store.resolve(name), target.resolve(name), Long.MAX_VALUE);
         }
       }
-      force(Files.writeString(target.resolve(CURRENT), manifest + "\n"), Long.MAX_VALUE);
-      forceDirectory(target);
-      forceDirectory(target.resolve(".."));
+      DurableFiles.write(target.resolve(CURRENT), manifest + "\n");
+      DurableFiles.forceDirectory(target.resolve(".."));
     } finally {
       handles.db.enableFileDeletions();
     }
   }
 
-  private static void force(Path file, long mostBytes) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+  private static void copy(Path from, Path file, long mostBytes) throws IOException {
+    DurableFiles.copy(from, file);
+    try (FileChannel channel = DurableFiles.open(file, StandardOpenOption.WRITE)) {
       channel.truncate(mostBytes).force(true);
-    }
-  }
-
-  private static void forceDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 }

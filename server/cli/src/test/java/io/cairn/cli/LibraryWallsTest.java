@@ -77,6 +77,31 @@ class LibraryWallsTest {
     onlyIn("io.cairn.cli.backup..", "software.amazon..").check(PRODUCT);
   }
 
+  /** The native library and the tools' scratch files lie outside the data directory. */
+  @Test
+  void aNodeChangesFilesOnlyThroughTheSeam() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.cairn.storage..", "io.cairn.replication..", "io.cairn.node..")
+        .and()
+        .resideOutsideOfPackage("io.cairn.node.process")
+        .and()
+        .doNotHaveSimpleName("NativeLibrary")
+        .should()
+        .callCodeUnitWhere(
+            target(
+                DescribedPredicate.<AccessTarget>describe(
+                    "it changes files",
+                    target ->
+                        target
+                            .getFullName()
+                            .matches(
+                                "java.nio.(channels.FileChannel.open|file.Files.(move|copy|delete|write"
+                                    + "|create(?!TempDirectory)|new(Output|BufferedWriter|ByteChannel))).*"
+                                    + "|java.io.(RandomAccessFile|FileOutputStream|FileWriter).*|.*MoreFiles.delete.*"))))
+        .check(PRODUCT);
+  }
+
   @Test
   void theClientUsesOnlyKeysAndPositionsOfTheCore() {
     noClasses()

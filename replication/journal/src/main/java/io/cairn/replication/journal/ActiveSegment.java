@@ -1,13 +1,12 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicLong;
 import net.openhft.chronicle.bytes.Bytes;
@@ -113,7 +112,7 @@ final class ActiveSegment implements AutoCloseable {
   static ActiveSegment create(
       Path log, Path directory, SegmentTemplate template, JournalOptions options, Disk disk)
       throws IOException {
-    Files.createDirectory(directory);
+    DurableFiles.createNewDirectory(directory);
     SingleChronicleQueue queue = null;
     FileChannel channel = null;
     try (FileChannel metadata = createFile(directory.resolve(Segment.METADATA_FILE))) {
@@ -135,7 +134,7 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   private static FileChannel createFile(Path file) throws IOException {
-    return FileChannel.open(
+    return DurableFiles.open(
         file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
@@ -199,7 +198,7 @@ final class ActiveSegment implements AutoCloseable {
    * file with zeros meanwhile.
    */
   synchronized void moveTo(Path newDirectory) throws IOException {
-    Files.move(directory, newDirectory, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.moveUnforced(directory, newDirectory);
     directory = newDirectory;
     file = Segment.cycleFile(newDirectory);
   }

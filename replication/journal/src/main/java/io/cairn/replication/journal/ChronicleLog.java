@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -402,7 +403,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   private void deleteOnceWritten(List<Segment> dropped) {
     for (Segment segment : dropped) {
-      onceWritten.add(() -> Directories.delete(segment.directory()));
+      onceWritten.add(() -> DurableFiles.delete(segment.directory()));
     }
   }
 

@@ -1,18 +1,14 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,24 +30,9 @@ final class Directories {
     }
   }
 
-  static void delete(Path directory) throws IOException {
-    try {
-      for (Path file : list(directory)) {
-        if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
-          delete(file);
-        } else {
-          Files.deleteIfExists(file);
-        }
-      }
-      Files.deleteIfExists(directory);
-    } catch (NoSuchFileException e) {
-      // Gone already.
-    }
-  }
-
   /** Truncates a sealed segment's file, to free the preallocated pages after its end. */
   static void shrink(Path file, long endPosition) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+    try (FileChannel channel = DurableFiles.open(file, StandardOpenOption.WRITE)) {
       long pages = (endPosition + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES;
       channel.truncate(pages * Disk.PAGE_BYTES);
     } catch (NoSuchFileException e) {
@@ -61,17 +42,9 @@ final class Directories {
 
   static void deleteQuietly(Path directory) {
     try {
-      delete(directory);
+      DurableFiles.delete(directory);
     } catch (IOException e) {
       // The next start deletes it.
-    }
-  }
-
-  static List<Path> list(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return new ArrayList<>(files.toList());
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
     }
   }
 }

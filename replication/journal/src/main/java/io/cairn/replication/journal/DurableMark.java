@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.Invariant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,7 +42,7 @@ final class DurableMark implements AutoCloseable {
   static DurableMark create(Path directory, Disk disk) throws IOException {
     Path file = directory.resolve(NAME);
     try (FileChannel channel =
-        FileChannel.open(
+        DurableFiles.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       disk.write(channel, file, ByteBuffer.allocate(FILE_BYTES), 0);
       return new DurableMark(channel.map(FileChannel.MapMode.READ_WRITE, 0, FILE_BYTES));

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -40,7 +41,7 @@ final class FileWindow implements AutoCloseable {
   }
 
   static FileWindow open(Path file, List<Patch> patches) throws IOException {
-    return new FileWindow(FileChannel.open(file, StandardOpenOption.READ), patches);
+    return new FileWindow(DurableFiles.open(file, StandardOpenOption.READ), patches);
   }
 
   long fileBytes() throws IOException {

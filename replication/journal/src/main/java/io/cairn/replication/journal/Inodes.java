@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ public final class Inodes {
     int made = 0;
     try {
       for (; made < count; made++) {
-        Files.createDirectories(directory.resolve(PROBE + made));
+        DurableFiles.createUnforcedDirectory(directory.resolve(PROBE + made));
       }
       return false;
     } catch (IOException refused) {

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.core.record.LogRecord;
@@ -54,7 +55,7 @@ final class JournalReader {
         Path path = last == null ? null : Segment.cycleFile(Segment.directory(log, last));
         if (last != null && path != null && Files.exists(path)) {
           targets.put(
-              last.salt(), new Target(path, FileChannel.open(path, StandardOpenOption.WRITE)));
+              last.salt(), new Target(path, DurableFiles.open(path, StandardOpenOption.WRITE)));
         }
       }
       if (targets.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.SegmentInfo.Seal;
@@ -43,7 +44,7 @@ final class LogRecovery {
   }
 
   private Manifest begin() throws IOException {
-    Files.createDirectories(directory);
+    DurableFiles.createUnforcedDirectory(directory);
     checkHasNoSegment(directory);
     Manifest manifest = Manifest.empty();
     ManifestFile.write(directory, manifest, disk);
@@ -56,7 +57,7 @@ final class LogRecovery {
 
   /** Checks a directory that has no manifest. */
   static void checkHasNoSegment(Path directory) throws IOException {
-    for (Path path : Directories.list(directory)) {
+    for (Path path : DurableFiles.list(directory)) {
       if (isSegment(path)) {
         throw new LogCorruptedException(
             "the log's manifest "
@@ -74,11 +75,11 @@ final class LogRecovery {
   /** Deletes what is left of segments whose deletion or preparation was interrupted. */
   private void sweep(Manifest manifest) throws IOException {
     List<String> kept = manifest.segments().stream().map(SegmentInfo::name).toList();
-    for (Path path : Directories.list(directory)) {
+    for (Path path : DurableFiles.list(directory)) {
       String name = path.getFileName().toString();
       if (name.startsWith(ChronicleLog.PREPARED_PREFIX)
           || (isSegment(path) && !kept.contains(name))) {
-        Directories.delete(path);
+        DurableFiles.delete(path);
       }
     }
   }
@@ -136,7 +137,7 @@ final class LogRecovery {
     ManifestFile.write(directory, sealed, disk);
     Path path = Segment.directory(directory, last);
     if (empty) {
-      Directories.delete(path);
+      DurableFiles.delete(path);
     } else {
       Directories.shrink(Segment.cycleFile(path), seal.endPosition());
     }
@@ -157,7 +158,7 @@ final class LogRecovery {
     Path file = Segment.cycleFile(path);
     long marked = DurableMark.read(directory, segment);
     try (FileWindow window = FileWindow.open(file);
-        FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        FileChannel channel = DurableFiles.open(file, StandardOpenOption.WRITE)) {
       SegmentCursor cursor = new SegmentCursor(window, segment, window.fileBytes());
       if (marked > 0) {
         cursor.searchBriefly();

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import java.io.IOException;
@@ -8,7 +9,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +65,7 @@ final class ManifestFile {
       channel.truncate(bytes.length);
       disk.force(channel, temporary, true);
     }
-    Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.moveUnforced(temporary, directory.resolve(NAME));
     disk.forceDirectory(directory);
     fillSpareQuietly(temporary, Math.max(SPARE_BYTES, 2 * bytes.length), disk);
   }
@@ -79,6 +79,6 @@ final class ManifestFile {
   }
 
   private static FileChannel open(Path file) throws IOException {
-    return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    return DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 }

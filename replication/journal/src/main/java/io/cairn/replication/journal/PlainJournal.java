@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -44,7 +45,7 @@ final class PlainJournal {
     record Found(Path path, long generation) {}
     List<Found> files = new ArrayList<>();
     for (Path path : filesIn(directory)) {
-      try (FileChannel channel = FileChannel.open(path)) {
+      try (FileChannel channel = DurableFiles.open(path)) {
         ByteBuffer first = groupOrNull(channel, 0);
         if (first != null) {
           files.add(new Found(path, first.getLong(0)));
@@ -59,7 +60,7 @@ final class PlainJournal {
 
   static List<Path> filesIn(Path directory) throws IOException {
     return Files.isDirectory(directory)
-        ? Directories.list(directory).stream()
+        ? DurableFiles.list(directory).stream()
             .filter(path -> path.getFileName().toString().startsWith(PREFIX))
             .toList()
         : List.of();
@@ -67,7 +68,7 @@ final class PlainJournal {
 
   private static void visitFile(Path path, long generation, JournalReader.Visitor visitor)
       throws IOException {
-    try (FileChannel channel = FileChannel.open(path)) {
+    try (FileChannel channel = DurableFiles.open(path)) {
       long at = 0;
       for (int number = 0; ; number++) {
         ByteBuffer group = groupOrNull(channel, at);

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -65,13 +66,13 @@ final class SegmentTemplate {
   private static SegmentTemplate make(Path log, JournalOptions options, Disk disk)
       throws IOException {
     Path directory = log.resolve(DIRECTORY);
-    Directories.delete(directory);
-    Files.createDirectory(directory);
+    DurableFiles.delete(directory);
+    DurableFiles.createNewDirectory(directory);
     try {
       needRoom(directory, disk);
       int end = letLibraryMake(directory, options);
       byte[] metadata = Files.readAllBytes(directory.resolve(Segment.METADATA_FILE));
-      try (FileChannel file = FileChannel.open(Segment.cycleFile(directory))) {
+      try (FileChannel file = DurableFiles.open(Segment.cycleFile(directory))) {
         ByteBuffer cycle = ByteBuffer.allocate(end);
         while (cycle.hasRemaining()) {
           if (file.read(cycle) < 0) {
@@ -91,10 +92,10 @@ final class SegmentTemplate {
   private static void needRoom(Path directory, Disk disk) throws IOException {
     Path room = directory.resolve("room");
     try (FileChannel file =
-        FileChannel.open(room, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        DurableFiles.open(room, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       disk.write(file, room, ByteBuffer.allocate(ROOM_BYTES), 0);
     }
-    Files.delete(room);
+    DurableFiles.delete(room);
   }
 
   /**

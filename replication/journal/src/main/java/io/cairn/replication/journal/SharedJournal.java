@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
@@ -12,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -94,7 +94,7 @@ public final class SharedJournal implements AutoCloseable {
         ByteBuffer.allocate((int) Math.min(1 << 20, segmentBytes / 4))
             .order(ByteOrder.LITTLE_ENDIAN);
     housekeeping = new Housekeeping(parent(), ofLogs.retentionBytes(), disk);
-    hasOldFiles = Files.exists(directory) && !Directories.list(directory).isEmpty();
+    hasOldFiles = Files.exists(directory) && !DurableFiles.list(directory).isEmpty();
   }
 
   /**
@@ -211,7 +211,7 @@ public final class SharedJournal implements AutoCloseable {
   }
 
   private ChronicleLog openQueue() throws IOException {
-    Files.createDirectories(directory);
+    DurableFiles.createUnforcedDirectory(directory);
     disk.forceDirectory(parent());
     ChronicleLog opened =
         ChronicleLog.open(directory.resolve(QUEUE), options, null, housekeeping, disk);
@@ -276,14 +276,14 @@ public final class SharedJournal implements AutoCloseable {
 
   private void deleteFiles() throws IOException {
     for (Path path : PlainJournal.filesIn(directory)) {
-      Files.deleteIfExists(path);
+      DurableFiles.delete(path);
     }
     Path spent = directory.resolve(SPENT);
-    Directories.delete(spent);
+    DurableFiles.delete(spent);
     if (Files.exists(directory.resolve(QUEUE))) {
-      Files.move(directory.resolve(QUEUE), spent, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.moveUnforced(directory.resolve(QUEUE), spent);
       disk.forceDirectory(directory);
-      Directories.delete(spent);
+      DurableFiles.delete(spent);
     }
   }
 

@@ -2,6 +2,7 @@ package io.cairn.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -37,7 +38,7 @@ final class ChronicleLogProperties {
   }
 
   private static void deleteTree(Path directory) throws IOException {
-    for (Path path : Directories.list(directory)) {
+    for (Path path : DurableFiles.list(directory)) {
       if (Files.isDirectory(path)) {
         deleteTree(path);
       } else {

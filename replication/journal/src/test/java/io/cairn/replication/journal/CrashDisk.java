@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -59,7 +60,7 @@ final class CrashDisk implements Disk, AutoCloseable {
   }
 
   private void forceAll(Path directory) throws IOException {
-    for (Path path : Directories.list(directory)) {
+    for (Path path : DurableFiles.list(directory)) {
       if (Files.isDirectory(path)) {
         forceAll(path);
       } else {
@@ -178,7 +179,7 @@ final class CrashDisk implements Disk, AutoCloseable {
 
   private static List<Path> listOrNone(Path directory) throws IOException {
     try {
-      return Directories.list(directory);
+      return DurableFiles.list(directory);
     } catch (NoSuchFileException e) {
       return List.of();
     }

@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
@@ -51,7 +52,7 @@ final class DamageTest {
       }
       TestLogs.copy(directory, killed);
     }
-    for (Path path : Directories.list(killed)) {
+    for (Path path : DurableFiles.list(killed)) {
       if (path.getFileName().toString().startsWith(ChronicleLog.PREPARED_PREFIX)) {
         TestLogs.delete(path);
       }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.OffsetOutOfRangeException;
@@ -33,7 +34,7 @@ final class SegmentsTest {
 
   private List<String> directories() throws IOException {
     List<String> names = new ArrayList<>();
-    for (Path path : Directories.list(root.resolve("log"))) {
+    for (Path path : DurableFiles.list(root.resolve("log"))) {
       if (path.getFileName().toString().startsWith("seg-")) {
         names.add(path.getFileName().toString());
       }

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -104,7 +105,7 @@ final class TestLogs {
 
   static void copy(Path from, Path to) throws IOException {
     Files.createDirectories(to);
-    for (Path path : Directories.list(from)) {
+    for (Path path : DurableFiles.list(from)) {
       Path target = to.resolve(path.getFileName().toString());
       if (Files.isDirectory(path)) {
         copy(path, target);
@@ -115,7 +116,7 @@ final class TestLogs {
   }
 
   static void delete(Path directory) throws IOException {
-    for (Path path : Directories.list(directory)) {
+    for (Path path : DurableFiles.list(directory)) {
       if (Files.isDirectory(path)) {
         delete(path);
       } else {

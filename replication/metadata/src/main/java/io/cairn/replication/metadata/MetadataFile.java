@@ -1,14 +1,12 @@
 package io.cairn.replication.metadata;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
@@ -63,40 +61,20 @@ final class MetadataFile {
     byte[] content = MetadataCodec.encode(metadata);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + content.length);
     bytes.put(MAGIC).putInt(crc(content)).put(content).flip();
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-    try (FileChannel channel =
-        FileChannel.open(
-            temporary,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
-    }
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.writeWithUnforcedName(file, bytes);
   }
 
   static void forceName(Path file) throws IOException {
-    forceDirectory(file.resolveSibling(""));
+    DurableFiles.forceDirectory(file.resolveSibling(""));
   }
 
   /** Forces a file that Ratis has written, and the directories that lead to it. */
   static void force(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
+    DurableFiles.force(file);
     Path directory = file.toAbsolutePath().getParent();
     if (directory != null) {
-      forceDirectory(directory);
-      forceDirectory(directory.resolve(".."));
-    }
-  }
-
-  static void forceDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+      DurableFiles.forceDirectory(directory);
+      DurableFiles.forceDirectory(directory.resolve(".."));
     }
   }
 

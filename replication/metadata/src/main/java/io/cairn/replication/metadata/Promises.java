@@ -1,10 +1,10 @@
 package io.cairn.replication.metadata;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Properties;
@@ -40,8 +40,8 @@ final class Promises {
    */
   static void move(RatisOptions from, RatisOptions to) throws IOException {
     if (!from.cluster().equals(to.cluster()) && Files.exists(group(from))) {
-      Files.move(group(from), group(to), StandardCopyOption.ATOMIC_MOVE);
-      MetadataFile.forceDirectory(to.directory());
+      DurableFiles.moveUnforced(group(from), group(to));
+      DurableFiles.forceDirectory(to.directory());
     }
   }
 
@@ -55,7 +55,7 @@ final class Promises {
       all = found.sorted(Comparator.reverseOrder()).toList();
     }
     for (Path path : all) {
-      Files.delete(path);
+      DurableFiles.delete(path);
     }
   }
 }

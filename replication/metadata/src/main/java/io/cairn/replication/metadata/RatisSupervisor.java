@@ -1,10 +1,10 @@
 package io.cairn.replication.metadata;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.metadata.RatisOptions.Peer;
 import java.io.IOException;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
@@ -127,7 +127,7 @@ final class RatisSupervisor implements AutoCloseable {
       return;
     }
     joining = joins;
-    Files.createDirectories(options.directory());
+    DurableFiles.createUnforcedDirectory(options.directory());
     RatisOptions used = identified;
     Promises.move(options, used);
     if (Promises.areLost(used)) {

@@ -1,6 +1,6 @@
 package io.cairn.cli.backup;
 
-import io.cairn.node.data.DurableFiles;
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

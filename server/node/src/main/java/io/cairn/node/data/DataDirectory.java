@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.replication.core.metadata.ProcessId;
 import java.io.IOException;
@@ -152,7 +153,7 @@ public final class DataDirectory implements AutoCloseable {
   private static FileChannel lock(Path path) throws IOException {
     Path file = path.resolve(LOCK);
     FileChannel channel =
-        FileChannel.open(
+        DurableFiles.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     if (channel.tryLock() == null) {
       String holder = new String(Files.readAllBytes(file), StandardCharsets.US_ASCII).trim();

@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -60,7 +61,7 @@ public final class SelfTest {
     }
     try {
       try (FileChannel channel =
-          FileChannel.open(
+          DurableFiles.open(
               probe,
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,
@@ -73,7 +74,7 @@ public final class SelfTest {
       }
       boolean same = Arrays.equals(written, Files.readAllBytes(probe));
       warnWithoutLinks(probe);
-      Files.delete(probe);
+      DurableFiles.delete(probe);
       if (!same) {
         throw new NodeStartException(
             "The disk under " + directory + " does not give back what was written to it.");
@@ -93,8 +94,9 @@ public final class SelfTest {
   private static void warnWithoutLinks(Path file) {
     Path link = file.resolveSibling("self-test.link");
     try {
-      Files.deleteIfExists(link);
-      Files.delete(Files.createLink(link, file));
+      DurableFiles.delete(link);
+      DurableFiles.link(link, file);
+      DurableFiles.delete(link);
     } catch (IOException | UnsupportedOperationException refused) {
       LOG.warn(
           "No hard link can be made in the data directory ({}). So a split copies its shard, which"

@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.replica.FolderCheck;
 import java.io.IOException;
 import java.io.StringReader;
@@ -8,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -182,7 +182,7 @@ public final class ShardFolders {
     Path file = folder(shard).resolve(DAMAGED);
     if (damage != null) {
       DurableFiles.write(file, damage + "\n");
-    } else if (Files.deleteIfExists(file)) {
+    } else if (DurableFiles.delete(file)) {
       DurableFiles.forceDirectory(folder(shard));
     }
   }
@@ -229,7 +229,7 @@ public final class ShardFolders {
     Path renamed =
         folder.resolveSibling(
             shard + "." + System.currentTimeMillis() + "-" + deleted.size() + DELETED);
-    Files.move(folder, renamed, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.moveUnforced(folder, renamed);
     DurableFiles.forceDirectory(folder.resolveSibling(""));
     deleted.add(renamed);
     forget(shard);
@@ -251,7 +251,7 @@ public final class ShardFolders {
           return;
         }
         bytes += Files.isDirectory(path) ? 0 : Files.size(path);
-        Files.delete(path);
+        DurableFiles.delete(path);
       }
       deleted.remove();
     } catch (IOException | UncheckedIOException failed) {

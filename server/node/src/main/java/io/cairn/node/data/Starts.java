@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -78,7 +79,7 @@ record Starts(long current, Set<Long> earlier) {
 
   private static void append(Path file, long start) throws IOException {
     try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       byte[] line = (HexFormat.of().toHexDigits(start) + "\n").getBytes(StandardCharsets.US_ASCII);
       ByteBuffer bytes = ByteBuffer.wrap(line);
       long position = channel.size() / LINE_BYTES * LINE_BYTES;

@@ -1,16 +1,13 @@
 package io.cairn.node.migration;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DirectoryFormat;
-import io.cairn.node.data.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +32,7 @@ final class NewDirectory implements Closeable {
     DurableFiles.createDirectory(path);
     checkUnused();
     lock =
-        FileChannel.open(
+        DurableFiles.open(
             path.resolve(DataDirectory.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
       if (lock.tryLock() == null) {
@@ -75,7 +72,7 @@ final class NewDirectory implements Closeable {
   /** Makes {@link #result} the content of the directory, durably. */
   void finish() throws IOException {
     for (Path entry : entries(result())) {
-      Files.move(entry, path.resolve(entry.toFile().getName()), StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.moveUnforced(entry, path.resolve(entry.toFile().getName()));
     }
     DurableFiles.forceDirectory(result());
     DurableFiles.forceDirectory(path);
@@ -98,7 +95,7 @@ final class NewDirectory implements Closeable {
   }
 
   private static void delete(Path path) throws IOException {
-    MoreFiles.deleteRecursively(path, RecursiveDeleteOption.ALLOW_INSECURE);
+    DurableFiles.delete(path);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.cairn.node.quorum;
 
-import io.cairn.node.data.DurableFiles;
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.cairn.node.quorum;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import java.io.IOException;
@@ -49,7 +50,7 @@ final class KnownNodes {
     }
     addresses = named;
     try {
-      Files.write(file, named);
+      DurableFiles.write(file, String.join("\n", named) + "\n");
     } catch (IOException failed) {
       LOG.warn("The addresses of the other nodes cannot be kept in {}", file, failed);
     }

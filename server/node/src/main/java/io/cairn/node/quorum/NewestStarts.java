@@ -1,6 +1,6 @@
 package io.cairn.node.quorum;
 
-import io.cairn.node.data.DurableFiles;
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;

@@ -1,7 +1,7 @@
 package io.cairn.node.shard;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.data.DurableFiles;
 import io.cairn.node.data.ShardFolders;
 import io.cairn.node.shard.FileCheck.Place;
 import io.cairn.replication.core.log.ReplicaLog;

@@ -1,9 +1,7 @@
 package io.cairn.node.snapshot;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.data.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
@@ -74,7 +72,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     receivedBytes = 0;
     openName = null;
     delete(directory);
-    Files.createDirectories(directory.resolve("store"));
+    DurableFiles.createUnforcedDirectory(directory.resolve("store"));
   }
 
   /**
@@ -138,9 +136,9 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (!path.startsWith(store) || !files.add(file)) {
       throw new IOException("a file named " + file + " cannot be part of a store twice");
     }
-    Files.createDirectories(path.resolveSibling(""));
+    DurableFiles.createUnforcedDirectory(path.resolveSibling(""));
     FileChannel channel =
-        FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        DurableFiles.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     open = channel;
     openName = file;
     return channel;
@@ -215,7 +213,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (Files.exists(received)) { // first, because the old store may take the space for the rest
       Path store = directory.store(shard);
       delete(store);
-      Files.move(received, store);
+      DurableFiles.moveUnforced(received, store);
       DurableFiles.forceDirectory(store.resolveSibling(""));
     }
     try (ReplicaLog log = openOrRenew(directory.shards().log(shard), openLog)) {
@@ -226,7 +224,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
       throw new IOException(full.getMessage(), full);
     }
     directory.shards().noteDamage(shard, null);
-    Files.delete(snapshot.resolve(COMPLETE));
+    DurableFiles.delete(snapshot.resolve(COMPLETE));
     DurableFiles.forceDirectory(snapshot); // else a later start would reset the log again
     delete(snapshot);
   }
@@ -260,7 +258,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   static void delete(Path path) throws IOException {
     if (Files.exists(path)) {
-      MoreFiles.deleteRecursively(path, RecursiveDeleteOption.ALLOW_INSECURE);
+      DurableFiles.delete(path);
     }
   }
 

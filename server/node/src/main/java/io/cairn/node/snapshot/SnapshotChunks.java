@@ -1,6 +1,7 @@
 package io.cairn.node.snapshot;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.cairn.files.DurableFiles;
 import io.cairn.peer.v1.SnapshotChunk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -62,7 +63,7 @@ final class SnapshotChunks implements AutoCloseable {
     String name = files.get(next);
     FileChannel channel = open;
     if (channel == null) {
-      channel = FileChannel.open(directory.resolve(name), StandardOpenOption.READ);
+      channel = DurableFiles.open(directory.resolve(name), StandardOpenOption.READ);
       open = channel;
     }
     byte[] bytes = new byte[(int) Math.min(CHUNK_BYTES, channel.size() - offset)];

@@ -1,5 +1,6 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Shard;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotHeader;
@@ -52,7 +53,7 @@ final class SnapshotCopy implements AutoCloseable {
    */
   static SnapshotCopy make(Shard shard, Path parent, int receiver) throws IOException {
     String id = UUID.randomUUID().toString();
-    Files.createDirectories(parent);
+    DurableFiles.createUnforcedDirectory(parent);
     Path directory = parent.resolve(id);
     Shard.LogPin pin = shard.pinLog();
     try {

@@ -1,8 +1,7 @@
 package io.cairn.node.stopped;
 
 import com.google.common.io.Closer;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
@@ -127,7 +126,7 @@ public final class Salvage {
           }
           sink.onTrouble(SalvageSources.unreadable(next.shard(), next.nodeId(), failed));
         } finally {
-          MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
+          DurableFiles.delete(folder);
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.cairn.node.stopped;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DirectoryFormat;
 import io.cairn.node.data.NodeIdentity;
@@ -48,7 +49,7 @@ public final class StoppedNode implements Closeable {
     if (Files.notExists(file)) {
       return null;
     }
-    FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+    FileChannel channel = DurableFiles.open(file, StandardOpenOption.READ);
     try {
       if (channel.tryLock(0, Long.MAX_VALUE, true) != null) {
         return channel;

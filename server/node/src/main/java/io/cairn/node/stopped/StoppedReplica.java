@@ -1,6 +1,6 @@
 package io.cairn.node.stopped;
 
-import io.cairn.node.data.DurableFiles;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.StoreWriter;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.core.record.Key;
@@ -162,13 +162,13 @@ public record StoppedReplica(
   private static void copy(Path file, Path copy) throws IOException {
     if (file.toString().endsWith(".sst")) {
       try {
-        Files.createLink(copy, file);
+        DurableFiles.link(copy, file);
         return;
       } catch (FileSystemException | UnsupportedOperationException noLinks) {
         // copied below
       }
     }
-    Files.copy(file, copy);
+    DurableFiles.copy(file, copy);
     copy.toFile().setWritable(true); // the original may be read-only
   }
 

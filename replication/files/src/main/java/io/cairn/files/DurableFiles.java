@@ -1,0 +1,141 @@
+package io.cairn.files;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Opens, creates, renames and deletes the files of a node. Nothing else does, so the rules for
+ * surviving a power cut stand once. A change is on disk only where the method says so.
+ */
+public final class DurableFiles {
+  private DurableFiles() {}
+
+  public static FileChannel open(Path file, OpenOption... options) throws IOException {
+    return FileChannel.open(file, options);
+  }
+
+  /** Replaces a file atomically. When this returns, the file is on disk. */
+  public static void write(Path file, String text) throws IOException {
+    write(file, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** Replaces a file atomically. When this returns, the file is on disk. */
+  public static void write(Path file, ByteBuffer bytes) throws IOException {
+    writeWithUnforcedName(file, bytes);
+    forceDirectory(parentOf(file));
+  }
+
+  /** Replaces a file atomically, or leaves it as it was and throws. Force its directory next. */
+  public static void writeWithUnforcedName(Path file, ByteBuffer bytes) throws IOException {
+    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
+    try (FileChannel channel = open(temporary, CREATE, TRUNCATE_EXISTING, WRITE)) {
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      channel.force(true);
+    }
+    moveUnforced(temporary, file);
+  }
+
+  /** Creates a directory and its missing parents. When this returns, they are on disk. */
+  public static void createDirectory(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
+      return;
+    }
+    createDirectory(parentOf(directory));
+    createUnforcedDirectory(directory);
+    forceDirectory(parentOf(directory));
+  }
+
+  /** Creates a directory and its missing parents. */
+  public static void createUnforcedDirectory(Path directory) throws IOException {
+    Files.createDirectories(directory);
+  }
+
+  /** Creates a directory that must not exist. */
+  public static void createNewDirectory(Path directory) throws IOException {
+    Files.createDirectory(directory);
+  }
+
+  /** Renames a file or a directory atomically. When this returns, the new name is on disk. */
+  public static void move(Path from, Path to) throws IOException {
+    moveUnforced(from, to);
+    forceDirectory(parentOf(to));
+  }
+
+  /** Renames a file or a directory atomically. */
+  public static void moveUnforced(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** Gives a file a second name. */
+  public static void link(Path link, Path existing) throws IOException {
+    Files.createLink(link, existing);
+  }
+
+  /** Copies a file to a name that does not exist. */
+  public static void copy(Path from, Path to) throws IOException {
+    Files.copy(from, to);
+  }
+
+  /**
+   * Deletes a file, or a directory with all that is in it. Follows no symbolic link.
+   *
+   * @return false if it did not exist
+   */
+  public static boolean delete(Path path) throws IOException {
+    try {
+      if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+        for (Path entry : list(path)) {
+          delete(entry);
+        }
+      }
+      return Files.deleteIfExists(path);
+    } catch (NoSuchFileException deletedMeanwhile) {
+      return false;
+    }
+  }
+
+  /** Returns the entries of a directory, ordered by name. */
+  public static List<Path> list(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.sorted().toList();
+    } catch (UncheckedIOException failed) {
+      throw failed.getCause();
+    }
+  }
+
+  /** Forces a file to disk that is not open. */
+  public static void force(Path file) throws IOException {
+    try (FileChannel channel = open(file, WRITE)) {
+      channel.force(true);
+    }
+  }
+
+  /** Forces the entries of a directory to disk, such as a file that was created or renamed. */
+  public static void forceDirectory(Path directory) throws IOException {
+    try (FileChannel channel = open(directory, READ)) {
+      channel.force(true);
+    }
+  }
+
+  private static Path parentOf(Path path) {
+    return path.toAbsolutePath().resolveSibling("");
+  }
+}
