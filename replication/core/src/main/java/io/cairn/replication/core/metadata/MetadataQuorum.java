@@ -48,6 +48,12 @@ public interface MetadataQuorum extends AutoCloseable {
    */
   void campaign();
 
+  /**
+   * Makes a member whose disk is sick leave the controller's role to the others, or ends that. It
+   * remains or becomes the controller only if no other member can. Repeating a call has no effect.
+   */
+  default void standAside(boolean aside) {}
+
   /** Fails the proposals that still wait, and no longer calls listeners. */
   @Override
   void close();
