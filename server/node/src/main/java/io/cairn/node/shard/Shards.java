@@ -426,6 +426,10 @@ public final class Shards {
     onTick.add(task);
   }
 
+  public DiskWatch disk() {
+    return disk;
+  }
+
   public Damage damage() {
     return damage;
   }
