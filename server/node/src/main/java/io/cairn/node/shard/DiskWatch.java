@@ -1,33 +1,140 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DataDirectory;
 import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.storage.StoreStatistics;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Watches the node's disk. All shards share it, so each of its troubles is reported once. */
-final class DiskWatch {
+public final class DiskWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
 
   private static final String NO_INODES =
       "The disk has free space but takes no new files: it has no inodes left (see df -i), or a"
           + " quota is used up. Writes and splits wait until files are deleted there.";
 
+  /** Short enough to notice a hang before a leader blames its followers for it. */
+  private static final long PROBE_MILLIS = 500;
+
+  /** A busy node's syncs and reads may also wait this long for threads, or for each other. */
+  private static final long QUEUE_MILLIS = 750;
+
+  private static final long HANG_MILLIS = 2_000;
+
   private final Collection<Shard> shards;
   private final Engines engines;
   private final Set<Integer> stalled = new HashSet<>(); // only for the thread that checks syncs
   private volatile boolean lacksInodes;
+  private volatile DiskHealth health =
+      new DiskHealth(Shards.TICK_MILLIS, DiskHealth.SICK_AFTER_MILLIS);
+  private volatile String name = "The disk";
+  private volatile boolean isAlone;
+  private final List<LongSupplier> waits = new CopyOnWriteArrayList<>();
 
   DiskWatch(Collection<Shard> shards, Engines engines) {
     this.shards = shards;
     this.engines = engines;
+  }
+
+  /** Begins to judge the disk. Returns the action that ends this, and may wait for the disk. */
+  public Runnable start(DataDirectory directory, NodeConfig config, FailStop failStop) {
+    name = "The disk of " + directory.path();
+    isAlone = config.cluster() == null;
+    health =
+        new DiskHealth(
+            Shards.TICK_MILLIS,
+            Math.max(DiskHealth.SICK_AFTER_MILLIS, config.log().slowSyncMillis() * 3 / 5));
+    DiskProbe probe = new DiskProbe(directory.path(), () -> folders(directory));
+    NodeThread probing = new NodeThread("cairn-probe", failStop);
+    NodeThread judging = new NodeThread("cairn-disk", failStop);
+    probing.every(PROBE_MILLIS, probe::run);
+    judging.every(Shards.TICK_MILLIS, () -> judge(probe.waitMillis()));
+    return () -> {
+      probing.close();
+      probe.close();
+      judging.close();
+    };
+  }
+
+  private List<Path> folders(DataDirectory directory) {
+    List<Path> folders = new ArrayList<>(List.of(directory.journal(), directory.clusterMetadata()));
+    held()
+        .findFirst()
+        .map(shard -> directory.shards().log(shard.number()))
+        .ifPresent(log -> folders.addAll(List.of(log, log.resolveSibling("store"))));
+    return folders;
+  }
+
+  /** Adds a user of the disk, which returns the age of its oldest sync or read under way. */
+  public void watch(LongSupplier waitMillis) {
+    waits.add(waitMillis);
+  }
+
+  private void judge(long probedMillis) {
+    long longest = 0;
+    for (Shard shard : shards) {
+      long syncing = shard.syncingMillis();
+      if (syncing > longest && !lacksInodes && shard.log().space() == LogSpace.AVAILABLE) {
+        longest = syncing;
+      }
+    }
+    for (LongSupplier wait : waits) {
+      longest = Math.max(longest, wait.getAsLong());
+    }
+    boolean wasSick = isSick();
+    health.tick(Math.max(probedMillis, longest - QUEUE_MILLIS));
+    if (isSick() && !wasSick) {
+      LOG.warn(sickness());
+    } else if (wasSick && !isSick()) {
+      LOG.info("{} is well again", name);
+    }
+  }
+
+  public DiskHealth health() {
+    return health;
+  }
+
+  public boolean isSick() {
+    return health.report().sick();
+  }
+
+  /** True if a single sync or read takes seconds. */
+  public boolean hangs() {
+    return health.waitMillis() >= HANG_MILLIS;
+  }
+
+  /** True if the shard's replica cannot write now. */
+  public boolean stalls(Shard shard) {
+    return hangs() || shard.isDiskStalled() || shard.storeProblemOrNull() != null;
+  }
+
+  /** Returns zeros while the disk hangs, because the store may hold its lock meanwhile. */
+  public StoreStatistics statistics(Shard shard) {
+    return hangs() ? new StoreStatistics(0, 0, 0, false, 0) : shard.storeStatistics();
+  }
+
+  private String sickness() {
+    return health.isOnProbation()
+        ? name + " was sick. It counts as well once it has stayed quick for a while."
+        : name
+            + " is sick: a sync or a read takes "
+            + Math.max(health.waitMillis(), health.report().delayMillis())
+            + " ms. Look at the device and the kernel's log.";
   }
 
   /** Logs when the disk stops answering and when it answers again. Never waits for it. */
@@ -69,17 +176,22 @@ final class DiskWatch {
   private List<String> delays() {
     List<String> problems = new ArrayList<>();
     List<Shard> slow = held().filter(Shard::isDiskStalled).toList();
-    slow.stream()
-        .max(Comparator.comparing(Shard::syncingMillis))
-        .map(
-            shard ->
-                "The log of shard "
-                    + shard.number()
-                    + " has been waiting for its disk for "
-                    + shard.syncingMillis()
-                    + " ms."
-                    + others(slow))
-        .ifPresent(problems::add);
+    Optional<String> waiting =
+        slow.stream()
+            .max(Comparator.comparing(Shard::syncingMillis))
+            .map(
+                shard ->
+                    "The log of shard "
+                        + shard.number()
+                        + " has been waiting for its disk for "
+                        + shard.syncingMillis()
+                        + " ms."
+                        + others(slow));
+    if (hangs() || (isSick() && !(isAlone && health.isOnProbation()))) {
+      problems.add(sickness() + waiting.map(" "::concat).orElse(""));
+    } else {
+      waiting.ifPresent(problems::add);
+    }
     List<String> refusals = held().map(Shard::storeProblemOrNull).filter(Objects::nonNull).toList();
     if (!refusals.isEmpty()) {
       problems.add(refusals.get(0) + "." + others(refusals));

@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 
 /**
  * Decides for the controller which nodes have failed and which are back. It also takes the
- * leadership from nodes with a full disk, if another replica can lead. A decision is a guess; a
- * wrong one costs an election, but never data. Reports about processes that are not registered are
- * ignored.
+ * leadership from nodes with a full or {@linkplain SickDisks sick} disk, if another replica can
+ * lead. A sick node counts as failed unless a shard needs it. A decision is a guess; a wrong one
+ * costs an election, but never data. Reports about processes that are not registered are ignored.
  *
  * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
  * hints (reports of a suspected failure) that it receives. Time is in ticks, and passes only while
@@ -45,6 +45,7 @@ public final class FailureDetector {
   private final SortedMap<Integer, Long> leaderlessSince = new TreeMap<>();
 
   private final ReportedEnds reportedEnds = new ReportedEnds();
+  private final SickDisks sickDisks = new SickDisks();
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private long now;
 
@@ -145,6 +146,11 @@ public final class FailureDetector {
     }
   }
 
+  /** Returns the comparison of the disks, to which the caller passes reports and ticks. */
+  public SickDisks sickDisks() {
+    return sickDisks;
+  }
+
   /**
    * A connection to the process was closed, or its port refused one.
    *
@@ -209,6 +215,7 @@ public final class FailureDetector {
     }
     List<MetadataChange> changes = new ArrayList<>();
     for (WatchedProcess process : processes.values()) {
+      process.mustLeave = sickDisks.mustLeave(process.node.nodeId(), metadata, this::mayTakeOver);
       if (process.mustBeFailed() && process.maybePropose()) {
         changes.add(process.failed(knownEnds()));
       } else if (process.mayBeReady() && process.maybePropose()) {
@@ -251,6 +258,11 @@ public final class FailureDetector {
     }
   }
 
+  private boolean mayTakeOver(int nodeId) {
+    WatchedProcess process = processes.get(nodeId);
+    return process != null && process.mayTakeOver();
+  }
+
   private boolean maybeProposeLeader(ShardMetadata shard) {
     Long before = leaderProposedAt.get(shard.shard());
     if (before != null && now - before < (long) patience * proposeAgainTicks) {
@@ -260,10 +272,14 @@ public final class FailureDetector {
     return true;
   }
 
-  /** If the leader's disk is full, an in-sync replica with free space leads instead. */
+  /** If the leader's disk is full or sick, an in-sync replica with a good one leads instead. */
   private void maybeHandOver(ShardMetadata shard, List<MetadataChange> changes) {
     WatchedProcess leader = processes.get(shard.leader());
-    if (leader == null || !leader.diskFull || !leader.node.alive() || leader.hasFailed()) {
+    if (leader == null
+        || !leader.hasBadDisk()
+        || !leader.node.alive()
+        || leader.hasFailed()
+        || leader.mustLeave) {
       return;
     }
     shard.isr().stream()
@@ -311,6 +327,10 @@ public final class FailureDetector {
 
     private boolean leaving;
     private boolean diskFull;
+
+    /** True if its disk is sick, and the others can do without it. */
+    private boolean mustLeave;
+
     private long proposedAt = NEVER;
 
     /** By shard. */
@@ -398,11 +418,15 @@ public final class FailureDetector {
     }
 
     boolean mustBeFailed() {
-      return node.alive() && hasFailed();
+      return node.alive() && (hasFailed() || mustLeave);
+    }
+
+    boolean hasBadDisk() {
+      return diskFull || sickDisks.standsAside(node.nodeId());
     }
 
     boolean mayTakeOver() {
-      return node.alive() && ready && !diskFull && !isInDoubt();
+      return node.alive() && ready && !hasBadDisk() && !isInDoubt();
     }
 
     LogEnd endOf(int shard) {
@@ -410,7 +434,10 @@ public final class FailureDetector {
     }
 
     boolean mayBeReady() {
-      return !node.alive() && ready && !isInDoubt();
+      return !node.alive()
+          && ready
+          && !isInDoubt()
+          && !sickDisks.mustStayAway(node.nodeId(), metadata);
     }
 
     boolean maybePropose() {

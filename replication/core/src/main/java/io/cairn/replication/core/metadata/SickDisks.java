@@ -1,0 +1,104 @@
+package io.cairn.replication.core.metadata;
+
+import io.cairn.replication.core.metadata.DiskHealth.Report;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+
+/**
+ * Compares the {@linkplain DiskHealth disks} of the nodes. A node <b>stands aside</b> if its disk
+ * is sick, and most nodes have a much faster one. If most disks are slow, moving would gain
+ * nothing.
+ *
+ * <p>The comparison needs no metadata, because a controller with a sick disk cannot change that.
+ * Not thread-safe.
+ */
+public final class SickDisks {
+  private static final int TIMES_SLOWER_TO_LEAVE = 4;
+  private static final int TIMES_SLOWER_TO_STAY_AWAY = 2;
+
+  /** A node that has been silent for this many ticks is not compared. */
+  private static final int REPORT_TICKS = 60;
+
+  private record Heard(Report report, long atTick) {}
+
+  private final Map<Integer, Heard> heard = new TreeMap<>();
+  private final Set<Integer> aside = new TreeSet<>();
+  private long now;
+
+  public void onReport(int nodeId, Report report) {
+    heard.put(nodeId, new Heard(report, now));
+    long delay = report.delayMillis();
+    if (!report.sick()
+        || most(nodeId, other -> other.sick() && isAsSlow(other.delayMillis(), delay))) {
+      aside.remove(nodeId);
+    } else if (2 * delay >= DiskHealth.SLOW_MILLIS
+        && most(nodeId, other -> TIMES_SLOWER_TO_LEAVE * other.delayMillis() <= delay)) {
+      aside.add(nodeId);
+    }
+  }
+
+  private static boolean isAsSlow(long otherMillis, long ownMillis) {
+    return TIMES_SLOWER_TO_STAY_AWAY * otherMillis >= Math.max(ownMillis, DiskHealth.SLOW_MILLIS);
+  }
+
+  /** True if the other nodes whose disks pass the test are a majority of all that report. */
+  private boolean most(int nodeId, Predicate<Report> test) {
+    long passing =
+        heard.entrySet().stream()
+            .filter(other -> other.getKey() != nodeId && test.test(other.getValue().report))
+            .count();
+    return 2 * passing > heard.size();
+  }
+
+  /** One tick has passed. Call it on every node, not only on the controller. */
+  public void tick() {
+    now++;
+    heard.values().removeIf(one -> now - one.atTick > REPORT_TICKS);
+  }
+
+  /** True if the node should neither lead, nor be the controller, nor get replicas. */
+  public boolean standsAside(int nodeId) {
+    return aside.contains(nodeId);
+  }
+
+  /**
+   * True if a node that is alive should count as failed. Each shard in whose ISR it is must keep
+   * enough in-sync replicas for STRONG writes.
+   *
+   * @param mayTakeOver accepts the nodes that run, and are fit to lead
+   */
+  boolean mustLeave(int nodeId, ClusterMetadata metadata, IntPredicate mayTakeOver) {
+    return mustStayAway(nodeId, metadata)
+        && metadata.shards().values().stream()
+            .filter(shard -> shard.memberOrNull(nodeId) != null)
+            .allMatch(
+                shard ->
+                    shard.isr().stream()
+                            .filter(member -> metadata.isChecked(shard, member))
+                            .filter(member -> mayTakeOver.test(member.nodeId()))
+                            .count()
+                        >= metadata.minInsyncReplicas(shard.replicas().size()));
+  }
+
+  /** True if the node stands aside and no shard needs it. A slow shard is better than none. */
+  boolean mustStayAway(int nodeId, ClusterMetadata metadata) {
+    return standsAside(nodeId)
+        && !metadata.shards().isEmpty()
+        && metadata.shards().values().stream().noneMatch(shard -> needs(shard, nodeId, metadata));
+  }
+
+  private static boolean needs(ShardMetadata shard, int nodeId, ClusterMetadata metadata) {
+    long others =
+        metadata.nodes().values().stream()
+            .filter(node -> node.alive() && node.nodeId() != nodeId)
+            .filter(node -> shard.replicas().contains(node.nodeId()))
+            .count();
+    return (!shard.hasLeader() && shard.memberOrNull(nodeId) != null)
+        || (shard.replicas().contains(nodeId)
+            && others < metadata.minInsyncReplicas(shard.replicas().size()));
+  }
+}
