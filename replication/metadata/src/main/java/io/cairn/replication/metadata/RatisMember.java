@@ -2,7 +2,6 @@ package io.cairn.replication.metadata;
 
 import io.cairn.replication.metadata.RatisOptions.Peer;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -17,13 +16,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -35,7 +32,6 @@ import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +51,7 @@ final class RatisMember implements AutoCloseable {
   private final RaftServer server;
   private final RaftServer.Division division;
   private final RaftClientRpc rpc;
+  private final Succession succession;
 
   /**
    * The members' addresses that this Ratis server uses, by node id. A member without an entry has
@@ -87,13 +84,14 @@ final class RatisMember implements AutoCloseable {
       Collection<Peer> known,
       ClientId clientId,
       AtomicLong callIds,
+      BooleanSupplier standsAside,
       MetadataStateMachine.Owner owner)
       throws IOException {
     this.clientId = clientId;
     this.callIds = callIds;
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
-    Parameters parameters = RatisSettings.parameters(options);
+    Parameters parameters = RatisSettings.parameters(options, standsAside);
     server =
         RaftServer.newBuilder()
             .setServerId(RatisSettings.peerId(options.self().nodeId()))
@@ -109,6 +107,7 @@ final class RatisMember implements AutoCloseable {
       server.close();
       throw e;
     }
+    succession = new Succession(division, standsAside);
     rpc = new GrpcFactory(parameters).newRaftClientRpc(clientId, properties);
     known.forEach(peer -> places.put(peer.nodeId(), peer));
     // Must happen before the server reads its disk, because Ratis keeps the first address that it
@@ -120,7 +119,12 @@ final class RatisMember implements AutoCloseable {
     server.start();
     reconnecting =
         timer.scheduleWithFixedDelay(
-            this::maybeReconnect, RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
+            this::tick, RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void tick() {
+    maybeHandOver();
+    maybeReconnect();
   }
 
   /**
@@ -155,39 +159,18 @@ final class RatisMember implements AutoCloseable {
   }
 
   boolean isReadyLeader() {
-    return !closing && division.getInfo().isLeaderReady();
+    return !closing && succession.isController();
   }
 
-  /**
-   * Starts an election at once, as if the known leader were handing over to this member
-   * (TimeoutNow; Ongaro, Consensus: Bridging Theory and Practice, 3.10). The server first stores
-   * its vote, so this runs on a separate thread.
-   */
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void campaign() {
-    aside(this::standForElection).exceptionally(RatisMember::notElected);
+    aside(succession::campaign).exceptionally(RatisMember::notElected);
   }
 
-  private void standForElection() {
-    TermIndex lastEntry = division.getRaftLog().getLastEntryTermIndex();
-    RaftPeerId leader = leaderOrNull();
-    if (closing || lastEntry == null || server.getId().equals(leader)) {
-      return;
-    }
-    RaftRpcRequestProto.Builder request =
-        RaftRpcRequestProto.newBuilder()
-            .setRequestorId((leader == null ? server.getId() : leader).toByteString())
-            .setReplyId(server.getId().toByteString())
-            .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.getGroupId().toByteString()))
-            .setCallId(callIds.incrementAndGet());
-    try {
-      server.startLeaderElection(
-          StartLeaderElectionRequestProto.newBuilder()
-              .setServerRequest(request)
-              .setLeaderLastEntry(lastEntry.toProto())
-              .build());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
+  void maybeHandOver() {
+    if (succession.needsSuccessor()) {
+      aside(succession::handOver).exceptionally(RatisMember::notElected);
     }
   }
 

@@ -207,6 +207,16 @@ public final class RatisMetadata implements MetadataQuorum {
     }
   }
 
+  @Override
+  public void standAside(boolean aside) {
+    supervisor.standAside(aside);
+  }
+
+  /** True if this member stands aside and another should lead. Its metadata may be old then. */
+  public boolean isAside() {
+    return supervisor.standsAside() && !isController();
+  }
+
   /**
    * The members of the quorum as far as this node knows. Empty while it does not run, and for a
    * joining member until it is added.

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -102,10 +103,11 @@ final class RatisSettings {
     RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 2);
   }
 
-  static Parameters parameters(RatisOptions options) {
+  static Parameters parameters(RatisOptions options, BooleanSupplier standsAside) {
     Parameters parameters = new Parameters();
     RecipientCheck check =
-        new RecipientCheck(peerId(options.self().nodeId()), group(options).getGroupId());
+        new RecipientCheck(
+            peerId(options.self().nodeId()), group(options).getGroupId(), standsAside);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters, (server, services) -> server.intercept(check));
     Tls tls = options.tls();

@@ -57,6 +57,7 @@ final class RatisSupervisor implements AutoCloseable {
   private volatile Runnable voteLostListener = () -> {};
   private volatile @Nullable Runnable removedListener;
   private volatile boolean closing;
+  private volatile boolean standsAside;
 
   /** The options with the cluster's random id, once it is known. */
   private volatile RatisOptions identified;
@@ -115,6 +116,24 @@ final class RatisSupervisor implements AutoCloseable {
     return stoppedByFullDisk.test(failure);
   }
 
+  boolean standsAside() {
+    return standsAside;
+  }
+
+  void standAside(boolean aside) {
+    if (standsAside != aside) {
+      standsAside = aside;
+      maybeHandOver();
+    }
+  }
+
+  private void maybeHandOver() {
+    RatisMember running = member;
+    if (running != null) {
+      running.maybeHandOver();
+    }
+  }
+
   // Starting
 
   /**
@@ -146,6 +165,7 @@ final class RatisSupervisor implements AutoCloseable {
               places.values(),
               clientId,
               callIds,
+              this::standsAside,
               begun);
       try {
         started.start(timer);

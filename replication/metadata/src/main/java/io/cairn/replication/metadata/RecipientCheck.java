@@ -1,9 +1,11 @@
 package io.cairn.replication.metadata;
 
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -17,13 +19,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Refuses messages meant for another member that used to have this member's address. Ratis does not
  * check this: a leader would mistake this member for the other, and count one disk as two. Also
- * refuses members of another cluster, in plainer words than Ratis would.
+ * refuses members of another cluster, in plainer words than Ratis would, and the call to campaign
+ * while this member stands aside.
  */
 final class RecipientCheck implements ServerInterceptor {
   private final RaftPeerId self;
   private final RaftGroupId group;
+  private final BooleanSupplier standsAside;
 
-  RecipientCheck(RaftPeerId self, RaftGroupId group) {
+  RecipientCheck(RaftPeerId self, RaftGroupId group, BooleanSupplier standsAside) {
+    this.standsAside = standsAside;
     this.self = self;
     this.group = group;
   }
@@ -38,6 +43,9 @@ final class RecipientCheck implements ServerInterceptor {
       public void onMessage(Q message) {
         RaftRpcRequestProto request = requestOrNull(message);
         String problem = request == null ? null : problemOrNull(request);
+        if (message instanceof StartLeaderElectionRequestProto && standsAside.getAsBoolean()) {
+          problem = "node " + self + " stands aside, because its disk is sick.";
+        }
         if (problem == null) {
           super.onMessage(message);
         } else if (!refused) {
@@ -77,6 +85,9 @@ final class RecipientCheck implements ServerInterceptor {
     }
     if (message instanceof RequestVoteRequestProto vote) {
       return vote.getServerRequest();
+    }
+    if (message instanceof StartLeaderElectionRequestProto election) {
+      return election.getServerRequest();
     }
     return message instanceof InstallSnapshotRequestProto snapshot
         ? snapshot.getServerRequest()

@@ -178,6 +178,11 @@ final class PlannedMoves implements MetadataQuorum {
   }
 
   @Override
+  public void standAside(boolean aside) {
+    quorum.standAside(aside);
+  }
+
+  @Override
   public void close() {
     quorum.close();
   }

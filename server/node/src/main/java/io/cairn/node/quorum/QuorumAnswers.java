@@ -11,9 +11,9 @@ import io.cairn.peer.v1.ProposeResponse;
 import io.cairn.peer.v1.SeatAnswer;
 import io.cairn.peer.v1.SeatRequest;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.metadata.MetadataCodec;
 import io.cairn.replication.metadata.MetadataFormatException;
+import io.cairn.replication.metadata.RatisMetadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -26,14 +26,18 @@ import java.util.concurrent.ConcurrentHashMap;
  * on the threads of the network and never waits. The callers have been checked.
  */
 public final class QuorumAnswers {
-  private final MetadataQuorum metadata;
+  /** Sends a node outside the quorum to another member. One with a hung disk learns nothing. */
+  private static final Status ASIDE =
+      Status.UNAVAILABLE.withDescription("the disk of this member of the metadata quorum is sick");
+
+  private final RatisMetadata metadata;
   private final QuorumFounding founding;
   private final QuorumSeats seats;
   private final RandomId randomId;
   private final Set<MetadataWatch> watches = ConcurrentHashMap.newKeySet();
 
   QuorumAnswers(
-      MetadataQuorum metadata, QuorumFounding founding, QuorumSeats seats, RandomId randomId) {
+      RatisMetadata metadata, QuorumFounding founding, QuorumSeats seats, RandomId randomId) {
     this.randomId = randomId;
     this.metadata = metadata;
     this.founding = founding;
@@ -43,6 +47,10 @@ public final class QuorumAnswers {
 
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
+    if (metadata.isAside()) {
+      observer.onError(ASIDE.asRuntimeException());
+      return;
+    }
     try {
       metadata
           .propose(MetadataCodec.decodeChange(request.getChange().toByteArray()))
@@ -97,7 +105,10 @@ public final class QuorumAnswers {
     }
 
     private synchronized void maybeSend() {
-      if (!stream.isReady() || stream.isCancelled()) {
+      if (metadata.isAside() && watches.remove(this)) {
+        stream.onError(ASIDE.asRuntimeException());
+      }
+      if (!watches.contains(this) || !stream.isReady() || stream.isCancelled()) {
         return;
       }
       ClusterMetadata newest = metadata.current();
