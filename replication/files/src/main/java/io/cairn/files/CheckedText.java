@@ -45,6 +45,15 @@ public final class CheckedText {
     return all;
   }
 
+  /** True if the file can be read, and is exactly as {@link #write} leaves it with this text. */
+  public static boolean holds(Path file, String text) {
+    try {
+      return Files.readString(file).equals(lineFor(text) + text);
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
   private static String lineFor(String text) {
     CRC32C crc = new CRC32C();
     crc.update(text.getBytes(StandardCharsets.UTF_8));

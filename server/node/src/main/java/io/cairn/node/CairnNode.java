@@ -184,6 +184,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
             opened.process());
     shards = all;
     parts.add(() -> all.stop(parts.drainMillisLeft()));
+    opened.noteStart();
     new NodeGauges(metrics).register(this, all, admission);
     ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);

@@ -147,7 +147,8 @@ final class DiskEngines implements Engines {
   @Override
   public void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
     ReceivedSnapshot.prepare(
-        directory.snapshot(shard),
+        directory,
+        shard,
         store -> {
           Shard.Copy made = copy.apply(store);
           return new ReceivedSnapshot.Position(

@@ -100,7 +100,7 @@ class NodeLifeTest {
     Files.move(shard, newest);
     copy(old, shard);
     assertRefused(data, "is an old copy");
-    Files.writeString(shard.resolve("owner"), "another\n");
+    Files.writeString(shard.resolve("owner"), "a".repeat(32) + "\n");
     assertRefused(data, "belongs to another data directory");
     Files.move(shard, directory.resolve("foreign"));
     Files.move(newest, shard);

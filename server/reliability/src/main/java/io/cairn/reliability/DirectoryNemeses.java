@@ -95,8 +95,13 @@ final class DirectoryNemeses {
     }
   }
 
-  /** Removes the folder of a shard for a while, as if its disk was not mounted. */
+  /** Removes the folder of a shard. The node must copy the shard from its leader. */
   static final class MissingFolder implements Nemesis {
+    @Override
+    public boolean needsAll() {
+      return true;
+    }
+
     @Override
     public void strike(Stage stage) throws Exception {
       ClusterMember member = stage.cluster().any(stage.random());
@@ -107,16 +112,12 @@ final class DirectoryNemeses {
       member.killMinusNine();
       member.checkLog();
       Path folder = member.data().resolve("shards").resolve(Integer.toString(shard));
-      Path away = member.data().resolveSibling("away");
-      Files.move(folder, away);
+      Shell.run("rm", "-r", folder.toString());
       if (stage.random().nextBoolean()) {
         Files.createDirectory(folder); // where it would be mounted
       }
       member.startAsItIs();
-      member.awaitRefusal(folder + " is missing or empty");
-      Files.deleteIfExists(folder);
-      Files.move(away, folder);
-      member.start();
+      stage.cluster().awaitSound(120, true);
     }
   }
 

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /** Runs commands of the system. */
-final class Shell {
+public final class Shell {
   private Shell() {}
 
   /**
    * @return what the command printed
    * @throws IOException when its exit code is not 0
    */
-  static String run(String... command) throws IOException {
+  public static String run(String... command) throws IOException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     process.getOutputStream().close();
     String output =

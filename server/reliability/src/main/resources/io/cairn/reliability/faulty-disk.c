@@ -73,6 +73,12 @@ static int is_repeated(const char *call, const char *path) {
   return times > 1;
 }
 
+// The node's probe of its disk belongs to no step, and runs as often as time allows.
+static int is_probe(void) {
+  char thread[16];
+  return !pthread_getname_np(pthread_self(), thread, sizeof thread) && !strncmp(thread, "cairn-probe", 11);
+}
+
 static void strike(const char *call, const char *path) {
   pthread_rwlock_wrlock(&moment);
   if (disk->fault == CRASH) {
@@ -95,7 +101,7 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
   long fault = disk->fault;
   int can_fail = fault == IO_ERROR || (fault == CRASH && !(kind & READS)) ||
                  (fault == NO_SPACE && (kind & GROWS || (kind & WRITES && needs_space(path, position, bytes))));
-  int is_due = can_fail && !is_repeated(call, path) && ++disk->count == disk->at;
+  int is_due = can_fail && !is_probe() && !is_repeated(call, path) && ++disk->count == disk->at;
   if (is_due) strike(call, path);
   pthread_rwlock_rdlock(&moment);
   if (is_due || (can_fail && disk->struck && disk->lasts)) return fault == NO_SPACE ? ENOSPC : EIO;

@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.files.CheckedText;
 import java.nio.file.AccessDeniedException;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,12 @@ public final class Advice {
     if (cause instanceof AccessDeniedException || words.contains("Permission denied")) {
       return "The data is not touched: let the user who runs the node read and write all of it,"
           + " then start again.";
+    }
+    if (cause instanceof CheckedText.DamagedException) {
+      return KEEP;
+    }
+    if (words.contains("No space left") || words.contains("quota exceeded")) {
+      return "Nothing is lost: free space on its disk, then start again.";
     }
     if (words.contains("Too many open files")) {
       return "The data is not touched: allow more open files (ulimit -n, LimitNOFILE), then start"

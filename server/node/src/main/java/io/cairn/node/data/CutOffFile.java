@@ -75,7 +75,7 @@ public final class CutOffFile {
     if (lines.isEmpty()) {
       return;
     }
-    DurableFiles.createUnforcedDirectory(file.resolveSibling(""));
+    DurableFiles.createDirectory(file.resolveSibling(""));
     try (FileChannel channel =
         DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
       ByteBuffer bytes = ByteBuffer.wrap(lines.toString().getBytes(StandardCharsets.US_ASCII));
@@ -84,6 +84,7 @@ public final class CutOffFile {
       }
       channel.force(true);
     }
+    DurableFiles.forceDirectory(file.resolveSibling(""));
   }
 
   private static void appendLine(StringBuilder lines, LogRecord record, OperationCursor cursor) {

@@ -3,6 +3,7 @@ package io.cairn.node.data;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.metadata.SoleMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   LOCK              locked by the process that uses the directory; holds its id
- *   node.properties   format version and identity
- *   starts            a random number for each start
+ *   node.properties   format version and identity; also in node.properties.copy
+ *   starts            a random number for each start; also in starts.copy
  *   metadata          the metadata of a standalone node
  *   metadata-quorum   the agreed metadata, on a member of the metadata quorum
  *   known-nodes       addresses to ask for the metadata, on a node outside the quorum
@@ -103,14 +104,7 @@ public final class DataDirectory implements AutoCloseable {
         throw refused;
       }
     } catch (IOException failed) {
-      throw new NodeStartException(
-          "The data directory "
-              + path
-              + " cannot be used: "
-              + describe(failed)
-              + "."
-              + Advice.after(failed),
-          failed);
+      throw unusable("The data directory " + path, failed);
     }
   }
 
@@ -119,6 +113,9 @@ public final class DataDirectory implements AutoCloseable {
     DirectoryFormat.check(path); // before the lock, which writes
     FileChannel lockChannel = lock(path);
     try {
+      String pid = ProcessHandle.current().pid() + "\n";
+      lockChannel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
+      lockChannel.truncate(pid.length());
       NodeIdentity identity = readOrCreate(path, config);
       return new DataDirectory(
           path,
@@ -126,12 +123,48 @@ public final class DataDirectory implements AutoCloseable {
           lockChannel,
           identity,
           Starts.next(path),
-          ShardFolders.read(path, identity.storeId()),
+          findFolders(path, identity),
           config.splitKeys().size() + 1);
     } catch (IOException | RuntimeException refused) {
       closeQuietly(lockChannel, refused);
       throw refused;
     }
+  }
+
+  /** Checks all folders before any is opened. A member copies a missing one from its leader. */
+  private static ShardFolders findFolders(Path path, NodeIdentity identity) throws IOException {
+    ShardFolders folders = new ShardFolders(path, identity.storeId());
+    boolean isAlone = identity.clusterName().isEmpty();
+    if (isAlone && !folders.hadList()) {
+      try (SoleMetadata sole = SoleMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
+        sole.current().shards().keySet().forEach(folders::expect);
+      }
+    }
+    for (int shard : folders.numbers()) {
+      folders.refuseForeign(shard);
+      if (isAlone) {
+        folders.refuseMissing(shard);
+      }
+    }
+    return folders;
+  }
+
+  /**
+   * Records this start, and mends the directory's identity. Call it once the shards are open, and
+   * before the process registers with its cluster.
+   */
+  public synchronized void noteStart() {
+    try {
+      starts.write(path);
+      IdentityFile.mend(path);
+    } catch (IOException failed) {
+      throw unusable("The data directory " + path, failed);
+    }
+  }
+
+  private static NodeStartException unusable(String what, IOException failed) {
+    return new NodeStartException(
+        what + " cannot be used: " + describe(failed) + "." + Advice.after(failed), failed);
   }
 
   /**
@@ -160,9 +193,6 @@ public final class DataDirectory implements AutoCloseable {
       channel.close();
       throw inUse(path, holder.isEmpty() ? "unknown" : holder);
     }
-    channel.truncate(0);
-    String pid = ProcessHandle.current().pid() + "\n";
-    channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
     return channel;
   }
 
@@ -176,11 +206,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static NodeIdentity readOrCreate(Path path, NodeConfig config) throws IOException {
-    Path file = path.resolve(DirectoryFormat.IDENTITY);
-    if (Files.exists(file)) {
+
+    if (IdentityFile.exists(path)) {
       NodeIdentity identity = DirectoryFormat.identity(path);
       check(path, config, identity);
-      return joined(file, config, identity);
+      return joined(path, config, identity);
     }
     List<String> others;
     try (Stream<Path> entries = Files.list(path)) {
@@ -190,6 +220,10 @@ public final class DataDirectory implements AutoCloseable {
               .filter(name -> !NOT_OURS_BUT_HARMLESS.contains(name) && !name.endsWith(".tmp"))
               .sorted()
               .toList();
+    }
+    if (others.contains("shards")) {
+      throw new NodeStartException(
+          "The data directory " + path + " has lost node.properties. " + Advice.KEEP);
     }
     if (!others.isEmpty()) {
       throw new NodeStartException(
@@ -203,7 +237,7 @@ public final class DataDirectory implements AutoCloseable {
         NodeIdentity.create(
             clusterName(config),
             config.nodeId() == 0 ? NodeConfig.DEFAULT_NODE_ID : config.nodeId());
-    DurableFiles.write(file, identity.toText());
+    IdentityFile.write(path, identity.toText());
     return identity;
   }
 
@@ -215,7 +249,7 @@ public final class DataDirectory implements AutoCloseable {
    * Returns this directory's identity as a part of the configured cluster. A standalone node may
    * become the first node of a cluster, but a node cannot leave or change its cluster.
    */
-  private static NodeIdentity joined(Path file, NodeConfig config, NodeIdentity identity)
+  private static NodeIdentity joined(Path path, NodeConfig config, NodeIdentity identity)
       throws IOException {
     String name = clusterName(config);
     if (name.equals(identity.clusterName())) {
@@ -224,7 +258,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!identity.clusterName().isEmpty()) {
       throw new NodeStartException(
           "The data directory "
-              + file.getParent()
+              + path
               + " belongs to the cluster \""
               + identity.clusterName()
               + (name.isEmpty()
@@ -235,7 +269,7 @@ public final class DataDirectory implements AutoCloseable {
                       + "\": correct cluster.name, or choose another --data-dir."));
     }
     NodeIdentity joined = identity.inCluster(name);
-    DurableFiles.write(file, joined.toText());
+    IdentityFile.write(path, joined.toText());
     return joined;
   }
 
@@ -264,7 +298,7 @@ public final class DataDirectory implements AutoCloseable {
   public synchronized void raiseLevel(int level) throws IOException {
     if (level > identity.level()) {
       NodeIdentity raised = identity.atLevel(level);
-      DurableFiles.write(path.resolve(DirectoryFormat.IDENTITY), raised.toText());
+      IdentityFile.write(path, raised.toText());
       identity = raised;
     }
   }
@@ -273,7 +307,7 @@ public final class DataDirectory implements AutoCloseable {
   public synchronized void noteRandomId(String randomId) throws IOException {
     if (!randomId.isEmpty() && identity.randomId().isEmpty()) {
       NodeIdentity noted = identity.withRandomId(randomId);
-      DurableFiles.write(path.resolve(DirectoryFormat.IDENTITY), noted.toText());
+      IdentityFile.write(path, noted.toText());
       identity = noted;
     }
   }
@@ -283,7 +317,7 @@ public final class DataDirectory implements AutoCloseable {
    * with which a new cluster may start.
    */
   public List<Integer> shardNumbers() {
-    return shards.isNew() && shards.numbers().isEmpty()
+    return !shards.hadList() && shards.numbers().isEmpty()
         ? IntStream.range(0, firstShards).boxed().toList()
         : shards.numbers();
   }
@@ -337,9 +371,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       shards.check(shard);
     } catch (IOException failed) {
-      throw new NodeStartException(
-          "The folder " + shards.folder(shard) + " cannot be used: " + describe(failed) + ".",
-          failed);
+      throw unusable("The folder " + shards.folder(shard), failed);
     }
   }
 
@@ -368,14 +400,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       DurableFiles.createDirectory(directory);
     } catch (IOException failed) {
-      throw new NodeStartException(
-          "The directory "
-              + directory
-              + " cannot be created: "
-              + describe(failed)
-              + "."
-              + Advice.after(failed),
-          failed);
+      throw unusable("The directory " + directory, failed);
     }
     return directory;
   }

@@ -23,7 +23,12 @@ public final class DirectoryFormat {
    */
   public static NodeIdentity identity(Path directory) throws IOException {
     Path file = directory.resolve(IDENTITY);
-    return NodeIdentity.parse(Files.readString(file), file);
+    return NodeIdentity.parse(IdentityFile.read(directory), file);
+  }
+
+  /** True if a node has ever been started on the directory. */
+  public static boolean hasIdentity(Path directory) {
+    return IdentityFile.exists(directory);
   }
 
   /**
@@ -31,8 +36,7 @@ public final class DirectoryFormat {
    * if the shards are ranges, as a single one always is.
    */
   public static int hashedShards(Path directory) throws IOException {
-    Path file = directory.resolve(IDENTITY);
-    Matcher shards = SHARDS.matcher(Files.exists(file) ? Files.readString(file) : "");
+    Matcher shards = SHARDS.matcher(hasIdentity(directory) ? IdentityFile.read(directory) : "");
     int count = shards.find() ? Integer.parseInt(shards.group(1)) : 0;
     return count > 1 ? count : 0;
   }

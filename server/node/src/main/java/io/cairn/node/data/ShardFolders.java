@@ -1,44 +1,44 @@
 package io.cairn.node.data;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.replica.FolderCheck;
 import java.io.IOException;
-import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import java.util.Properties;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notes each shard's committed end offset outside the shard's folder. The note reveals a folder
- * that is missing, was emptied, was restored from an older copy, or belongs to another node, before
- * the node serves less than it has confirmed.
+ * The folders of a node's shards. Each appears and disappears by one rename. The {@link
+ * CommittedEnds} outside them reveal a folder that is missing, was emptied, or was restored from an
+ * older copy, before the node serves less than it has confirmed.
  *
  * <pre>
- *   shards.properties     for each shard, the end offset of the committed operations
  *   shards/N/owner        the store id of the data directory to which the folder belongs
  *   shards/N/damaged      the damage that was found, until a copy replaces log and store
  *   shards/N/scrub        how far the files were checked, and when
+ *   shards/N.new          a folder that a split is filling
  *   shards/N.T.deleted    a folder that is being deleted, because other nodes hold the shard
  * </pre>
- *
- * The note is written about once a minute. It may be behind the folder, but never ahead of it.
  */
 public final class ShardFolders {
   private static final Logger LOG = LoggerFactory.getLogger(ShardFolders.class);
-  private static final String FILE = "shards.properties";
+  private static final String NEW = ".new";
   private static final String DELETED = ".deleted";
   private static final String OWNER = "owner";
   private static final String DAMAGED = "damaged";
@@ -46,68 +46,63 @@ public final class ShardFolders {
 
   private final Path directory;
   private final String storeId;
-  private final Map<Integer, Long> committedEnds = new TreeMap<>();
-  private final boolean isNew;
+  private final CommittedEnds ends;
 
-  /** True if the last write of the file has failed, for example on a full disk. */
-  private boolean isUnwritten;
+  /** The shards that have a folder, or should have one. Read without the lock. */
+  private final Set<Integer> numbers = new ConcurrentSkipListSet<>();
+
+  /** Deleted shards whose folder could not be renamed yet. */
+  private final Set<Integer> doomed = new TreeSet<>();
 
   /** Folders that still have files to delete. */
   private final Deque<Path> deleted = new ArrayDeque<>();
 
-  private ShardFolders(Path directory, String storeId, boolean isNew) {
+  private boolean hasWarned;
+
+  /** Fills the folder of a new shard. */
+  public interface Content {
+    void writeTo(Path folder) throws IOException;
+  }
+
+  /** Finds the folders. Changes nothing. */
+  ShardFolders(Path directory, String storeId) throws IOException {
     this.directory = directory;
     this.storeId = storeId;
-    this.isNew = isNew;
-  }
-
-  static ShardFolders read(Path directory, String storeId) throws IOException {
-    Path file = directory.resolve(FILE);
-    ShardFolders folders = new ShardFolders(directory, storeId, Files.notExists(file));
-    if (folders.isNew) {
-      return folders;
-    }
-    Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
-    try {
-      for (String shard : properties.stringPropertyNames()) {
-        folders.committedEnds.put(
-            Integer.valueOf(shard), Long.valueOf(properties.getProperty(shard)));
-      }
-    } catch (NumberFormatException malformed) {
-      throw new NodeStartException(
-          file + " cannot be read: " + malformed.getMessage() + ". " + Advice.KEEP, malformed);
-    }
-    folders.findDeleted();
-    return folders;
-  }
-
-  /** Finds the folders that an earlier process had not finished deleting. */
-  private void findDeleted() throws IOException {
+    ends = new CommittedEnds(directory);
     Path all = directory.resolve("shards");
-    if (Files.notExists(all)) {
-      return;
-    }
-    try (DirectoryStream<Path> found = Files.newDirectoryStream(all, "*" + DELETED)) {
-      for (Path folder : found) {
+    for (Path folder : Files.notExists(all) ? List.<Path>of() : DurableFiles.list(all)) {
+      String name = folder.toFile().getName();
+      if (!name.matches("[0-9]{1,9}(\\..*)?")) {
+        continue;
+      }
+      int shard = Integer.parseInt(name.replaceFirst("\\..*", ""));
+      if (name.endsWith(DELETED) || name.endsWith(NEW)) {
         deleted.add(folder);
-        String name = String.valueOf(folder.getFileName());
-        int shard = Integer.parseInt(name.substring(0, name.indexOf('.')));
-        if (Files.notExists(folder(shard))) {
-          forget(shard);
+        if (name.endsWith(DELETED) && Files.notExists(folder(shard))) {
+          ends.remove(shard);
         }
+      } else if (folder.equals(folder(shard)) && (!ends.wasRead() || isOurs(ownerText(shard)))) {
+        numbers.add(shard);
       }
     }
+    numbers.addAll(ends.shards());
   }
 
-  /** True if no shard was ever opened here. */
-  boolean isNew() {
-    return isNew;
+  /** False if no shard was ever opened here, or the list of shards is lost. */
+  boolean hadList() {
+    return ends.wasRead();
   }
 
-  /** The shards in the note, in order. */
-  synchronized List<Integer> numbers() {
-    return List.copyOf(committedEnds.keySet());
+  /** Insists on a shard's folder, although the list of shards is lost. */
+  synchronized void expect(int shard) {
+    if (numbers.add(shard)) {
+      ends.put(shard, 0);
+    }
+  }
+
+  /** The shards, in order. */
+  List<Integer> numbers() {
+    return List.copyOf(numbers);
   }
 
   Path folder(int shard) {
@@ -125,30 +120,78 @@ public final class ShardFolders {
    * @throws NodeStartException if it is not the folder that this data directory had
    */
   synchronized void check(int shard) throws IOException {
-    Path owner = folder(shard).resolve(OWNER);
-    String named = Files.exists(owner) ? Files.readString(owner).trim() : null;
-    switch (FolderCheck.of(named, storeId, committedEnds.containsKey(shard))) {
-      case SAME -> {}
-      case NEW -> {
-        DurableFiles.createDirectory(folder(shard));
-        DurableFiles.write(owner, storeId + "\n");
-      }
-      case MISSING ->
-          throw new NodeStartException(
-              "The folder "
-                  + folder(shard)
-                  + " is missing or empty, and this node has kept data in it: mount its disk, or put"
-                  + " the folder back. Nothing was changed.");
-      case FOREIGN ->
-          throw new NodeStartException(
-              "The folder "
-                  + folder(shard)
-                  + " belongs to another data directory: put back the one that was here. Nothing was"
-                  + " changed.");
+    finishDeletion(shard);
+    refuseForeign(shard);
+    refuseMissing(shard);
+    if (!ownerText(shard).equals(storeId)) {
+      DurableFiles.createDirectory(folder(shard));
+      DurableFiles.write(folder(shard).resolve(OWNER), storeId + "\n");
     }
-    if (!committedEnds.containsKey(shard)) {
+    if (!ends.shards().contains(shard)) {
+      DurableFiles.forceDirectory(directory.resolve("shards")); // an earlier attempt may not have
       note(shard, 0);
     }
+  }
+
+  /** Returns an empty text if the file cannot be read. */
+  private String ownerText(int shard) throws FileSystemException {
+    try {
+      return Files.readString(folder(shard).resolve(OWNER), StandardCharsets.ISO_8859_1).trim();
+    } catch (NoSuchFileException absent) {
+      return "";
+    } catch (FileSystemException notOpened) { // says nothing about its content
+      throw notOpened;
+    } catch (IOException unreadable) {
+      return "";
+    }
+  }
+
+  /**
+   * Store ids are random, so a text that has three quarters of this one is a damaged copy of it.
+   */
+  private boolean isOurs(String owner) {
+    long same =
+        IntStream.range(0, Math.min(owner.length(), storeId.length()))
+            .filter(i -> owner.charAt(i) == storeId.charAt(i))
+            .count();
+    return 4 * same >= 3L * storeId.length();
+  }
+
+  private FolderCheck judge(int shard) throws IOException {
+    String text = ownerText(shard);
+    String owner = isOurs(text) ? storeId : text.matches("[0-9a-f]{32}") ? text : null;
+    return FolderCheck.of(owner, storeId, ends.shards().contains(shard));
+  }
+
+  /** No copy may replace such a folder: it could have the last replica of another cluster. */
+  synchronized void refuseForeign(int shard) throws IOException {
+    if (judge(shard) == FolderCheck.FOREIGN) {
+      throw new NodeStartException(
+          "The folder "
+              + folder(shard)
+              + " belongs to another data directory: put back the one that was here. Nothing was"
+              + " changed.");
+    }
+  }
+
+  synchronized void refuseMissing(int shard) throws IOException {
+    Path folder = folder(shard);
+    if (judge(shard) != FolderCheck.MISSING || Files.exists(folder.resolve("snapshot/complete"))) {
+      return;
+    }
+    throw Files.exists(log(shard))
+        ? damage(
+            "The file " + folder.resolve(OWNER) + " is missing or damaged",
+            ". If the folder is this node's, write " + storeId + " into that file.")
+        : damage(
+            "The folder " + folder + " is missing or empty, and this node has kept data in it",
+            ": mount its disk, or put the folder back.");
+  }
+
+  /** The cause tells a member to copy the shard from its leader. Only a standalone node stops. */
+  private static NodeStartException damage(String finding, String cure) {
+    return new NodeStartException(
+        finding + cure + " Nothing was changed.", new ReplicaLog.LogCorruptedException(finding));
   }
 
   /**
@@ -156,16 +199,38 @@ public final class ShardFolders {
    *     #note}
    */
   public synchronized void checkLog(int shard, long logEndOffset) {
-    long committedEnd = committedEnds.getOrDefault(shard, 0L);
-    if (logEndOffset < committedEnd) {
-      throw new NodeStartException(
+    if (logEndOffset < ends.of(shard)) {
+      throw damage(
           "The folder "
               + folder(shard)
-              + " is an old copy: its log ends at offset "
+              + " is an old copy, or has lost files: its log ends at offset "
               + logEndOffset
               + ", and this node has confirmed operations up to "
-              + committedEnd
-              + ". Put the newest one back. Nothing was changed.");
+              + ends.of(shard),
+          ". Put the newest one back.");
+    }
+  }
+
+  /**
+   * Makes the folder of a shard that has never run here. It appears with all its content or not at
+   * all, and replaces the folder of an earlier attempt.
+   */
+  public void create(int shard, Content content) throws IOException {
+    Path draft = folder(shard).resolveSibling(shard + NEW);
+    synchronized (this) {
+      refuseForeign(shard);
+      deleted.remove(draft);
+      doomed.add(shard);
+      finishDeletion(shard);
+    }
+    DurableFiles.delete(draft);
+    try {
+      DurableFiles.createDirectory(draft);
+      content.writeTo(draft);
+      DurableFiles.write(draft.resolve(OWNER), storeId + "\n");
+      DurableFiles.move(draft, folder(shard));
+    } finally {
+      DurableFiles.delete(draft); // its links would keep the space of the parent's files
     }
   }
 
@@ -180,6 +245,9 @@ public final class ShardFolders {
   /** Notes a shard's damage for later processes, or with null that it has none. */
   public void noteDamage(int shard, @Nullable String damage) throws IOException {
     Path file = folder(shard).resolve(DAMAGED);
+    if (Files.notExists(folder(shard))) {
+      return; // a later process notices that by itself
+    }
     if (damage != null) {
       DurableFiles.write(file, damage + "\n");
     } else if (DurableFiles.delete(file)) {
@@ -199,40 +267,43 @@ public final class ShardFolders {
 
   /** Notes that everything below the offset is committed and in the folder. */
   public synchronized void note(int shard, long committedEndOffset) throws IOException {
-    Long before = committedEnds.put(shard, committedEndOffset);
-    if (isUnwritten || before == null || before != committedEndOffset) {
-      write();
-    }
-  }
-
-  private void write() throws IOException {
-    isUnwritten = true;
-    StringBuilder text =
-        new StringBuilder("# What the folders in shards/ held. Written by Cairn; do not change.\n");
-    committedEnds.forEach((each, end) -> text.append(each).append('=').append(end).append('\n'));
-    DurableFiles.write(directory.resolve(FILE), text.toString());
-    isUnwritten = false;
-  }
-
-  private void forget(int shard) throws IOException {
-    if (committedEnds.remove(shard) != null) {
-      write();
-    }
+    numbers.add(shard);
+    ends.put(shard, committedEndOffset);
+    ends.write();
   }
 
   /**
    * Deletes the folder of a shard that is closed. The folder is renamed at once, and {@link
    * #deleteMore} deletes its files later.
    */
-  public synchronized void delete(int shard) throws IOException {
+  public synchronized void delete(int shard) {
+    doomed.add(shard);
+    try {
+      finishDeletion(shard);
+    } catch (IOException failed) {
+      LOG.warn("The folder of shard {} is deleted later: {}", shard, failed.toString());
+    }
+  }
+
+  private void finishDeletion(int shard) throws IOException {
+    if (!doomed.contains(shard)) {
+      return;
+    }
     Path folder = folder(shard);
-    Path renamed =
-        folder.resolveSibling(
-            shard + "." + System.currentTimeMillis() + "-" + deleted.size() + DELETED);
-    DurableFiles.moveUnforced(folder, renamed);
-    DurableFiles.forceDirectory(folder.resolveSibling(""));
-    deleted.add(renamed);
-    forget(shard);
+    if (Files.exists(folder)) {
+      Path renamed =
+          folder.resolveSibling(
+              shard + "." + System.currentTimeMillis() + "-" + deleted.size() + DELETED);
+      DurableFiles.moveUnforced(folder, renamed);
+      deleted.add(renamed);
+    }
+    if (!deleted.isEmpty()) {
+      DurableFiles.forceDirectory(folder.resolveSibling(""));
+    }
+    numbers.remove(shard);
+    ends.remove(shard);
+    ends.write();
+    doomed.remove(shard);
   }
 
   /**
@@ -240,23 +311,43 @@ public final class ShardFolders {
    * disk time for other work.
    */
   public synchronized void deleteMore() {
-    Path folder = deleted.peek();
-    if (folder == null) {
-      return;
+    Path folder = deleted.poll();
+    try {
+      if (folder != null) {
+        deleted.add(folder); // to the end, so that one that resists holds up no other
+        if (deleteSomeIn(folder)) {
+          ends.write(); // until then the empty folder shows that the shard is not missing
+          DurableFiles.delete(folder);
+          deleted.remove(folder);
+        }
+      }
+      for (int shard : List.copyOf(doomed)) {
+        finishDeletion(shard);
+      }
+      hasWarned &= !deleted.isEmpty();
+    } catch (IOException | UncheckedIOException failed) {
+      if (!hasWarned) {
+        LOG.warn("The files of a deleted shard cannot be removed now: {}", failed.toString());
+      }
+      hasWarned = true;
+    }
+  }
+
+  /** Returns true if the folder is empty now. */
+  private static boolean deleteSomeIn(Path folder) throws IOException {
+    if (Files.notExists(folder)) {
+      return true;
     }
     try (Stream<Path> all = Files.walk(folder)) {
       long bytes = 0;
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+      for (Path path : all.skip(1).sorted(Comparator.reverseOrder()).toList()) {
         if (bytes >= DELETED_AT_ONCE) {
-          return;
+          return false;
         }
-        bytes += Files.isDirectory(path) ? 0 : Files.size(path);
+        bytes += path.toFile().length();
         DurableFiles.delete(path);
       }
-      deleted.remove();
-    } catch (IOException | UncheckedIOException failed) {
-      LOG.warn("{} cannot be deleted, and may be deleted by hand: {}", folder, failed.toString());
-      deleted.remove();
+      return true;
     }
   }
 }

@@ -2,91 +2,77 @@ package io.cairn.node.data;
 
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
-import java.util.HashSet;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The process starts on a data directory, each with a random number (its incarnation). They
  * distinguish the directory from an older copy of itself, which lacks the later starts.
  *
+ * <p>They are kept in two files, and a start counts if either has it. Damage cannot make an old
+ * copy pass: it would have to produce the 63 random bits of a later start.
+ *
  * @param current number of this process's start, which no other start has
  * @param earlier numbers of all starts before it
  */
 record Starts(long current, Set<Long> earlier) {
+  private static final Logger LOG = LoggerFactory.getLogger(Starts.class);
   private static final String FILE = "starts";
-  private static final int LINE_BYTES = 17;
+  private static final String COPY = "starts.copy";
+  private static final Pattern LINE = Pattern.compile("[0-9a-f]{16}");
 
-  Starts {
-    earlier = Set.copyOf(earlier);
-  }
-
-  /** Records this process's start. Its number is on disk before any other node learns of it. */
+  /** Reads the earlier starts, and draws this one. Changes nothing. */
   static Starts next(Path directory) throws IOException {
-    Path file = directory.resolve(FILE);
-    boolean isNew = !Files.exists(file);
-    Set<Long> earlier = isNew ? new HashSet<>() : read(file);
-    LongStream.rangeClosed(1, countedStarts(directory)).forEach(earlier::add);
-    long current = new SecureRandom().nextLong() >>> 1 | 1;
-    append(file, current);
-    if (isNew) {
-      DurableFiles.forceDirectory(directory);
-    }
-    return new Starts(current, earlier);
-  }
-
-  private static Set<Long> read(Path file) throws IOException {
-    String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-    Set<Long> starts = new HashSet<>();
-    // Ignores a last line that a power cut has torn, because no other node knows that start.
-    for (int end = LINE_BYTES; end <= text.length(); end += LINE_BYTES) {
+    Set<Long> earlier = new LinkedHashSet<>();
+    IOException unreadable = null;
+    // An earlier release's directory may have been put back over this one, which leaves the copy.
+    for (String name :
+        IdentityFile.isOfEarlierRelease(directory) ? List.of(FILE) : List.of(FILE, COPY)) {
       try {
-        starts.add(HexFormat.fromHexDigitsToLong(text, end - LINE_BYTES, end - 1));
-      } catch (IllegalArgumentException malformed) {
-        throw new NodeStartException(
-            file
-                + " cannot be read: line "
-                + end / LINE_BYTES
-                + " is not a number of 16 hex digits. "
-                + Advice.KEEP,
-            malformed);
+        LINE.matcher(textOf(directory.resolve(name)))
+            .results()
+            .forEach(line -> earlier.add(HexFormat.fromHexDigitsToLong(line.group())));
+      } catch (IOException failed) {
+        LOG.warn("{} cannot be read: {}", directory.resolve(name), failed.toString());
+        unreadable = failed;
       }
     }
-    return starts;
+    if (unreadable != null && earlier.isEmpty()) {
+      throw unreadable;
+    }
+    // Release 149962e counted its starts from 1. The metadata's log may name any of them.
+    String counted = textOf(directory.resolve("incarnation")).trim();
+    if (counted.matches("[0-9]{1,7}")) {
+      LongStream.rangeClosed(1, Long.parseLong(counted)).forEach(earlier::add);
+    }
+    return new Starts(
+        new SecureRandom().nextLong() >>> 1 | 1, Collections.unmodifiableSet(earlier));
   }
 
-  /**
-   * Returns the number of starts under release 149962e, which counted them from 1. The metadata may
-   * name any of them while its log is replayed, and the last one until this node has registered.
-   */
-  private static int countedStarts(Path directory) throws IOException {
-    Path file = directory.resolve("incarnation");
-    try {
-      return Files.exists(file) ? Integer.parseInt(Files.readString(file).trim()) : 0;
-    } catch (NumberFormatException malformed) {
-      throw new NodeStartException(
-          file + " cannot be read: it holds no number. " + Advice.KEEP, malformed);
-    }
+  private static String textOf(Path file) throws IOException {
+    return Files.notExists(file) ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
   }
 
-  private static void append(Path file, long start) throws IOException {
-    try (FileChannel channel =
-        DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      byte[] line = (HexFormat.of().toHexDigits(start) + "\n").getBytes(StandardCharsets.US_ASCII);
-      ByteBuffer bytes = ByteBuffer.wrap(line);
-      long position = channel.size() / LINE_BYTES * LINE_BYTES;
-      while (bytes.hasRemaining()) {
-        channel.write(bytes, position + bytes.position());
-      }
-      channel.force(true);
-    }
+  /** Records this start. Call it before the process registers with its cluster. */
+  void write(Path directory) throws IOException {
+    String text =
+        Stream.concat(earlier.stream(), Stream.of(current))
+            .map(start -> HexFormat.of().toHexDigits(start.longValue()) + "\n")
+            .collect(Collectors.joining());
+    DurableFiles.write(directory.resolve(COPY), text);
+    DurableFiles.write(directory.resolve(FILE), text);
   }
 }

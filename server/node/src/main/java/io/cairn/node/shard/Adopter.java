@@ -128,6 +128,9 @@ public final class Adopter implements Host {
           if (first == null) {
             throw new StoreException(StoreException.Category.BUSY, "its parent does not answer");
           }
+          if (shards.isHeld(shard)) {
+            shards.delete(shard);
+          }
           engines.prepareSnapshot(shard, directory -> checked(parent.copyStore(directory), origin));
           shards.add(shard, first);
           String inherited = shards.damage().ofOrNull(origin.shard());

@@ -89,7 +89,7 @@ public final class Repairer implements RepairHost {
           }
           shards.closeDamaged(number);
           if (origin != null && shard.hasNeverRun() && damage.ofOrNull(number) == null) {
-            shards.engines().checkFolder(number);
+            // A shard that is listed without a folder counts as damaged, also after a crash.
             shards.engines().noteCommitted(number, origin.endOffset());
             damage.add(number, "it was split from the damaged shard " + origin.shard());
           }

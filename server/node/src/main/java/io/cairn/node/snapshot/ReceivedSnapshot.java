@@ -1,5 +1,6 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -63,7 +64,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   public ReceivedSnapshot(Path directory, Check check) throws IOException {
     this.check = check;
     this.directory = directory;
-    delete(directory);
+    DurableFiles.delete(directory);
   }
 
   private void startOver() throws IOException {
@@ -71,8 +72,8 @@ public final class ReceivedSnapshot implements AutoCloseable {
     files.clear();
     receivedBytes = 0;
     openName = null;
-    delete(directory);
-    DurableFiles.createUnforcedDirectory(directory.resolve("store"));
+    DurableFiles.delete(directory);
+    DurableFiles.createDirectory(directory.resolve("store"));
   }
 
   /**
@@ -148,8 +149,9 @@ public final class ReceivedSnapshot implements AutoCloseable {
     FileChannel channel = open;
     open = null;
     if (channel != null) {
-      channel.force(true);
-      channel.close();
+      try (channel) {
+        channel.force(true);
+      }
     }
   }
 
@@ -175,7 +177,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   private static void complete(Path directory, Position position) throws IOException {
-    DurableFiles.write(
+    CheckedText.write(
         directory.resolve(COMPLETE),
         "applied-offset="
             + position.appliedOffset()
@@ -187,15 +189,21 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Creates a complete snapshot from a local store, for a shard that this node does not have yet.
+   * Creates the folder of a new shard, with a complete snapshot of a local store in it.
    *
    * @param copy copies the store to a directory that does not exist, and returns its position
    */
-  public static void prepare(Path directory, Function<Path, Position> copy) throws IOException {
-    delete(directory);
-    DurableFiles.createDirectory(directory.resolveSibling(""));
-    DurableFiles.createDirectory(directory);
-    complete(directory, copy.apply(directory.resolve("store")));
+  public static void prepare(DataDirectory directory, int shard, Function<Path, Position> copy)
+      throws IOException {
+    directory
+        .shards()
+        .create(
+            shard,
+            folder -> {
+              Path snapshot = folder.resolve(directory.snapshot(shard).getFileName());
+              DurableFiles.createUnforcedDirectory(snapshot);
+              complete(snapshot, copy.apply(snapshot.resolve("store")));
+            });
   }
 
   /**
@@ -207,15 +215,16 @@ public final class ReceivedSnapshot implements AutoCloseable {
     Path snapshot = directory.snapshot(shard);
     Position position = completeOrNull(snapshot);
     if (position == null) {
+      DurableFiles.delete(snapshot); // the part of a copy that an earlier process has left
       return;
     }
     Path received = snapshot.resolve("store");
     if (Files.exists(received)) { // first, because the old store may take the space for the rest
-      Path store = directory.store(shard);
-      delete(store);
+      Path store = snapshot.resolveSibling("store");
+      DurableFiles.delete(store);
       DurableFiles.moveUnforced(received, store);
-      DurableFiles.forceDirectory(store.resolveSibling(""));
     }
+    DurableFiles.forceDirectory(snapshot.resolveSibling(""));
     try (ReplicaLog log = openOrRenew(directory.shards().log(shard), openLog)) {
       // The saved committed offset may decrease here, if an operator has forced another leader.
       directory.shards().note(shard, position.appliedOffset());
@@ -226,14 +235,14 @@ public final class ReceivedSnapshot implements AutoCloseable {
     directory.shards().noteDamage(shard, null);
     DurableFiles.delete(snapshot.resolve(COMPLETE));
     DurableFiles.forceDirectory(snapshot); // else a later start would reset the log again
-    delete(snapshot);
+    DurableFiles.delete(snapshot);
   }
 
   private static ReplicaLog openOrRenew(Path log, Supplier<ReplicaLog> openLog) throws IOException {
     try {
       return openLog.get();
     } catch (ReplicaLog.LogCorruptedException damaged) {
-      delete(log);
+      DurableFiles.delete(log);
       return openLog.get();
     }
   }
@@ -245,20 +254,14 @@ public final class ReceivedSnapshot implements AutoCloseable {
       return null;
     }
     Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
     try {
+      properties.load(new StringReader(CheckedText.read(file)));
       return new Position(
           Long.parseLong(properties.getProperty("applied-offset")),
           Integer.parseInt(properties.getProperty("previous-crc")),
           Long.parseLong(properties.getProperty("previous-epoch")));
-    } catch (NumberFormatException malformed) {
-      throw new IOException(file + " cannot be read: " + malformed.getMessage(), malformed);
-    }
-  }
-
-  static void delete(Path path) throws IOException {
-    if (Files.exists(path)) {
-      DurableFiles.delete(path);
+    } catch (CheckedText.DamagedException | IllegalArgumentException damaged) {
+      throw new ReplicaLog.LogCorruptedException(file + " is damaged");
     }
   }
 

@@ -3,8 +3,10 @@ package io.cairn.node.snapshot;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.files.DurableFiles;
 import io.cairn.peer.v1.SnapshotChunk;
+import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +71,7 @@ final class SnapshotChunks implements AutoCloseable {
     byte[] bytes = new byte[(int) Math.min(CHUNK_BYTES, channel.size() - offset)];
     ByteBuffer buffer = ByteBuffer.wrap(bytes);
     while (buffer.hasRemaining()) {
-      if (channel.read(buffer, offset + buffer.position()) < 0) {
+      if (read(channel, name, buffer) < 0) {
         throw new IOException(name + " has become shorter");
       }
     }
@@ -81,6 +83,19 @@ final class SnapshotChunks implements AutoCloseable {
       offset = 0;
     }
     return chunk;
+  }
+
+  /** The copy shares its files with the store, so a bad sector is damage of the store. */
+  private int read(FileChannel channel, String name, ByteBuffer into)
+      throws ClosedChannelException {
+    try {
+      return channel.read(into, offset + into.position());
+    } catch (ClosedChannelException stopping) {
+      throw stopping;
+    } catch (IOException failed) {
+      throw new StoreException(
+          StoreException.Category.CORRUPTION, name + " cannot be read: " + failed, failed);
+    }
   }
 
   private static SnapshotChunk chunk(String name, long offset, byte[] bytes) {

@@ -1,5 +1,6 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.NodeThread;
@@ -223,7 +224,7 @@ public final class SnapshotSource implements AutoCloseable {
 
   static void delete(Path path) {
     try {
-      ReceivedSnapshot.delete(path);
+      DurableFiles.delete(path);
     } catch (IOException left) {
       LOG.warn("{} could not be deleted: {}", path, left.toString());
     }

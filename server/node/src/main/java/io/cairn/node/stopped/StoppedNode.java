@@ -38,7 +38,7 @@ public final class StoppedNode implements Closeable {
   }
 
   public static StoppedNode open(Path path) throws IOException {
-    if (!Files.isRegularFile(path.resolve(DirectoryFormat.IDENTITY))) {
+    if (!DirectoryFormat.hasIdentity(path)) {
       throw new IOException(path + " is not the data directory of a node");
     }
     return new StoppedNode(path);

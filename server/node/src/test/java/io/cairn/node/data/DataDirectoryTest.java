@@ -3,6 +3,7 @@ package io.cairn.node.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.files.CheckedText;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import java.io.File;
@@ -29,7 +30,9 @@ class DataDirectoryTest {
       flags.put(settings[i], settings[i + 1]);
     }
     NodeConfig config = NodeConfigLoader.load(flags, Map.of(), null).config();
-    return DataDirectory.open(config);
+    DataDirectory directory = DataDirectory.open(config);
+    directory.noteStart();
+    return directory;
   }
 
   private Path identityFile() {
@@ -76,8 +79,8 @@ class DataDirectoryTest {
   @Test
   void aDirectoryOfANewerFeatureLevelIsRefused() throws IOException {
     open().close();
-    String text = Files.readString(identityFile());
-    Files.writeString(identityFile(), text.replace("format-version=1", "format-version=99"));
+    String text = CheckedText.read(identityFile());
+    CheckedText.write(identityFile(), text.replace("format-version=1", "format-version=99"));
     assertThatThrownBy(this::open)
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("was used at feature level 99, and Cairn ")
@@ -89,6 +92,7 @@ class DataDirectoryTest {
   void theStartsThatTheFirstReleaseCountedStayKnown() throws IOException {
     open().close();
     Files.delete(temporary.resolve("data/starts"));
+    Files.delete(temporary.resolve("data/starts.copy"));
     Files.writeString(temporary.resolve("data/incarnation"), "3\n");
     for (int start = 0; start < 2; start++) {
       try (DataDirectory directory = open()) {

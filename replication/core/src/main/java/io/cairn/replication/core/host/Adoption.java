@@ -155,10 +155,26 @@ public final class Adoption {
       if (agreed.involves(self.nodeId())
           && !suspended.contains(shard)
           && !jobs.contains(shard)
-          && host.statusOrNull(shard) == null) {
+          && (host.statusOrNull(shard) == null || isHollow(agreed))) {
         open(agreed);
       }
     }
+  }
+
+  /**
+   * True if an empty replica stands where a split has yet to put the parent's keys. A node's unused
+   * split-keys leave one, and so did a split of release 0e0b1910 on a full disk.
+   */
+  private boolean isHollow(ShardMetadata agreed) {
+    ReplicaStatus own = host.statusOrNull(agreed.shard());
+    Origin origin = agreed.keys().origin();
+    return own != null
+        && own.logEndOffset() == 0
+        && origin != null
+        && !told.containsKey(agreed.shard())
+        && agreed.isr().contains(self.member())
+        && unawareParentOrNull(agreed.shard(), origin) != null
+        && host.logEndsAt(origin);
   }
 
   /**

@@ -46,7 +46,7 @@ public interface Host {
 
   /**
    * Opens a replica on a copy of the store of the origin's shard. Its first input is that shard's
-   * {@link Replica#inheritance}.
+   * {@link Replica#inheritance}. An empty replica in its place is discarded.
    */
   void split(int shard, ShardKeys.Origin origin);
 

@@ -15,7 +15,7 @@ public enum FolderCheck {
   SAME,
   /** The data directory has never held this shard, so the folder may be created. */
   NEW,
-  /** The node must stop: the folder once held data, but is now missing or empty. */
+  /** The replica must not run: the folder once held data, but is now missing or empty. */
   MISSING,
   /** The node must stop: the folder belongs to another data directory. */
   FOREIGN;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -15,6 +16,7 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.core.replica.Start;
 import io.cairn.replication.core.replica.TestMetadata;
 import java.util.ArrayList;
@@ -102,6 +104,14 @@ class AdoptionTest {
     assertThat(opened(2)).containsExactly("tell 0 of 4");
     node.work();
     assertThat(advance(0)).containsExactly("tell 2 of 4", "done");
+  }
+
+  @Test
+  void anEmptyReplicaWithTheNewShardsNumberIsNotTakenForItsData() {
+    node.hold(2);
+    apply(0);
+    assertThat(agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, endOf(0))))
+        .containsExactly("split 2");
   }
 
   @Test
@@ -193,7 +203,10 @@ class AdoptionTest {
   }
 
   private List<String> opened(int shard) {
-    node.hold(shard);
+    Start copied =
+        new Start(
+            2, 2, 0, List.of(new ReplicaLog.EpochStart(1, 0)), 2, 2, 2, 0, ShardClock.Mark.NONE);
+    node.replicas.put(shard, new Replica(SELF, shard, ReplicaOptions.defaults(), copied));
     adoption.onJobEnded(shard);
     return advance(0);
   }

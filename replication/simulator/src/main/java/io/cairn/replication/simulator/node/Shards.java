@@ -220,6 +220,9 @@ public final class Shards implements Host {
           if (parent.status().role() == ReplicaStatus.Role.DAMAGED) {
             return; // its store is closed
           }
+          if (held.containsKey(shard)) {
+            close(shard);
+          }
           RunningReplica made =
               create(shard, cluster.parts.fork(parent.folder().store, parent.held.log));
           made.step(parent.machine().replica.inheritance());
