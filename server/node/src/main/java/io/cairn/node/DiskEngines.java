@@ -5,14 +5,17 @@ import io.cairn.node.data.CutOffFile;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.shard.CommitMarks;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.FileBudget;
+import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
@@ -47,11 +50,17 @@ final class DiskEngines implements Engines {
   private final StoreResources storeResources;
   private final SharedJournal journal;
   private final DiskRoom room;
+  private final CommitMarks marks;
   private final FileBudget files = FileBudget.ofThisProcess();
 
   DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
     room = new DiskRoom(directory.path());
+    marks =
+        new CommitMarks(
+            directory.path(),
+            directory.shardNumbers(),
+            HeapBudget.ofThisProcess(config).unmarkedBytes());
     journal = openJournal(directory, config);
     storeOptions = storeOptions(config);
     this.config = config;
@@ -117,6 +126,19 @@ final class DiskEngines implements Engines {
   @Override
   public void delete(int shard) throws IOException {
     directory.shards().delete(shard);
+    marks.forget(shard);
+  }
+
+  @Override
+  public void onApplied(int shard, CommitMark mark, long memoryBytes) {
+    if (config.cluster() != null) { // a standalone node knows that its whole log is committed
+      marks.onApplied(shard, mark, memoryBytes);
+    }
+  }
+
+  @Override
+  public CommitMark commitMark(int shard) {
+    return marks.of(shard);
   }
 
   @Override

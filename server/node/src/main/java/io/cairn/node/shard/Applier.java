@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
@@ -27,6 +28,9 @@ final class Applier {
   /** A wish for a cursor on the store as it is after the first record that reaches the offset. */
   private record Halt(long offset, CompletableFuture<@Nullable StoreCursor> cursor) {}
 
+  /** Buffers are freed this often, so that they go to the shards that are busy now. */
+  private static final int KEEP_TICKS = 200;
+
   private final int shard;
   private final KeyValueStore store;
   private final Appliers appliers;
@@ -43,10 +47,15 @@ final class Applier {
   private volatile boolean wantsTurn;
   private volatile @Nullable Halt halt;
   private volatile int backlog;
+  private volatile long keptBytes;
+  private volatile boolean isFreeingDue;
+  private int ticks; // used by the thread that runs the replica
 
   // Guarded by this
 
   private final StoreWriter writer;
+  private @Nullable LogRecord last;
+  private long memoryBytes;
 
   /** Where the last record of the batch begins; -1 while the batch is empty. */
   private long lastBaseOffset = -1;
@@ -92,6 +101,13 @@ final class Applier {
     askForTurn();
   }
 
+  void onTick() {
+    if (keptBytes > 0 && ++ticks % KEEP_TICKS == 0) {
+      isFreeingDue = true;
+      askForTurn();
+    }
+  }
+
   private void askForTurn() {
     wantsTurn = true;
     if (hasTurn.compareAndSet(false, true)) {
@@ -120,6 +136,9 @@ final class Applier {
         return false;
       }
       boolean isRefused = !applyBatch();
+      if (!isRefused) {
+        keepOrFreeBuffers();
+      }
       backlog = store.backlog();
       return isRefused;
     } catch (Throwable failed) {
@@ -131,18 +150,36 @@ final class Applier {
     }
   }
 
+  private void keepOrFreeBuffers() {
+    long bytes = writer.bufferBytes();
+    boolean fits = bytes == keptBytes || appliers.keep(bytes - keptBytes);
+    keptBytes = bytes;
+    if (!fits || isFreeingDue) {
+      isFreeingDue = false;
+      writer.freeBuffers();
+      forgetBuffers();
+    }
+  }
+
+  private void forgetBuffers() {
+    appliers.keep(-keptBytes);
+    keptBytes = 0;
+  }
+
   /** Returns false if the store is full or busy. */
   private boolean applyBatch() {
     boolean isRetry = lastBaseOffset >= 0;
-    while (!writer.isFull() && (lastBaseOffset < 0 || reachedOrNull() == null)) {
+    while (!isRetry && !writer.isFull() && (lastBaseOffset < 0 || reachedOrNull() == null)) {
       LogRecord record = queue.poll();
       if (record == null) {
         break;
       }
       lastBaseOffset = writer.endOffset();
       writer.add(record);
+      last = record;
+      memoryBytes += record.memoryBytes();
     }
-    if (lastBaseOffset < 0) {
+    if (last == null) {
       return true;
     }
     boolean mayHaveMore = isRetry || writer.isFull() || reachedOrNull() != null;
@@ -151,6 +188,9 @@ final class Applier {
       return false;
     }
     metrics.applied(System.nanoTime() - began);
+    appliers.onApplied(shard, CommitMark.after(last), memoryBytes);
+    last = null;
+    memoryBytes = 0;
     reports.accept(new Input.Applied(writer.endOffset()));
     Halt reached = reachedOrNull();
     if (reached != null) {
@@ -213,6 +253,7 @@ final class Applier {
     }
     ended = true;
     writer.close();
+    forgetBuffers();
   }
 
   /** The store's {@link KeyValueStore#backlog} at the last turn. Any thread. */

@@ -1,11 +1,13 @@
 package io.cairn.node.shard;
 
+import io.cairn.replication.core.replica.CommitMark;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** The threads that run the {@link Applier}s of all shards, one for each processor. */
+/** The threads that run the {@link Applier}s of all shards, and the memory of their batches. */
 final class Appliers implements AutoCloseable {
   /** How many shards may apply a small batch in one tick. */
   static final int SMALL_BATCHES_PER_TICK = 4;
@@ -15,10 +17,20 @@ final class Appliers implements AutoCloseable {
   private final ScheduledThreadPoolExecutor threads;
   private final AtomicInteger smallBatches = new AtomicInteger(SMALL_BATCHES_PER_TICK);
 
-  Appliers(FailStop failStop) {
+  private final Listener listener;
+  private final AtomicLong freeBatchBytes;
+
+  /** Hears of each batch before its replica does. */
+  interface Listener {
+    void onApplied(int shard, CommitMark mark, long memoryBytes);
+  }
+
+  Appliers(FailStop failStop, HeapBudget heap, Listener listener) {
+    this.listener = listener;
+    freeBatchBytes = new AtomicLong(heap.batchBytes());
     threads =
         new ScheduledThreadPoolExecutor( // its queue has one task for each shard at most
-            Math.max(2, Runtime.getRuntime().availableProcessors()),
+            Math.min(heap.storeWriters(), Math.max(2, Runtime.getRuntime().availableProcessors())),
             NodeThread.factory("cairn-apply-%d", failStop),
             new ThreadPoolExecutor.DiscardPolicy());
     threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -27,6 +39,15 @@ final class Appliers implements AutoCloseable {
   @SuppressWarnings("FutureReturnValueIgnored") // an applier reports its own failure
   void run(Runnable turn, long delayNanos) {
     threads.schedule(turn, delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  void onApplied(int shard, CommitMark mark, long memoryBytes) {
+    listener.onApplied(shard, mark, memoryBytes);
+  }
+
+  /** Counts buffers that an applier keeps, or frees if negative. Returns false beyond the limit. */
+  boolean keep(long bytes) {
+    return freeBatchBytes.addAndGet(-bytes) >= 0;
   }
 
   void onTick() {

@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.storage.KeyValueStore;
 import java.io.IOException;
@@ -36,6 +37,14 @@ public interface Engines extends AutoCloseable {
    * folder.
    */
   default void noteCommitted(int shard, long endOffset) throws IOException {}
+
+  /** See {@link CommitMarks#onApplied}. */
+  default void onApplied(int shard, CommitMark mark, long memoryBytes) {}
+
+  /** Returns a recent mark of {@link #onApplied}, also of an earlier process. */
+  default CommitMark commitMark(int shard) {
+    return CommitMark.NONE;
+  }
 
   /**
    * Replaces the shard's log and store by a snapshot, if one was received completely. Called before

@@ -138,6 +138,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     tickIsDue.set(false);
     replica.step(new Input.Tick(System.nanoTime()), effects);
     applyRule.onTick();
+    applier.onTick();
     if (pacing.isSlowed()) {
       applier.measure();
     }

@@ -137,7 +137,9 @@ final class ShardOpener {
                 log.epochHistory(),
                 applied,
                 store.flushedOffset(),
-                isAlone ? log.endOffset() : applied,
+                isAlone
+                    ? log.endOffset()
+                    : around.engines().commitMark(number).highWatermark(log, applied),
                 around.reopened(),
                 clockOf(store),
                 store.systemEntries().stream()

@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -79,6 +80,7 @@ public final class Shards {
   private final List<NodeThread> tickers = new ArrayList<>();
   private final LogWriter logs;
 
+  private final HeapBudget heap;
   private final Appliers appliers;
   private final ThreadPoolExecutor helpers;
   private final ThreadPoolExecutor openers;
@@ -114,7 +116,8 @@ public final class Shards {
       ReplicaLinks links,
       ProcessId self) {
     this.self = self;
-    appliers = new Appliers(failStop);
+    heap = HeapBudget.ofThisProcess(config);
+    appliers = new Appliers(failStop, heap, engines::onApplied);
     helpers =
         pool(
             "cairn-replicas-%d", Math.max(2, Runtime.getRuntime().availableProcessors()), failStop);
@@ -237,7 +240,9 @@ public final class Shards {
     }
     AtomicReference<@Nullable Throwable> refused = new AtomicReference<>();
     CountDownLatch left = new CountDownLatch(numbers.size());
+    Semaphore replays = new Semaphore(heap.storeWriters());
     for (int number : numbers) {
+      replays.acquireUninterruptibly();
       openers.execute(
           () -> {
             try {
@@ -247,6 +252,7 @@ public final class Shards {
             } catch (RuntimeException | Error failed) {
               refused.compareAndSet(null, failed);
             } finally {
+              replays.release();
               left.countDown();
             }
           });

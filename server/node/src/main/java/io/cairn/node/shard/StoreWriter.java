@@ -32,8 +32,10 @@ public final class StoreWriter implements AutoCloseable {
 
   private final int shard;
   private final KeyValueStore store;
-  private final StoreBatch batch;
+
   private final OperationCursor cursor = new OperationCursor();
+  private StoreBatch batch;
+  private long largestBytes;
   private long endOffset;
   private boolean isRefused;
   private long refusedSinceNanos;
@@ -146,6 +148,7 @@ public final class StoreWriter implements AutoCloseable {
       if (endOffset > store.appliedOffset()) {
         store.apply(batch, endOffset);
       }
+      largestBytes = Math.max(largestBytes, batch.sizeBytes());
       batch.clear();
       onTaken();
       return true;
@@ -161,6 +164,18 @@ public final class StoreWriter implements AutoCloseable {
       }
       return false;
     }
+  }
+
+  /** The most that the batch keeps: a buffer that doubles, and a copy of each size. */
+  long bufferBytes() {
+    return 6 * largestBytes;
+  }
+
+  /** Frees the buffers. All added records must have been applied. */
+  void freeBuffers() {
+    batch.close();
+    batch = store.newBatch();
+    largestBytes = 0;
   }
 
   /** True if the store may accept the same batch later. */

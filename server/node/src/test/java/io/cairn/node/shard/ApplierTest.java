@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
@@ -17,11 +19,13 @@ import io.cairn.storage.StoreException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +40,7 @@ class ApplierTest {
   private final NodeMetrics metrics = new NodeMetrics();
   private final FailStop failStop = new FailStop(failure -> {});
   private final Queue<Input> reports = new ConcurrentLinkedQueue<>();
-  private final Appliers appliers = new Appliers(failStop);
+  private final Appliers appliers = appliers(failStop);
   private final AtomicBoolean accepts = new AtomicBoolean();
 
   @AfterEach
@@ -53,6 +57,19 @@ class ApplierTest {
     await().until(() -> reports.size() == 2);
     assertThat(reports).containsExactly(new Input.Applied(1), new Input.Applied(2));
     assertThat(store.appliedOffset()).isEqualTo(2);
+  }
+
+  @Test
+  void onlySoManyStoresKeepTheBuffersOfALargeBatch() {
+    AtomicInteger batches = new AtomicInteger();
+    for (int i = 1; i <= 4; i++) {
+      Applier applier =
+          applier(TestEngines.before(new InMemoryStore(), "newBatch", batches::incrementAndGet));
+      applier.put(record(0, 1 << 20));
+      applier.wake();
+    }
+
+    await().until(() -> batches.get() == 4 + 3);
   }
 
   @Test
@@ -142,6 +159,11 @@ class ApplierTest {
   private Applier applier(KeyValueStore target) {
     return new Applier(
         0, target, appliers, failStop, metrics.shard(0), reports::add, failed -> false);
+  }
+
+  static Appliers appliers(FailStop failStop) {
+    NodeConfig config = NodeConfigLoader.load(Map.of(), Map.of(), null).config();
+    return new Appliers(failStop, new HeapBudget(128 << 20, config), (shard, mark, bytes) -> {});
   }
 
   static LogRecord record(long offset, int valueBytes) {

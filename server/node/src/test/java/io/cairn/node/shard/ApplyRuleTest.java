@@ -14,7 +14,7 @@ class ApplyRuleTest {
   private static final ByteSource KEY = ByteSource.of(new byte[] {1});
   private static final LogRecord SMALL = ApplierTest.record(0, 10);
 
-  private final Appliers appliers = new Appliers(new FailStop(failure -> {}));
+  private final Appliers appliers = ApplierTest.appliers(new FailStop(failure -> {}));
   private final ApplyRule rule = new ApplyRule(appliers, false);
 
   @AfterEach

@@ -15,8 +15,8 @@ import java.util.List;
  * @param epochHistory see {@link ReplicaLog#epochHistory}
  * @param appliedOffset the store's applied offset
  * @param flushedOffset the store's flushed offset
- * @param highWatermark everything below is known to be committed. This is the applied offset, or
- *     the log end if no other node could ever have led the shard.
+ * @param highWatermark everything below is known to be committed. This is the applied offset, a
+ *     {@link CommitMark}, or the log end if no other node could ever have led the shard.
  * @param reopened how often the same process has opened the replica before. It lets the replica
  *     ignore answers meant for those earlier instances.
  * @param clock the newest time of the shard's clock that the store has recorded, or {@link

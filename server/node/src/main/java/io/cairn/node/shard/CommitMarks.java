@@ -1,0 +1,133 @@
+package io.cairn.node.shard;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.replica.CommitMark;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves how far each shard is committed, whenever the node has applied some megabytes. A start can
+ * then replay into the stores what their write buffers held. Without the marks, all of it would
+ * wait in the heap for a leader. Any thread.
+ *
+ * <p>Two files are overwritten in turn and in place, which takes one force and no free space. An
+ * entry has shard (4 bytes), epoch (8), end offset (8) and CRC32C (4), big-endian. Each intact
+ * entry is true, however old. A lost one costs only memory.
+ */
+public final class CommitMarks {
+  private static final Logger LOG = LoggerFactory.getLogger(CommitMarks.class);
+  private static final int CHECKED_BYTES = 20;
+  private static final int ENTRY_BYTES = CHECKED_BYTES + Integer.BYTES;
+
+  private final Path directory;
+  private final long stepBytes;
+  private final Map<Integer, CommitMark> marks = new ConcurrentHashMap<>();
+  private final AtomicLong unsavedBytes = new AtomicLong();
+
+  // Guarded by this
+  private long saves;
+  private boolean hasWarned;
+
+  /** Reads the marks of these shards. */
+  public CommitMarks(Path directory, List<Integer> shards, long stepBytes) {
+    this.directory = directory;
+    this.stepBytes = stepBytes;
+    read(file(0));
+    read(file(1));
+    marks.keySet().retainAll(Set.copyOf(shards));
+  }
+
+  private Path file(long number) {
+    return directory.resolve("committed." + number % 2);
+  }
+
+  private void read(Path file) {
+    try {
+      ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+      while (bytes.remaining() >= ENTRY_BYTES) {
+        int shard = bytes.getInt();
+        CommitMark mark = new CommitMark(bytes.getLong(), bytes.getLong());
+        if (crcBeforePosition(bytes) == bytes.getInt()) {
+          marks.merge(shard, mark, CommitMark::newer);
+        }
+      }
+    } catch (NoSuchFileException none) {
+      // The node has applied little so far.
+    } catch (IOException failed) {
+      LOG.warn("{} cannot be read, so this start may need more heap: {}", file, failed.toString());
+    }
+  }
+
+  private static int crcBeforePosition(ByteBuffer bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.slice(bytes.position() - CHECKED_BYTES, CHECKED_BYTES));
+    return (int) crc.getValue();
+  }
+
+  public CommitMark of(int shard) {
+    return marks.getOrDefault(shard, CommitMark.NONE);
+  }
+
+  public void forget(int shard) {
+    marks.remove(shard);
+  }
+
+  /** Notes a batch that a store has taken. Waits for the disk if the marks are due. */
+  public void onApplied(int shard, CommitMark mark, long memoryBytes) {
+    marks.put(shard, mark);
+    if (unsavedBytes.addAndGet(memoryBytes) >= stepBytes) {
+      maybeSave();
+    }
+  }
+
+  private synchronized void maybeSave() {
+    if (unsavedBytes.get() < stepBytes) {
+      return; // another thread has saved them
+    }
+    unsavedBytes.set(0);
+    Path file = file(saves);
+    try (FileChannel channel =
+        DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      ByteBuffer bytes = encode(new TreeMap<>(marks));
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      channel.force(false);
+      if (saves < 2) {
+        DurableFiles.forceDirectory(directory);
+      }
+      hasWarned = false;
+    } catch (IOException failed) {
+      if (!hasWarned) {
+        LOG.warn(
+            "{} cannot be written, so a start may need more heap: {}", file, failed.toString());
+      }
+      hasWarned = true;
+    }
+    saves++;
+  }
+
+  private static ByteBuffer encode(Map<Integer, CommitMark> marks) {
+    ByteBuffer bytes = ByteBuffer.allocate(marks.size() * ENTRY_BYTES);
+    marks.forEach(
+        (shard, mark) -> {
+          bytes.putInt(shard).putLong(mark.epoch()).putLong(mark.endOffset());
+          bytes.putInt(crcBeforePosition(bytes));
+        });
+    return bytes.flip();
+  }
+}
