@@ -226,7 +226,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private ShardStatus shardStatus(Shard shard) {
     ReplicaStatus status = shard.status();
-    StoreStatistics store = shard.storeStatistics();
+    StoreStatistics store = shards.disk().statistics(shard);
     // The offsets grow while they are read. Reading the smallest first ensures that the reported
     // offsets are still in ascending order.
     return ShardStatus.newBuilder()
@@ -246,6 +246,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .setEstimatedKeys(shards.estimatedKeys(shard.number()))
         .setLogSpace(shard.log().space().name())
         .setLeader(status.leader())
+        .setStalled(shards.disk().stalls(shard))
         .addAllInSyncReplicas(status.isr())
         .addAllFollowers(followers(status))
         .build();
