@@ -1,15 +1,13 @@
 package io.cairn.cli.shell;
 
+import io.cairn.node.config.Setting.Kind;
+import io.cairn.node.config.Values;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads durations as people write them: {@code 500ms}, {@code 5s}, {@code 2m}, {@code 1h}. */
+/** Reads durations as the settings have them: {@code 500ms}, {@code 5s}, {@code 2m}, {@code 1h}. */
 public final class DurationConverter implements ITypeConverter<Duration> {
-
-  private static final Pattern FORM = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
 
   /** A time to live, which may be long. */
   public static final class TimeToLive implements ITypeConverter<Duration> {
@@ -35,20 +33,12 @@ public final class DurationConverter implements ITypeConverter<Duration> {
   }
 
   private static Duration parse(String text, Duration longest, String longestText) {
-    Matcher matcher = FORM.matcher(text);
-    if (!matcher.matches()) {
-      throw new TypeConversionException(
-          "'" + text + "' is not a duration such as 500ms, 5s, 2m or 1h");
+    Duration duration;
+    try {
+      duration = Duration.ofMillis(Values.parse(Kind.DURATION, text));
+    } catch (IllegalArgumentException wrong) {
+      throw new TypeConversionException("'" + text + "' " + wrong.getMessage());
     }
-    long number = Long.parseLong(matcher.group(1));
-    Duration duration =
-        switch (matcher.group(2)) {
-          case "ms" -> Duration.ofMillis(number);
-          case "s" -> Duration.ofSeconds(number);
-          case "m" -> Duration.ofMinutes(number);
-          case "h" -> Duration.ofHours(number);
-          default -> Duration.ofDays(number);
-        };
     if (duration.isZero() || duration.compareTo(longest) > 0) {
       throw new TypeConversionException("'" + text + "' is not between 1ms and " + longestText);
     }

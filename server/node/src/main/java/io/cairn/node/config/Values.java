@@ -23,6 +23,13 @@ public final class Values {
     DURATIONS.put("ms", 1L);
   }
 
+  /** Days are read but not written, because earlier releases and their scripts know only hours. */
+  private static final Map<String, Long> READ_DURATIONS = new LinkedHashMap<>(DURATIONS);
+
+  static {
+    READ_DURATIONS.put("d", 86_400_000L);
+  }
+
   private Values() {}
 
   /**
@@ -35,7 +42,7 @@ public final class Values {
     Map<String, Long> units =
         switch (kind) {
           case SIZE -> SIZES;
-          case DURATION -> DURATIONS;
+          case DURATION -> READ_DURATIONS;
           default -> Map.of("", 1L);
         };
     Long unit = matcher.matches() ? units.get(matcher.group(2)) : null;
@@ -43,7 +50,7 @@ public final class Values {
       throw new IllegalArgumentException(
           switch (kind) {
             case SIZE -> "is not a size like 64MiB (units: B, KiB, MiB, GiB)";
-            case DURATION -> "is not a duration like 500ms or 10s (units: ms, s, m, h)";
+            case DURATION -> "is not a duration like 500ms or 10s (units: ms, s, m, h, d)";
             default -> "is not a whole number";
           });
     }
