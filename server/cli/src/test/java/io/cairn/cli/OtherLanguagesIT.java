@@ -2,7 +2,6 @@ package io.cairn.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.Lock;
@@ -16,12 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs clients that share no code with Cairn, with the protos of the distribution. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class OtherLanguagesIT {
 
   private static final Path DOCS = Path.of("../../docs/use");
@@ -135,12 +136,8 @@ class OtherLanguagesIT {
     return "127.0.0.1:" + node.port();
   }
 
-  /** Skips the test if a prerequisite is missing. On continuous integration it fails instead. */
   private static void require(boolean isThere, String otherwise) {
-    if (System.getenv("CI") != null) {
-      assertThat(isThere).as(otherwise).isTrue();
-    }
-    assumeTrue(isThere, "skipped: " + otherwise);
+    assertThat(isThere).as(otherwise).isTrue();
   }
 
   private boolean succeeds(String... command) throws IOException, InterruptedException {

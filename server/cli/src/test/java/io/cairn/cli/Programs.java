@@ -1,7 +1,6 @@
 package io.cairn.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.nio.file.Files;
@@ -14,17 +13,14 @@ public final class Programs {
 
   private Programs() {}
 
-  /** Returns a program of the PATH. Without it the test is skipped, or fails if CI is set. */
+  /** Returns a program of the PATH. The test needs the tag {@code system}. */
   public static String require(String name) {
     Optional<Path> found =
         Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
             .map(folder -> Path.of(folder, name))
             .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
             .findFirst();
-    if (System.getenv("CI") != null) {
-      assertThat(found).as(name + " on the PATH").isPresent();
-    }
-    assumeTrue(found.isPresent(), "skipped: there is no " + name);
+    assertThat(found).as(name + " on the PATH").isPresent();
     return found.orElseThrow().toString();
   }
 }

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,11 +55,13 @@ class MonitoringFilesTest {
   }
 
   @Test
+  @Tag("system")
   void theAlertsFireAndAreSilent() throws Exception {
     promtool("test", FILES.resolve("alerts-test.yaml"));
   }
 
   @Test
+  @Tag("system")
   void prometheusAcceptsTheQueriesOfTheBoard() throws Exception {
     List<Map<String, String>> rules = new ArrayList<>();
     for (JsonElement panel :

@@ -8,7 +8,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -85,7 +84,7 @@ class ConnectedFailoverTest {
   }
 
   @Test
-  void aLeaderThatHangsIsLeftLongBeforeTheDeadline() {
+  void aLeaderThatHangsIsLeftAfterTwoAttemptsAtMost() {
     cluster.leadAll(0);
     store.put("a", "b");
     FakeNode hanging = cluster.nodes.get(0);
@@ -98,12 +97,12 @@ class ConnectedFailoverTest {
       hanging.faults.add(hanging.silence());
       hanging.describeFaults.add(hanging.silence());
     }
-    long beganNanos = System.nanoTime();
+    int earlierAttempts = hanging.writeIds.size();
 
     store.put("a", "c");
 
-    assertThat(Duration.ofNanos(System.nanoTime() - beganNanos))
-        .isBetween(Duration.ofMillis(900), Duration.ofMillis(2900)); // a second timeout adds 2 s
+    // The second attempt is sent while the client asks the others who leads.
+    assertThat(hanging.writeIds.size() - earlierAttempts).isBetween(1, 2);
     assertThat(cluster.nodes.get(1).applied).isEqualTo(1);
     assertThat(cluster.nodes.get(1).writeIds.get(0).getAttempt()).isGreaterThan(1);
     assertThat(store.get("a", ConsistencyLevel.EVENTUAL)).isEqualTo("c");

@@ -419,7 +419,11 @@ class NodeFailureTest {
       engines().plantSpace(null);
       // Constant retries must not keep the log thread from checking its space.
       await()
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(
+              thrown ->
+                  thrown instanceof StatusRuntimeException call
+                      && FailureStatus.read(call.getStatus(), call.getTrailers()).failure()
+                          == Failure.DISK_FULL)
           .pollInterval(Duration.ofMillis(20))
           .until(() -> kv.put(put("c", "3")).getVersion() > 0);
       assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);

@@ -19,10 +19,12 @@ import java.util.Enumeration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A program that is packed into one jar, and loaded and unloaded as an application server does. */
+@Tag("slow")
 class PackedProgramTest {
 
   @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
+import io.cairn.client.CairnException;
 import io.cairn.client.DistributedKVStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,7 +63,11 @@ abstract class SharedNodeTest {
   DistributedKVStore connect(CairnClientBuilder builder) {
     DistributedKVStore store = DistributedKVStore.over(builder.build());
     stores.add(store);
-    await().ignoreExceptions().until(() -> !store.exists("absent")); // its deadline may be short
+    // Its deadline may be short.
+    await()
+        .ignoreExceptionsMatching(
+            thrown -> thrown instanceof CairnException call && call.reason().isRetryable())
+        .until(() -> !store.exists("absent"));
     return store;
   }
 

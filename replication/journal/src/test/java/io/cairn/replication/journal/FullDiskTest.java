@@ -3,7 +3,6 @@ package io.cairn.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
@@ -17,12 +16,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A small file system that really fills up. Mounting it needs root. */
+@Tag("system")
 final class FullDiskTest {
   private static final JournalOptions OPTIONS =
       new JournalOptions(4 << 20, 1 << 20, 0, 8 << 20, 1 << 20, 0);
@@ -33,9 +34,9 @@ final class FullDiskTest {
   @BeforeEach
   void mount() throws Exception {
     disk = Files.createDirectory(root.resolve("disk"));
-    assumeTrue(
-        run("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", disk.toString()),
-        "a file system can only be mounted by root");
+    assertThat(run("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", disk.toString()))
+        .as("only root can mount a file system")
+        .isTrue();
   }
 
   @AfterEach

@@ -2,6 +2,7 @@ package io.cairn.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.api.Failure;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.backup.Run.CutFile;
@@ -17,6 +18,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
@@ -30,6 +33,10 @@ class BackupClusterTest {
 
   /** A cut, and the transfers that were confirmed before it began. */
   private record Moment(CutFile cut, long transfers) {}
+
+  /** A failover may end a write in these ways too, besides those that allow a retry. */
+  private static final Set<Failure> UNCERTAIN =
+      Set.of(Failure.BELOW_LEVEL, Failure.OUTSIDE_RETRY_WINDOW);
 
   @TempDir Path folder;
   private final AtomicBoolean stops = new AtomicBoolean();
@@ -48,18 +55,18 @@ class BackupClusterTest {
           .atMost(Duration.ofMinutes(2))
           .ignoreExceptionsInstanceOf(CairnException.class)
           .until(() -> client.describe().getShardsCount() == 2);
-      Thread transfers = new Thread(() -> transfer(client), "transfers");
-      transfers.start();
+      FutureTask<?> transfers = new FutureTask<>(() -> transfer(client), true);
+      new Thread(transfers, "transfers").start();
       List<Moment> moments = new ArrayList<>();
       try (FollowThread follow = new FollowThread(shell, backups)) {
         moments.add(await(follow));
-        shell.run("cluster", "split", "f", "--timeout=1m");
+        split(shell, client);
         moments.add(await(follow));
         cluster.leader().kill();
         moments.add(await(follow));
       } finally {
         stops.set(true);
-        transfers.join();
+        transfers.get();
       }
 
       try (CairnNode single = TestNode.start(folder.resolve("single"))) {
@@ -69,6 +76,17 @@ class BackupClusterTest {
       }
       assertRestores(shell, backups, moments.get(1));
     }
+  }
+
+  /** A shard refuses a split while its leader or a replica moves. */
+  private static void split(TestShell shell, CairnClient client) {
+    Awaitility.await("the split at f")
+        .atMost(Duration.ofMinutes(2))
+        .untilAsserted(
+            () -> {
+              TestShell.Result split = shell.run("cluster", "split", "f", "--timeout=1m");
+              assertThat(client.describe().getShardsCount()).as(split.err()).isEqualTo(3);
+            });
   }
 
   private void transfer(CairnClient client) {
@@ -81,11 +99,18 @@ class BackupClusterTest {
         confirmed.incrementAndGet();
       } catch (CairnException failover) {
         // It may be in a cut or not, but not in part.
+        if (!failover.reason().isRetryable() && !UNCERTAIN.contains(failover.reason())) {
+          throw failover;
+        }
       }
     }
   }
 
   private Moment await(FollowThread follow) throws Exception {
+    long before = confirmed.get();
+    Awaitility.await("further transfers")
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> confirmed.get() >= before + 10);
     long transfers = confirmed.get();
     return new Moment(follow.awaitCut(), transfers);
   }

@@ -1,7 +1,6 @@
 package io.cairn.cli.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
@@ -11,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,17 +21,18 @@ class StoppedLogsTest {
 
   /** Uses a read-only mount, because root may write to files in spite of their permissions. */
   @Test
+  @Tag("system")
   void aReadOnlyCopyIsReadable() throws Exception {
     Path data = folder.resolve("data");
     try (CairnNode node = TestNode.start(data)) {
       assertThat(TestNode.shell(node).run("put", "a", "1").exitCode()).isZero();
     }
     Path copy = Files.createDirectory(folder.resolve("copy"));
-    assumeTrue(
-        ends("mount", "--bind", data.toString(), copy.toString()),
-        "skipped: only root can mount a folder");
+    assertThat(ends("mount", "--bind", data.toString(), copy.toString()))
+        .as("only root can mount a folder")
+        .isTrue();
     try {
-      assumeTrue(ends("mount", "-o", "remount,bind,ro", copy.toString()), "skipped: no ro mounts");
+      assertThat(ends("mount", "-o", "remount,bind,ro", copy.toString())).isTrue();
 
       Result verified = new TestShell().run("log", "verify", "--data-dir", copy.toString());
       Result dumped = new TestShell().run("log", "dump", "--data-dir", copy.toString());

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Looks at {@code cairn ui} of three nodes in Chromium. */
 @Tag("cluster")
 @Timeout(600)
+@Tag("system")
 class PageIT {
   private static final String KEY = "<img src=x><b>key</b>";
   private static final String VALUE = "</code><script>document.body.remove()</script>&amp;";

@@ -20,7 +20,6 @@ import io.cairn.v1.KvGrpc;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.URI;
@@ -72,7 +71,7 @@ class ClusterTest {
       await().atMost(PATIENCE).until(() -> cluster.leader() != leader && cluster.leader() != 0);
       await()
           .atMost(PATIENCE)
-          .ignoreExceptionsMatching(StatusRuntimeException.class::isInstance)
+          .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->
                   TestCalls.get(
@@ -249,7 +248,7 @@ class ClusterTest {
       // The node may be the last to learn that it is a replica.
       await()
           .atMost(PATIENCE)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(TestCalls::isTransient)
           .untilAsserted(
               () ->
                   assertThat(TestCalls.get(fourth, "key19", Consistency.CONSISTENCY_EVENTUAL))

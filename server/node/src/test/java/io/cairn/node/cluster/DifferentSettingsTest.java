@@ -8,7 +8,6 @@ import io.cairn.node.config.Setting;
 import io.cairn.node.config.Settings;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.v1.Consistency;
-import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -91,7 +90,7 @@ class DifferentSettingsTest {
   private static void awaitValue(CairnNode node, String key, String value) {
     await()
         .atMost(PATIENCE)
-        .ignoreExceptionsMatching(StatusRuntimeException.class::isInstance)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(() -> TestCalls.get(node, key, Consistency.CONSISTENCY_EVENTUAL).equals(value));
   }
 
@@ -102,7 +101,7 @@ class DifferentSettingsTest {
   private static void putOn(TestCluster cluster, int nodeId, String key, String value) {
     await()
         .atMost(PATIENCE.multipliedBy(2))
-        .ignoreExceptionsMatching(StatusRuntimeException.class::isInstance)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(
             () -> {
               if (cluster.leader() != nodeId) {

@@ -100,11 +100,9 @@ class ForwardingTest {
 
   @BeforeAll
   void start(@TempDir Path directory) {
-    Map<String, String> settings =
-        new HashMap<>(Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB"));
+    Map<String, String> settings = Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB");
     // No call is repeated here, so a starved machine must not take replicas out.
-    settings.putAll(Map.of("cluster.failure-timeout", "60s", "replication.lag-timeout", "60s"));
-    cluster = new TestCluster(directory, 3, settings);
+    cluster = new TestCluster(directory, 3, TestCluster.withLongTimeouts(settings));
     cluster.startAll();
     cluster.awaitInSync(3);
     cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));

@@ -30,11 +30,7 @@ class ManyMovesTest {
 
   @Test
   void anOperatorMovesAllLeadersWithOneVersionOfTheMetadata(@TempDir Path directory) {
-    Map<String, String> settings =
-        Map.of(
-            "split-keys", "b,c,d,e,f",
-            "cluster.failure-timeout", "60s",
-            "replication.lag-timeout", "60s");
+    Map<String, String> settings = TestCluster.withLongTimeouts(Map.of("split-keys", "b,c,d,e,f"));
     try (TestCluster cluster = new TestCluster(directory, 3, settings)) {
       cluster.startAll();
       cluster.awaitInSync(3);

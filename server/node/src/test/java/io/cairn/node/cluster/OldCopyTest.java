@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.node.CairnNode;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.v1.Consistency;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +67,7 @@ class OldCopyTest {
       cluster.awaitInSync(3);
       await()
           .atMost(PATIENCE)
-          .ignoreExceptionsMatching(StatusRuntimeException.class::isInstance)
+          .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->
                   TestCalls.get(

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The clusters of every release run again, at other addresses. Each member has its snapshot of the
  * metadata at another place in the quorum's log, or none.
  */
+@Tag("cluster")
 class ReleasedClustersTest {
   private static final List<Integer> MEMBERS = List.of(1, 2, 4);
 

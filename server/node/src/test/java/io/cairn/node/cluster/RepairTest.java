@@ -32,12 +32,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One cluster goes through damage in stores and logs, and loses nothing. */
 @Timeout(240)
+@Tag("cluster")
 class RepairTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int KEYS = 400;

@@ -73,22 +73,19 @@ class SecuredClusterTest {
         new TestCluster(
             folder,
             3,
-            Map.of(
-                "split-keys",
-                "p",
-                // A starved machine must not take a second node out while the test restarts one.
-                "cluster.failure-timeout",
-                "60s",
-                "replication.lag-timeout",
-                "60s",
-                "tls.certificate",
-                path("node.pem"),
-                "tls.key",
-                path("node.key"),
-                "tls.peer-ca",
-                path("peers.pem"),
-                "tls.client-ca",
-                path("clients.pem")));
+            // A starved machine must not take a second node out while the test restarts one.
+            TestCluster.withLongTimeouts(
+                Map.of(
+                    "split-keys",
+                    "p",
+                    "tls.certificate",
+                    path("node.pem"),
+                    "tls.key",
+                    path("node.key"),
+                    "tls.peer-ca",
+                    path("peers.pem"),
+                    "tls.client-ca",
+                    path("clients.pem"))));
     cluster.startAll();
     cluster.awaitInSync(3);
     String both = old.pem() + next.pem();

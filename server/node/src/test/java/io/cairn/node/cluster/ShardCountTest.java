@@ -86,7 +86,7 @@ class ShardCountTest {
       await()
           .pollDelay(Duration.ZERO)
           .atMost(PATIENCE)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(() -> TestCalls.get(node, key, Consistency.CONSISTENCY_EVENTUAL).equals(value));
     }
   }

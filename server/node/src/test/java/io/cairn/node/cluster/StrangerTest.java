@@ -63,7 +63,10 @@ class StrangerTest {
         assertThat(stranger.metadataQuorum().controllerOrNone()).isEqualTo(NodeMetadata.NONE);
         try (DistributedKVStore store =
             DistributedKVStore.connect(endpoint(stranger) + "," + endpoint(second))) {
-          await().atMost(PATIENCE).ignoreExceptions().until(() -> "ours".equals(store.get("key")));
+          await()
+              .atMost(PATIENCE)
+              .ignoreExceptionsMatching(TestCalls::isTransient)
+              .until(() -> "ours".equals(store.get("key")));
         }
         TestCalls.put(cluster, "with", "two nodes");
       }

@@ -3,7 +3,10 @@ package io.cairn.node.cluster;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import io.cairn.api.Forwarding;
+import io.cairn.client.CairnException;
 import io.cairn.node.CairnNode;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.v1.Consistency;
@@ -17,6 +20,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -27,14 +31,36 @@ import java.util.function.Function;
 final class TestCalls {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+  /** The failures of a sound cluster that starts, changes its leaders or is short of time. */
+  private static final Set<Failure> TRANSIENT =
+      Set.of(
+          Failure.NOT_SERVING,
+          Failure.NOT_LEADER,
+          Failure.LEADERSHIP_LOST,
+          Failure.NOT_ENOUGH_REPLICAS,
+          Failure.BELOW_LEVEL,
+          Failure.SHUTTING_DOWN,
+          Failure.STOPPED,
+          Failure.OVERLOADED,
+          Failure.UNREACHABLE,
+          Failure.DEADLINE_EXCEEDED);
+
   private TestCalls() {}
+
+  /** True if a call of a stub or a client has failed for a reason that passes by itself. */
+  static boolean isTransient(Throwable thrown) {
+    if (thrown instanceof StatusRuntimeException call) {
+      return TRANSIENT.contains(FailureStatus.read(call.getStatus(), call.getTrailers()).failure());
+    }
+    return thrown instanceof CairnException call && TRANSIENT.contains(call.reason());
+  }
 
   /** Puts a key. Tries again while the node does not serve yet. */
   static void put(CairnNode node, String key, String value) {
     await()
         .pollDelay(Duration.ZERO)
         .atMost(PATIENCE)
-        .ignoreExceptionsMatching(StatusRuntimeException.class::isInstance)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(() -> putOnce(node, key, value) != null);
   }
 
@@ -43,7 +69,7 @@ final class TestCalls {
     await()
         .pollDelay(Duration.ZERO)
         .atMost(PATIENCE)
-        .ignoreExceptionsMatching(StatusRuntimeException.class::isInstance)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(
             () -> {
               int leader = cluster.leader();

@@ -62,6 +62,9 @@ public final class TestCluster implements AutoCloseable {
   private final Map<Integer, CairnNode> nodes = new TreeMap<>();
 
   public TestCluster(Path directory, int size, Map<String, String> settings) {
+    if (System.getProperty("cairn.excluded.tags", "").contains("cluster")) {
+      throw new IllegalStateException("A test that starts a cluster needs @Tag(\"cluster\").");
+    }
     this.directory = directory;
     this.size = size;
     this.settings = settings;
@@ -71,6 +74,19 @@ public final class TestCluster implements AutoCloseable {
       parts.add((i + 1) + "=127.0.0.1:" + ports.get(2 * i) + "/" + ports.get(2 * i + 1));
     }
     members = String.join(",", parts);
+  }
+
+  /**
+   * Adds timeouts so long that a busy machine takes no node out. The nightly run keeps the
+   * product's own, with {@code -Dcairn.default.timeouts=true}.
+   */
+  public static Map<String, String> withLongTimeouts(Map<String, String> settings) {
+    Map<String, String> all = new HashMap<>(settings);
+    if (!Boolean.getBoolean("cairn.default.timeouts")) {
+      all.put("cluster.failure-timeout", "60s");
+      all.put("replication.lag-timeout", "60s");
+    }
+    return all;
   }
 
   CairnNode start(int nodeId, String... more) {

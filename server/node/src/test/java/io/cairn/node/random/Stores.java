@@ -38,11 +38,8 @@ final class Stores {
   static void withCluster(
       Map<String, String> settings, BiConsumer<TestCluster, List<CairnNode>> test)
       throws IOException {
-    Map<String, String> all = withLimits(settings);
+    Map<String, String> all = TestCluster.withLongTimeouts(withLimits(settings));
     all.put("metrics-listen", "127.0.0.1:0");
-    // No node fails in these tests, so a busy machine must not make it seem so.
-    all.put("cluster.failure-timeout", "60s");
-    all.put("replication.lag-timeout", "60s");
     Path folder = Files.createTempDirectory("cairn-random");
     try (TestCluster cluster = new TestCluster(folder, NODES, Map.of())) {
       List<CairnNode> nodes =

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,7 @@ class MigrationTest {
 
   /** Node 1 has the longest logs, but of an older epoch. */
   @Test
+  @Tag("cluster")
   void aClusterKeepsWhatItsNewestReplicasHave() throws IOException {
     Recording old = unpack("hashed-cluster");
     assertThatThrownBy(() -> TestNodes.start(old.node(2))).hasMessageContaining("Stop all nodes");
