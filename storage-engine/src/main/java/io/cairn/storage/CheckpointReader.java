@@ -11,10 +11,13 @@ import java.util.List;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Status;
 
-/** Reads the applied offset of a checkpoint, which proves that it can be opened. */
+/** Reads the applied offset from a store's files, which proves that they can be opened. */
 final class CheckpointReader {
 
   /**
@@ -23,9 +26,24 @@ final class CheckpointReader {
    */
   private static final int OPEN_FILES = 20;
 
+  private static final String CUT_SHORT = "its MANIFEST is damaged or cut short";
+
   private CheckpointReader() {}
 
   static long appliedOffset(Path directory) throws RocksDBException, IOException {
+    try {
+      return read(directory, false);
+    } finally {
+      deleteInfoLogs(directory);
+    }
+  }
+
+  /**
+   * Returns the applied offset, and changes no file.
+   *
+   * @param readsAll true to decode every record as well
+   */
+  static long read(Path directory, boolean readsAll) throws RocksDBException {
     List<ColumnFamilyDescriptor> families =
         List.of(
             new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY),
@@ -35,15 +53,38 @@ final class CheckpointReader {
             new DBOptions().setMaxOpenFiles(OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
         RocksDB copy = RocksDB.openReadOnly(options, directory.toString(), families, handles)) {
       try {
+        for (LiveFileMetaData table : copy.getLiveFilesMetaData()) {
+          if (Files.notExists(Path.of(directory + table.fileName()))) {
+            throw damage("the file " + directory + table.fileName() + " is missing");
+          }
+        }
+        if (copy.getLatestSequenceNumber() != 0
+            && copy.get(handles.get(1), StoreFormat.FORMAT_KEY) == null) {
+          throw damage(CUT_SHORT);
+        }
+        for (int i = 0; readsAll && i < handles.size(); i++) {
+          try (RocksIterator all = copy.newIterator(handles.get(i))) {
+            for (all.seekToFirst(); all.isValid(); all.next()) {}
+            all.status();
+          }
+        }
         byte[] value = copy.get(handles.get(1), StoreFormat.APPLIED_KEY);
         return value == null ? 0 : (long) StoredValue.LONG.get(value, 0);
       } finally {
         handles.forEach(ColumnFamilyHandle::close);
       }
+    } catch (RocksDBException e) {
+      throw String.valueOf(e.getMessage()).contains("Column family not found")
+          ? damage(CUT_SHORT)
+          : e;
     } finally {
       families.forEach(family -> family.getOptions().close());
-      deleteInfoLogs(directory);
     }
+  }
+
+  private static RocksDBException damage(String finding) {
+    return new RocksDBException(
+        finding, new Status(Status.Code.Corruption, Status.SubCode.None, finding));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.cairn.storage;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,6 +36,36 @@ final class ChecksumVerifier {
       throw Files.notExists(file)
           ? missing(file)
           : handles.errors.noted(new StoreErrors("file " + file).of("verify", e));
+    } finally {
+      handles.exit();
+    }
+  }
+
+  /** Checks that the files would open at this offset or a later one. */
+  void verifyManifest(long flushedOffset) {
+    handles.enter();
+    try {
+      handles.db.disableFileDeletions();
+      try {
+        StoreFolder.maybeRenewCurrent(directory);
+        StoreFolder.checkCurrent(directory);
+        long found = CheckpointReader.read(directory, false);
+        if (found < flushedOffset) {
+          throw handles.errors.corruption(
+              "its MANIFEST ends at offset " + found + ", not " + flushedOffset);
+        }
+      } finally {
+        handles.db.enableFileDeletions();
+      }
+    } catch (RocksDBException e) { // RocksDB also reports damage if it has run out of descriptors.
+      throw String.valueOf(e.getMessage()).contains("While open")
+          ? new StoreException(
+              StoreException.Category.FAILED, "store " + directory + ": " + e.getMessage(), e)
+          : handles.errors.of("verify", e);
+    } catch (StoreException e) {
+      throw handles.errors.noted(e);
+    } catch (IOException e) {
+      throw new StoreException(StoreException.Category.FAILED, "store " + directory + ": " + e, e);
     } finally {
       handles.exit();
     }

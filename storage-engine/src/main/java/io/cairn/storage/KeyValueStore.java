@@ -137,6 +137,12 @@ public interface KeyValueStore extends AutoCloseable {
     return null;
   }
 
+  /** Reads the list of the table files from disk, and throws if it is damaged. */
+  default void verifyManifest() {}
+
+  /** Forgets the reads that have failed, because all files have since been read. */
+  default void onVerified() {}
+
   StoreStatistics statistics();
 
   /**

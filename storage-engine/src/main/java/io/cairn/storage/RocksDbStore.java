@@ -421,6 +421,16 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public void verifyManifest() {
+    new ChecksumVerifier(handles, path).verifyManifest(flushedOffset());
+  }
+
+  @Override
+  public void onVerified() {
+    handles.errors.forgetReadError();
+  }
+
+  @Override
   public @Nullable StoreException damageOrNull() {
     handles.enter();
     try {

@@ -60,7 +60,7 @@ final class RocksHandles {
     StoreErrors errors = new StoreErrors("store " + path);
     Deque<AutoCloseable> owned = new ArrayDeque<>();
     try {
-      DurableFiles.createUnforcedDirectory(path);
+      DurableFiles.createDirectory(path);
       StoreFolder.check(path);
       return new RocksHandles(path, options, resources, tableFiles, errors, owned);
     } catch (RocksDBException e) {
@@ -155,7 +155,7 @@ final class RocksHandles {
     }
   }
 
-  private static StoreException openFailed(Path path, StoreErrors errors, RocksDBException e) {
+  static StoreException openFailed(Path path, StoreErrors errors, RocksDBException e) {
     String message = String.valueOf(e.getMessage());
     if (message.contains("lock file") || message.contains("lock hold by")) {
       return new StoreException(
@@ -206,6 +206,13 @@ final class RocksHandles {
     if (wanted != openFiles) {
       db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(wanted).build());
       openFiles = wanted;
+    }
+  }
+
+  /** Makes RocksDB write a new OPTIONS file, which only a change of an option does. */
+  synchronized void renewOptionsFile() throws RocksDBException {
+    for (int files : new int[] {openFiles - 1, openFiles}) {
+      db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(files).build());
     }
   }
 

@@ -24,7 +24,15 @@ final class StoreCheckpoint {
       throws RocksDBException, IOException {
     handles.refuseAfterBackgroundError(); // a checkpoint begins with a flush
     try (Checkpoint checkpoint = Checkpoint.create(handles.db)) {
-      checkpoint.createCheckpoint(target.toString());
+      try {
+        checkpoint.createCheckpoint(target.toString());
+      } catch (RocksDBException failed) {
+        if (!String.valueOf(failed.getMessage()).contains(store.resolve("OPTIONS-").toString())) {
+          throw failed;
+        }
+        handles.renewOptionsFile();
+        checkpoint.createCheckpoint(target.toString());
+      }
     } catch (RocksDBException failed) {
       // RocksDB copies by itself only between file systems, not where links are forbidden.
       if (StoreErrors.category(failed) != Category.FAILED

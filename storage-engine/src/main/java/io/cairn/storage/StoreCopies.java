@@ -23,9 +23,27 @@ public final class StoreCopies {
       files.forEach(StoreCopies::verifyFile);
     }
     try {
-      return CheckpointReader.appliedOffset(directory.toAbsolutePath());
+      return CheckpointReader.read(directory.toAbsolutePath(), false);
     } catch (RocksDBException e) {
       throw new StoreErrors("copy " + directory).of("open", e);
+    }
+  }
+
+  /**
+   * Returns the applied offset at which a closed store would open; 0 if there is none. It changes
+   * no data, whereas opening deletes the tables that a damaged manifest no longer names.
+   *
+   * @throws StoreException if it cannot be opened
+   */
+  public static long appliedOffset(Path directory) throws IOException {
+    if (Files.notExists(directory) || StoreFolder.files(directory, "*.sst").isEmpty()) {
+      return 0;
+    }
+    try {
+      StoreFolder.check(directory);
+      return CheckpointReader.read(directory.toAbsolutePath(), false);
+    } catch (RocksDBException e) {
+      throw RocksHandles.openFailed(directory, new StoreErrors("store " + directory), e);
     }
   }
 

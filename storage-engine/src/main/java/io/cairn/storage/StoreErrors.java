@@ -3,14 +3,19 @@ package io.cairn.storage;
 import io.cairn.storage.StoreException.Category;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** Converts RocksDB's errors to {@link StoreException}, and remembers damage. Any thread. */
 final class StoreErrors {
+  private static final Pattern READ =
+      Pattern.compile("While (pread|reading file|prefetching)(?!.*Is a directory)");
+
   private final String place;
   private final AtomicReference<@Nullable StoreException> damage = new AtomicReference<>();
+  private final AtomicReference<@Nullable StoreException> readError = new AtomicReference<>();
   private final AtomicBoolean unexplained = new AtomicBoolean();
 
   /**
@@ -32,7 +37,7 @@ final class StoreErrors {
 
   StoreException noted(StoreException failure) {
     if (failure.category() == Category.CORRUPTION) {
-      damage.compareAndSet(null, failure);
+      (failure.isReadError() ? readError : damage).compareAndSet(null, failure);
     } else if (failure.category() == Category.FAILED) {
       unexplained.set(true);
     }
@@ -40,7 +45,21 @@ final class StoreErrors {
   }
 
   @Nullable StoreException damageOrNull() {
-    return damage.get();
+    StoreException lasting = damage.get();
+    return lasting == null ? readError.get() : lasting;
+  }
+
+  void forgetReadError() {
+    readError.set(null);
+  }
+
+  /**
+   * True if the system failed to read a file that was open. Only RocksDB's own words tell a read
+   * from a write.
+   */
+  static boolean isReadError(@Nullable Throwable failure) {
+    return failure instanceof RocksDBException
+        && READ.matcher(String.valueOf(failure.getMessage())).find();
   }
 
   /** True if an error without a known cause has occurred since the last call. */
@@ -52,6 +71,9 @@ final class StoreErrors {
     Status status = e.getStatus();
     if (status == null) {
       return Category.FAILED;
+    }
+    if (isReadError(e)) {
+      return Category.CORRUPTION;
     }
     return switch (status.getCode()) {
       case Corruption -> Category.CORRUPTION;

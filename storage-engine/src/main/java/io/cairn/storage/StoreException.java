@@ -6,7 +6,7 @@ public final class StoreException extends RuntimeException {
 
   /** The kind of failure, which determines what the caller should do. */
   public enum Category {
-    /** Data on disk is damaged, or a file is missing. */
+    /** Data on disk is damaged or unreadable, or a file is missing. */
     CORRUPTION,
     /** The disk is full: free some space and try again. */
     NO_SPACE,
@@ -30,5 +30,10 @@ public final class StoreException extends RuntimeException {
 
   public Category category() {
     return category;
+  }
+
+  /** True if the disk failed to read a file. Unlike a wrong checksum, that may pass. */
+  public boolean isReadError() {
+    return StoreErrors.isReadError(getCause());
   }
 }

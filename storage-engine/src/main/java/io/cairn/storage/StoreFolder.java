@@ -1,11 +1,15 @@
 package io.cairn.storage;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,27 +18,72 @@ import java.util.regex.Pattern;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Refuses a folder that this process cannot open as a store, before RocksDB touches it. */
+/**
+ * Refuses a folder that this process cannot open as a store, before RocksDB touches it. Renews the
+ * damaged files that hold no data.
+ */
 final class StoreFolder {
-  private static final Pattern WRITER = Pattern.compile("rocksdb_version=(\\d+)\\.(\\d+)\\.\\d+");
+  private static final Pattern WRITER =
+      Pattern.compile("rocksdb_version=(\\d{1,9})\\.(\\d{1,9})\\.\\d+");
+
+  private static final Logger LOG = LoggerFactory.getLogger(StoreFolder.class);
 
   private StoreFolder() {}
 
   static void check(Path path) throws IOException, RocksDBException {
+    maybeRenewCurrent(path);
     if (Files.notExists(path.resolve("CURRENT"))) {
       checkHasNoTables(path);
       return;
     }
     checkCurrent(path);
+    if (textOf(path.resolve("IDENTITY")).isEmpty()) {
+      DurableFiles.delete(path.resolve("IDENTITY")); // RocksDB takes it from the manifest
+    }
     checkWriter(path);
     checkFamilies(path);
   }
 
+  static List<Path> files(Path path, String glob) throws IOException {
+    PathMatcher matcher = path.getFileSystem().getPathMatcher("glob:" + glob);
+    return DurableFiles.list(path).stream()
+        .filter(file -> matcher.matches(file.getFileName()))
+        .toList();
+  }
+
+  /** Returns no text if the file is missing or has a bad sector. */
+  private static String textOf(Path file) throws IOException {
+    try {
+      return Files.notExists(file) ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
+    } catch (FileSystemException | ClosedChannelException notRead) {
+      throw notRead;
+    } catch (IOException unreadable) {
+      return "";
+    }
+  }
+
+  /** The file CURRENT only names the manifest, and there are two of those only for a moment. */
+  static void maybeRenewCurrent(Path path) throws IOException {
+    if (!namesManifest(path) && !files(path, "*.sst").isEmpty()) {
+      List<Path> manifests = files(path, "MANIFEST-*[0-9]");
+      if (manifests.size() == 1) {
+        DurableFiles.write(path.resolve("CURRENT"), manifests.get(0).getFileName() + "\n");
+        LOG.warn("store {}: the file CURRENT was damaged or missing, and was made anew", path);
+      }
+    }
+  }
+
+  private static boolean namesManifest(Path path) throws IOException {
+    String named = textOf(path.resolve("CURRENT"));
+    return named.matches("MANIFEST-[0-9]+\n") && !Files.notExists(path.resolve(named.trim()));
+  }
+
   /** Refuses a file CURRENT that names no manifest. RocksDB does not report that as damage. */
   static void checkCurrent(Path path) throws IOException {
-    String named = Files.readString(path.resolve("CURRENT"), StandardCharsets.ISO_8859_1).trim();
-    if (!named.matches("MANIFEST-[0-9]+") || Files.notExists(path.resolve(named))) {
+    if (!namesManifest(path)) {
       throw new StoreException(
           Category.CORRUPTION,
           "store " + path + ": the file CURRENT is damaged, or its manifest is missing");
@@ -56,13 +105,14 @@ final class StoreFolder {
 
   /**
    * Refuses a store that a newer RocksDB has written. An older one would report its files as
-   * damaged, some of them only when they are read.
+   * damaged, some of them only when they are read. OPTIONS files have no checksum, so their claim
+   * counts only if the store is indeed unreadable.
    */
   private static void checkWriter(Path path) throws IOException {
     RocksDB.Version own = RocksDB.rocksdbVersion();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "OPTIONS-*")) {
       for (Path file : files) {
-        Matcher writer = WRITER.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+        Matcher writer = WRITER.matcher(textOf(file));
         if (writer.find()
             && Arrays.compare(
                     new int[] {own.getMajor(), own.getMinor()},
@@ -70,6 +120,10 @@ final class StoreFolder {
                       Integer.parseInt(writer.group(1)), Integer.parseInt(writer.group(2))
                     })
                 < 0) {
+          if (isReadable(path)) {
+            DurableFiles.delete(file); // each opening writes a new one
+            continue;
+          }
           throw new StoreException(
               Category.FAILED,
               "store "
@@ -81,6 +135,15 @@ final class StoreFolder {
                   + " or a newer one");
         }
       }
+    }
+  }
+
+  private static boolean isReadable(Path path) {
+    try {
+      CheckpointReader.read(path.toAbsolutePath(), true);
+      return true;
+    } catch (RocksDBException unreadable) {
+      return false;
     }
   }
 

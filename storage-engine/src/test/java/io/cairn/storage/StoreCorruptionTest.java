@@ -300,6 +300,7 @@ class StoreCorruptionTest {
   void refusesToTakeAStoreWithoutCurrentForANewOne() throws IOException {
     Path file = dataFile();
     Files.delete(path.resolve("CURRENT"));
+    Files.delete(StoreFolder.files(path, "MANIFEST-*").get(0));
     assertThatThrownBy(this::open)
         .isInstanceOf(StoreException.class)
         .hasMessage("store " + path + ": the file CURRENT is missing");
@@ -317,6 +318,78 @@ class StoreCorruptionTest {
         .isInstanceOf(StoreException.class)
         .extracting(e -> ((StoreException) e).category())
         .isEqualTo(Category.CORRUPTION);
+  }
+
+  @Test
+  void filesWithoutDataAreMadeAnew() throws IOException {
+    for (String kind : List.of("CURRENT", "IDENTITY", "OPTIONS-*", "*.log", "LOCK", "LOG")) {
+      for (int harm = 0; harm < 4; harm++) {
+        for (Path file : StoreFolder.files(path, kind)) {
+          switch (harm) {
+            case 0 -> flipBit(file, Math.max(0, Files.size(file) - 1));
+            case 1 -> cut(file, Files.size(file) / 2);
+            case 2 -> cut(file, 0);
+            default -> Files.delete(file);
+          }
+        }
+        assertThat(StoreCopies.appliedOffset(path)).as(kind).isEqualTo(KEYS);
+        readAll();
+      }
+    }
+  }
+
+  @Test
+  void aRunningStoreRenewsItsOptionsAndChecksItsManifest() throws IOException {
+    try (KeyValueStore store = open()) {
+      for (Path file : StoreFolder.files(path, "{CURRENT,OPTIONS-*}")) {
+        Files.delete(file);
+      }
+      assertThat(store.checkpoint(directory.resolve("copy"))).isEqualTo(KEYS);
+      store.verifyManifest();
+      StoreTesting.apply(store, "a", "1", KEYS);
+      store.flush();
+      Path manifest = StoreFolder.files(path, "MANIFEST-*").get(0);
+      cut(manifest, Files.size(manifest) - 1);
+      assertThatThrownBy(store::verifyManifest).isSameAs(store.damageOrNull());
+    }
+  }
+
+  @Test
+  void aDamagedManifestIsFoundWithoutDeletingATable() throws IOException {
+    open().close(); // begins a manifest with a list of all files
+    List<Path> files = StoreFolder.files(path, "*");
+    Path manifest = StoreFolder.files(path, "MANIFEST-*").get(0);
+    byte[] sound = Files.readAllBytes(manifest);
+    for (int at = 0; at < sound.length; at += 5) {
+      Files.write(manifest, sound);
+      if (at % 2 == 0) {
+        cut(manifest, at);
+      } else {
+        flipBit(manifest, at);
+      }
+      try {
+        assertThat(StoreCopies.appliedOffset(path)).as("at %d", at).isEqualTo(KEYS);
+      } catch (StoreException refused) {
+        assertThat(refused.category()).as("%s", refused).isEqualTo(Category.CORRUPTION);
+      }
+      assertThat(StoreFolder.files(path, "*")).isEqualTo(files);
+    }
+  }
+
+  @Test
+  void aFlippedBitInAFooterIsDamage() throws IOException {
+    Path table = dataFile();
+    for (long at = Files.size(table) - 53; at < Files.size(table); at++) {
+      flipBit(table, at);
+      assertThat(reported(() -> StoreCopies.verifyFile(table))).as("at %d", at).isTrue();
+      flipBit(table, at);
+    }
+  }
+
+  private static void cut(Path file, long length) throws IOException {
+    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+      bytes.setLength(length);
+    }
   }
 
   private void readAll() {

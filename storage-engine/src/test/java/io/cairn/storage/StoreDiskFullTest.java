@@ -13,14 +13,15 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * On a full disk, the store refuses writes at once, serves reads, and recovers once space is freed.
  */
+@Tag("system")
 class StoreDiskFullTest {
   @TempDir Path directory;
   private Path disk;
@@ -28,9 +29,9 @@ class StoreDiskFullTest {
   @BeforeEach
   void mount() throws IOException, InterruptedException {
     disk = Files.createDirectory(directory.resolve("disk"));
-    Assumptions.assumeTrue(
-        run("mount", "-t", "tmpfs", "-o", "size=12m", "tmpfs", disk.toString()),
-        "a small file system can be mounted only by root");
+    assertThat(run("mount", "-t", "tmpfs", "-o", "size=12m", "tmpfs", disk.toString()))
+        .as("only root can mount a file system")
+        .isTrue();
   }
 
   @AfterEach

@@ -27,6 +27,22 @@ class StoreErrorsTest {
     assertThat(StoreErrors.category(new RocksDBException("no status"))).isEqualTo(Category.FAILED);
   }
 
+  @Test
+  void aFailedReadIsDamageUntilAllWasReadAgain() {
+    Status status = new Status(Status.Code.IOError, Status.SubCode.None, "x");
+    StoreErrors errors = new StoreErrors("store");
+    errors.of(
+        "flush",
+        new RocksDBException("While appending to file: 8.sst: Eingabe-/Ausgabefehler", status));
+    assertThat(errors.damageOrNull()).isNull();
+    errors.of(
+        "get",
+        new RocksDBException("While pread offset 0 len 9: 8.sst: Eingabe-/Ausgabefehler", status));
+    assertThat(errors.damageOrNull()).isNotNull();
+    errors.forgetReadError();
+    assertThat(errors.damageOrNull()).isNull();
+  }
+
   private static Category category(Status.Code code, Status.SubCode subCode) {
     return StoreErrors.category(new RocksDBException("x", new Status(code, subCode, "state")));
   }
