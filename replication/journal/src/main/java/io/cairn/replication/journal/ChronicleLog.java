@@ -121,7 +121,7 @@ public final class ChronicleLog implements ReplicaLog {
       Disk disk) {
     ChronicleSetup.ensure();
     try {
-      Manifest manifest = new LogRecovery(directory, disk).recover();
+      Manifest manifest = new LogRecovery(directory, disk).recover(IncompleteLogs.of(journal));
       ChronicleLog log = new ChronicleLog(directory, options, journal, shared, disk, manifest);
       ChronicleSetup.add(log.failure);
       log.housekeeping.add(log);
@@ -254,6 +254,9 @@ public final class ChronicleLog implements ReplicaLog {
 
   /** Starts a segment for this record at the log's end and writes the manifest. */
   private ActiveSegment startSegment(LogRecord first) throws IOException {
+    if (journal != null) {
+      journal.onNewSegment();
+    }
     SegmentList segments = contents.segments();
     SegmentInfo info =
         new SegmentInfo(
@@ -307,13 +310,7 @@ public final class ChronicleLog implements ReplicaLog {
   public void force() {
     checkUsable();
     if (durableEndOffset < endOffset()) {
-      failure.guard(
-          () -> {
-            if (journal != null) {
-              journal.onForce();
-            }
-            forceActive(false);
-          });
+      failure.guard(() -> forceActive(false));
     }
   }
 
@@ -506,6 +503,11 @@ public final class ChronicleLog implements ReplicaLog {
   @Override
   public @Nullable LogCorruptedException damageOrNull() {
     return failure.damageOrNull();
+  }
+
+  @Override
+  public void onVerified() {
+    failure.forgetDamage();
   }
 
   private Reader read(long fromOffset, @Nullable RecentRecords inMemory) {

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -65,7 +66,14 @@ final class DurableMark implements AutoCloseable {
     if (Files.notExists(file)) {
       return 0;
     }
-    byte[] bytes = Files.readAllBytes(file);
+    byte[] bytes;
+    try {
+      bytes = Files.readAllBytes(file);
+    } catch (FileSystemException notOpened) {
+      throw notOpened;
+    } catch (IOException unreadable) {
+      return 0;
+    }
     long newest = 0;
     for (int at = 0; at + SLOT_BYTES <= Math.min(bytes.length, 2 * SLOT_BYTES); at += SLOT_BYTES) {
       ByteBuffer slot = ByteBuffer.wrap(bytes, at, SLOT_BYTES).slice();

@@ -1,9 +1,11 @@
 package io.cairn.replication.journal;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -18,6 +20,7 @@ final class FileWindow implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
   private static final byte[] ZEROS = new byte[BUFFER_BYTES];
 
+  private final Path file;
   private final FileChannel channel;
   private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
   private long start;
@@ -31,17 +34,33 @@ final class FileWindow implements AutoCloseable {
 
   private final List<Patch> patches;
 
-  private FileWindow(FileChannel channel, List<Patch> patches) {
-    this.channel = channel;
+  private final boolean passesBadPages;
+  private long badEnd;
+
+  private FileWindow(Path file, List<Patch> patches, boolean passesBadPages) throws IOException {
+    this.file = file;
+    this.passesBadPages = passesBadPages;
+    channel = DurableFiles.open(file, StandardOpenOption.READ);
     this.patches = patches;
   }
 
+  /** Opens a window that throws {@link LogCorruptedException} if a read fails. */
   static FileWindow open(Path file) throws IOException {
-    return open(file, List.of());
+    return new FileWindow(file, List.of(), false);
   }
 
-  static FileWindow open(Path file, List<Patch> patches) throws IOException {
-    return new FileWindow(DurableFiles.open(file, StandardOpenOption.READ), patches);
+  /** Opens a window that shows unreadable pages as zeros. See {@link #badEnd}. */
+  static FileWindow openPastBadPages(Path file) throws IOException {
+    return openPastBadPages(file, List.of());
+  }
+
+  static FileWindow openPastBadPages(Path file, List<Patch> patches) throws IOException {
+    return new FileWindow(file, patches, true);
+  }
+
+  /** The end of the last page that could not be read so far; 0 if there is none. */
+  long badEnd() {
+    return badEnd;
   }
 
   long fileBytes() throws IOException {
@@ -103,15 +122,47 @@ final class FileWindow implements AutoCloseable {
     buffer.clear();
     buffer.limit((int) Math.max(0, Math.min(buffer.capacity(), limit - start)));
     boolean limited = buffer.limit() < buffer.capacity();
-    while (buffer.hasRemaining()) {
-      if (channel.read(buffer, start + buffer.position()) < 0) {
-        break;
+    try {
+      read();
+    } catch (LogCorruptedException unreadable) {
+      if (!passesBadPages) {
+        throw unreadable;
       }
+      readByPages();
     }
     Arrays.fill(buffer.array(), buffer.position(), buffer.capacity(), (byte) 0);
     filled = limited ? buffer.limit() : buffer.capacity();
     patches.forEach(this::apply);
     buffer.clear();
+  }
+
+  private void read() throws IOException {
+    try {
+      while (buffer.hasRemaining() && channel.read(buffer, start + buffer.position()) >= 0) {}
+    } catch (ClosedChannelException interrupted) {
+      throw interrupted;
+    } catch (IOException failed) {
+      throw new LogCorruptedException(
+          file
+              + " cannot be read after position "
+              + (start + buffer.position())
+              + ": "
+              + failed.getMessage(),
+          failed);
+    }
+  }
+
+  private void readByPages() throws IOException {
+    int end = buffer.limit();
+    for (int at = buffer.position(); at < end; at = buffer.limit()) {
+      buffer.limit(Math.min(end, at + Disk.PAGE_BYTES - (int) ((start + at) % Disk.PAGE_BYTES)));
+      try {
+        read();
+      } catch (LogCorruptedException unreadable) {
+        badEnd = Math.max(badEnd, start + buffer.limit());
+      }
+      buffer.put(ZEROS, 0, buffer.remaining());
+    }
   }
 
   private void apply(Patch patch) {

@@ -11,11 +11,13 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +35,10 @@ import org.slf4j.LoggerFactory;
  */
 final class JournalReader {
   static final int HEADER_BYTES = 20;
+
+  /** An open segment's file has at least two blocks after its records, until it is sealed. */
+  private static final int LEAST_TAIL_BYTES = 2 << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(JournalReader.class);
 
   /** Receives the copies in a journal. */
@@ -41,38 +47,116 @@ final class JournalReader {
      * @param bytes only valid during the call
      */
     void onCopy(long salt, long position, ByteBuffer bytes) throws IOException;
+
+    /** Called in place of copies that were on disk and are lost. They may have been of any log. */
+    default void onGap(String cause) {}
   }
 
   private JournalReader() {}
 
-  /** Writes the journal's copies for each open segment into that segment's file, and forces it. */
-  static void restore(Path directory, List<Path> logs, Disk disk) throws IOException {
-    record Target(Path path, FileChannel channel) {}
+  /** The open segment of a log, while it is restored. */
+  private static final class Target {
+    final Path log;
+    final SegmentInfo segment;
+    final Path file;
+    final FileChannel channel;
+    boolean isWritten;
+
+    /** The cause of the journal's last gap. */
+    @Nullable String gap;
+
+    /** The position of the first copy after that gap. If the records reach it, none is lost. */
+    long proofPosition = Long.MAX_VALUE;
+
+    Target(Path log, SegmentInfo segment) throws IOException {
+      this.log = log;
+      this.segment = segment;
+      file = Segment.cycleFile(Segment.directory(log, segment));
+      channel = DurableFiles.open(file, StandardOpenOption.WRITE);
+    }
+
+    void write(long position, ByteBuffer bytes, Disk disk) throws IOException {
+      int length = bytes.remaining();
+      try {
+        disk.write(channel, file, bytes, position);
+      } catch (IOException failed) {
+        try (FileWindow window = FileWindow.open(file)) {
+          window.copy(position, length); // tells a bad sector from a full disk
+        }
+        throw failed;
+      }
+      isWritten = true;
+      proofPosition = Math.min(proofPosition, position);
+    }
+
+    boolean reachesProof() throws IOException {
+      try (FileWindow window = FileWindow.openPastBadPages(file)) {
+        return proofPosition < window.fileBytes()
+            && proofPosition
+                < new SegmentCursor(window, segment, window.fileBytes()).skipAll().endPosition();
+      }
+    }
+  }
+
+  /**
+   * Writes the journal's copies for each open segment into that segment's file, and forces it.
+   *
+   * @param incomplete receives the logs that may still lack records
+   */
+  static void restore(Path directory, List<Path> logs, IncompleteLogs incomplete, Disk disk)
+      throws IOException {
     Map<Long, Target> targets = new HashMap<>();
+    BiConsumer<Path, Exception> giveUp =
+        (log, damage) ->
+            incomplete.add(log, "the journal could not restore them: " + damage.getMessage());
     try {
       for (Path log : logs) {
-        SegmentInfo last = openSegmentOrNull(log);
-        Path path = last == null ? null : Segment.cycleFile(Segment.directory(log, last));
-        if (last != null && path != null && Files.exists(path)) {
-          targets.put(
-              last.salt(), new Target(path, DurableFiles.open(path, StandardOpenOption.WRITE)));
+        try {
+          Manifest manifest = ManifestFile.readOrNull(log);
+          SegmentInfo last = manifest == null ? null : manifest.lastOrNull();
+          if (manifest == null) {
+            incomplete.add(log, "it was missing when the journal was read");
+          } else if (last != null && last.sealOrNull() == null) {
+            targets.put(last.salt(), new Target(log, last));
+          }
+        } catch (LogCorruptedException | NoSuchFileException damaged) {
+          giveUp.accept(log, damaged); // it may be readable again when the journal is gone
         }
       }
       if (targets.isEmpty()) {
         return; // all logs are sealed, so not even an unusable journal matters
       }
-      Map<Long, Target> written = new HashMap<>();
       visit(
           directory,
-          (salt, position, bytes) -> {
-            Target target = targets.get(salt);
-            if (target != null) { // else its segment was sealed, so it was forced before
-              disk.write(target.channel, target.path, bytes, position);
-              written.put(salt, target);
+          new Visitor() {
+            @Override
+            public void onCopy(long salt, long position, ByteBuffer bytes) throws IOException {
+              Target target = targets.get(salt);
+              if (target != null) { // else its segment was sealed, so it was forced before
+                try {
+                  target.write(position, bytes, disk);
+                } catch (LogCorruptedException damaged) {
+                  giveUp.accept(target.log, damaged);
+                }
+              }
+            }
+
+            @Override
+            public void onGap(String cause) {
+              LOG.warn("Logs that may lack records count as damaged, because {}", cause);
+              for (Target target : targets.values()) {
+                target.gap = cause;
+                target.proofPosition = Long.MAX_VALUE;
+              }
             }
           });
-      for (Target target : written.values()) {
-        disk.force(target.channel, target.path, true);
+      for (Target target : targets.values()) {
+        if (target.isWritten) {
+          disk.force(target.channel, target.file, true);
+        }
+        if (target.gap != null && !target.reachesProof()) {
+          incomplete.add(target.log, target.gap);
+        }
       }
     } finally {
       for (Target target : targets.values()) {
@@ -81,38 +165,26 @@ final class JournalReader {
     }
   }
 
-  private static @Nullable SegmentInfo openSegmentOrNull(Path log) throws IOException {
-    Manifest manifest;
-    try {
-      manifest = ManifestFile.readOrNull(log);
-    } catch (LogCorruptedException damaged) {
-      return null; // opening that log reports it, and the other logs are not affected
-    }
-    SegmentInfo last = manifest == null ? null : manifest.lastOrNull();
-    return last == null || last.sealOrNull() != null ? null : last;
-  }
-
   /**
-   * Visits all intact copies, also those after damage. Each log then finds out by its durable marks
-   * whether it lacks a record. Changes nothing.
-   *
-   * @throws IOException also if the journal's manifest is unusable, or a whole file is missing
+   * Visits all intact copies and the gaps between them, in the order of writing. A torn end is no
+   * gap. Changes nothing.
    */
   static void visit(Path directory, Visitor visitor) throws IOException {
     PlainJournal.visit(directory, visitor);
     Path queue = directory.resolve(SharedJournal.QUEUE);
-    for (SegmentInfo segment : segmentsOf(queue)) {
-      visitSegment(queue, segment, visitor);
-    }
-  }
-
-  private static List<SegmentInfo> segmentsOf(Path queue) throws IOException {
     try {
       Manifest manifest = ManifestFile.readOrNull(queue);
-      if (manifest == null && Files.exists(queue)) {
+      if (manifest != null) {
+        for (SegmentInfo segment : manifest.segments()) {
+          visitSegment(queue, segment, visitor);
+        }
+      } else if (Files.exists(SharedJournal.useMark(directory))) {
+        visitor.onGap("the journal in " + directory + " is missing, or its manifest is");
+      } else if (Files.exists(queue)) {
         LogRecovery.checkHasNoSegment(queue);
       }
-      return manifest == null ? List.of() : manifest.segments();
+    } catch (LogCorruptedException damaged) {
+      visitor.onGap("the journal is damaged: " + damaged.getMessage());
     } catch (LogFailedException unusable) {
       throw new IOException(unusable.getMessage(), unusable);
     }
@@ -121,27 +193,40 @@ final class JournalReader {
   private static void visitSegment(Path queue, SegmentInfo segment, Visitor visitor)
       throws IOException {
     Path file = Segment.cycleFile(Segment.directory(queue, segment));
+    if (Files.notExists(file)) {
+      visitor.onGap("the journal's file " + file + " is missing");
+      return;
+    }
     Seal seal = segment.sealOrNull();
     long durable = seal == null ? DurableMark.read(queue, segment) : seal.endOffset();
-    try (FileWindow window = FileWindow.open(file)) {
+    try (FileWindow window = FileWindow.openPastBadPages(file)) {
       long limit = seal == null ? window.fileBytes() : seal.endPosition();
-      SegmentCursor first = new SegmentCursor(window, segment, limit);
       OperationCursor put = new OperationCursor();
-      for (SegmentCursor at = first; at != null; at = at.afterGapOrNull()) {
+      for (SegmentCursor at = new SegmentCursor(window, segment, limit);
+          at != null;
+          at = at.afterGapOrNull()) {
         for (LogRecord group = at.nextOrNull(); group != null; group = at.nextOrNull()) {
           put.wrap(group).next();
           visitCopies(
               ByteBuffer.wrap(put.array(), put.valuePosition(), put.valueLength()), visitor);
         }
-      }
-      if (first.nextOffset() < Math.max(durable, first.durableMark())) {
-        LOG.warn(
-            "The journal is damaged at position {} of {}. A log that is found to lack records"
-                + " counts as damaged.",
-            first.endPosition(),
-            file);
+        if (at.nextOffset() < Math.max(durable, at.durableMark())
+            || (seal == null && hidesEnd(window, at))) {
+          visitor.onGap("the journal is damaged at position " + at.endPosition() + " of " + file);
+        }
       }
     }
+  }
+
+  /**
+   * True if the file is unreadable or cut short after the cursor's last record. No crash does that.
+   */
+  private static boolean hidesEnd(FileWindow window, SegmentCursor at) throws IOException {
+    long end = at.endPosition();
+    long bytes = window.fileBytes();
+    return window.badEnd() > end
+        || (bytes - end < LEAST_TAIL_BYTES
+            && (end == 0 || bytes % Disk.PAGE_BYTES != 0 || at.isTorn()));
   }
 
   /** Visits the copies between the buffer's position and its limit. */

@@ -67,6 +67,12 @@ final class LogFailure implements ChronicleSetup.Failable {
     }
   }
 
+  synchronized void forgetDamage() {
+    if (first == null) {
+      damage = null;
+    }
+  }
+
   @Nullable LogCorruptedException damageOrNull() {
     return damage;
   }

@@ -4,6 +4,7 @@ import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.SegmentInfo.Seal;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ public final class LogInspector {
   private long problems;
   private long endOffset;
   private long lastEpoch;
+
+  /** The cause of a gap in the journal that no copy for this log follows. */
+  private @Nullable String journalGap;
 
   /** Receives the findings in the order of the log. */
   public interface Visitor {
@@ -145,7 +149,7 @@ public final class LogInspector {
 
   /** Reports a segment's records and problems. Returns the next segment's expected previous CRC. */
   private int walk(SegmentInfo segment, @Nullable Seal seal, Visitor visitor) throws IOException {
-    try (FileWindow window = FileWindow.open(fileOf(segment), patches(segment))) {
+    try (FileWindow window = FileWindow.openPastBadPages(fileOf(segment), patches(segment))) {
       long limit = seal == null ? window.fileBytes() : seal.endPosition();
       SegmentCursor cursor = new SegmentCursor(window, segment, limit);
       for (LogRecord record = cursor.nextOrNull(); record != null; record = cursor.nextOrNull()) {
@@ -154,6 +158,18 @@ public final class LogInspector {
         visitor.onRecord(new RecordFound(segment.name(), cursor.recordPosition(), record));
       }
       judge(segment, seal, cursor, visitor);
+      if (window.badEnd() > 0) {
+        tell(
+            visitor,
+            segment,
+            window.badEnd(),
+            true,
+            "the page before this position cannot be read");
+      }
+      String cause = journalGap == null ? new IncompleteLogs().causeOrNull(directory) : journalGap;
+      if (seal == null && cause != null) {
+        tell(visitor, segment, cursor.endPosition(), true, IncompleteLogs.sentence(cause));
+      }
       endOffset = seal == null ? cursor.nextOffset() : seal.endOffset();
       return seal == null ? cursor.lastCrc() : seal.lastCrc();
     } catch (NoSuchFileException e) {
@@ -169,11 +185,20 @@ public final class LogInspector {
     if (journal != null && segment.sealOrNull() == null) {
       JournalReader.visit(
           journal,
-          (salt, position, entry) -> {
-            if (salt == segment.salt()) {
-              byte[] bytes = new byte[entry.remaining()];
-              entry.get(bytes);
-              patches.add(new FileWindow.Patch(position, bytes));
+          new JournalReader.Visitor() {
+            @Override
+            public void onCopy(long salt, long position, ByteBuffer entry) {
+              if (salt == segment.salt()) {
+                byte[] bytes = new byte[entry.remaining()];
+                entry.get(bytes);
+                patches.add(new FileWindow.Patch(position, bytes));
+                journalGap = null;
+              }
+            }
+
+            @Override
+            public void onGap(String cause) {
+              journalGap = cause;
             }
           });
     }

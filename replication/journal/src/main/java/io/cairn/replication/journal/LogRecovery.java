@@ -31,16 +31,42 @@ final class LogRecovery {
     this.disk = disk;
   }
 
-  /** Reads the manifest, or creates it for a new log, and recovers the newest segment. */
   Manifest recover() throws IOException {
+    return recover(new IncompleteLogs());
+  }
+
+  /**
+   * Reads the manifest, or creates it for a new log, and recovers the newest segment. A log that is
+   * refused stays as it is.
+   */
+  Manifest recover(IncompleteLogs incomplete) throws IOException {
     Manifest manifest = ManifestFile.readOrNull(directory);
     if (manifest == null) {
       manifest = begin();
     }
     checkSealed(manifest);
-    sweep(manifest);
     SegmentInfo last = manifest.lastOrNull();
-    return last == null || last.sealOrNull() != null ? manifest : sealLast(manifest, last);
+    boolean isIntact = ManifestFile.isIntact(directory);
+    if (last != null && last.sealOrNull() == null) {
+      String cause = incomplete.causeOrNull(directory);
+      if (cause != null) {
+        throw new LogCorruptedException(
+            "the log in " + directory + " " + IncompleteLogs.sentence(cause));
+      }
+      manifest = sealLast(manifest, last);
+    } else {
+      sweep(manifest);
+      if (!isIntact) {
+        ManifestFile.write(directory, manifest, disk);
+      }
+    }
+    if (!isIntact) {
+      LOG.warn(
+          "The manifest in {} was damaged or missing, and was restored from its copy. Check the disk.",
+          directory);
+    }
+    incomplete.remove(directory);
+    return manifest;
   }
 
   private Manifest begin() throws IOException {
@@ -77,8 +103,10 @@ final class LogRecovery {
     List<String> kept = manifest.segments().stream().map(SegmentInfo::name).toList();
     for (Path path : DurableFiles.list(directory)) {
       String name = path.getFileName().toString();
-      if (name.startsWith(ChronicleLog.PREPARED_PREFIX)
-          || (isSegment(path) && !kept.contains(name))) {
+      if (name.startsWith(ChronicleLog.PREPARED_PREFIX)) {
+        DurableFiles.delete(path);
+      } else if (isSegment(path) && !kept.contains(name)) {
+        disk.forceDirectory(directory); // else a power cut may bring back a manifest that names it
         DurableFiles.delete(path);
       }
     }
@@ -127,6 +155,7 @@ final class LogRecovery {
 
   private Manifest sealLast(Manifest manifest, SegmentInfo last) throws IOException {
     Seal seal = findEnd(last);
+    sweep(manifest);
     List<SegmentInfo> segments = new ArrayList<>(manifest.segments());
     segments.remove(segments.size() - 1);
     boolean empty = seal.endOffset() == last.baseOffset();

@@ -83,6 +83,10 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
     int firstEnd = text.indexOf('\n');
     String version = firstEnd < 0 ? "" : text.substring(TITLE.length(), firstEnd);
     if (!version.equals(String.valueOf(FORMAT_VERSION))) {
+      if (!version.matches("[0-9]+")
+          || isIntact(TITLE + FORMAT_VERSION + text.substring(firstEnd))) {
+        throw new BadManifestException("its first line is damaged");
+      }
       throw new UnknownFormatException(
           "its format is '"
               + version
@@ -90,12 +94,16 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
               + FORMAT_VERSION
               + ": use the version that wrote it, or a newer one");
     }
-    int crcAt = text.lastIndexOf(CRC_LINE);
-    if (crcAt < firstEnd
-        || !text.substring(crcAt).equals(CRC_LINE + hex(crcOf(text.substring(0, crcAt))) + '\n')) {
+    if (!isIntact(text)) {
       throw new BadManifestException("its checksum does not match");
     }
-    return parse(text.substring(firstEnd + 1, crcAt).split("\n", -1));
+    return parse(text.substring(firstEnd + 1, text.lastIndexOf(CRC_LINE)).split("\n", -1));
+  }
+
+  private static boolean isIntact(String text) {
+    int crcAt = text.lastIndexOf(CRC_LINE);
+    return crcAt >= 0
+        && text.substring(crcAt).equals(CRC_LINE + hex(crcOf(text.substring(0, crcAt))) + '\n');
   }
 
   private static Manifest parse(String[] lines) {

@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import io.cairn.replication.core.record.CorruptRecordException;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -148,6 +149,12 @@ final class SegmentCursor {
     return record == null ? searchOrNull() : record;
   }
 
+  /** Moves to the end of the chain, and returns that end. */
+  SegmentInfo.Seal skipAll() throws IOException {
+    while (nextOrNull() != null) {}
+    return new SegmentInfo.Seal(nextOffset, endPosition, lastCrc);
+  }
+
   /** Follows Chronicle Queue's entry headers to the next record. */
   private @Nullable LogRecord followOrNull() throws IOException {
     long at = position;
@@ -224,7 +231,13 @@ final class SegmentCursor {
 
   private @Nullable LogRecord intactOrNull(long at, int length) throws IOException {
     long start = at + Entry.OVERHEAD_BYTES;
-    if (length < LogRecord.HEADER_BYTES || start + length > limit) {
+    if (length < LogRecord.HEADER_BYTES || length > LogRecord.MAX_BYTES || start + length > limit) {
+      return null;
+    }
+    boolean lengthsAgree =
+        window.intAt(at) == Entry.PREFIX_BYTES + length
+            && window.intAt(start + RECORD_LENGTH_POSITION) == length;
+    if (!lengthsAgree && !matchesCrc(start, length)) {
       return null;
     }
     try {
@@ -232,6 +245,17 @@ final class SegmentCursor {
     } catch (CorruptRecordException e) {
       return null;
     }
+  }
+
+  /** Checks a record in small pieces, so that a damaged length cannot exhaust the heap. */
+  private boolean matchesCrc(long start, int length) throws IOException {
+    int crcPosition = LogRecord.HEADER_BYTES - Integer.BYTES;
+    CRC32C crc = new CRC32C();
+    crc.update(window.copy(start, crcPosition));
+    for (int done = LogRecord.HEADER_BYTES; done < length; done += Disk.PAGE_BYTES) {
+      crc.update(window.copy(start + done, Math.min(Disk.PAGE_BYTES, length - done)));
+    }
+    return (int) crc.getValue() == window.intAt(start + crcPosition);
   }
 
   private long mark(long at) throws IOException {

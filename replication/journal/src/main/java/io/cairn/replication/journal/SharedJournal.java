@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -51,9 +52,10 @@ public final class SharedJournal implements AutoCloseable {
   private final JournalOptions options;
   private final Disk disk;
   private final Housekeeping housekeeping;
+  private final IncompleteLogs incomplete = new IncompleteLogs();
 
   /**
-   * True while the files of an earlier process exist. They are kept until the first force of a log,
+   * True while the files of an earlier process exist. They are kept until a log starts a segment,
    * because by then the node has accepted and recovered all of its logs.
    */
   private volatile boolean hasOldFiles;
@@ -94,17 +96,21 @@ public final class SharedJournal implements AutoCloseable {
         ByteBuffer.allocate((int) Math.min(1 << 20, segmentBytes / 4))
             .order(ByteOrder.LITTLE_ENDIAN);
     housekeeping = new Housekeeping(parent(), ofLogs.retentionBytes(), disk);
-    hasOldFiles = Files.exists(directory) && !DurableFiles.list(directory).isEmpty();
+    hasOldFiles =
+        Files.exists(useMark(directory))
+            || (Files.exists(directory) && !DurableFiles.list(directory).isEmpty());
   }
 
   /**
    * Opens the journal of a node. Call it before any of its logs is opened: after a power cut, it
-   * restores to the logs the records that only the journal has.
+   * restores to the logs the records that only the journal has. If it is damaged or missing, the
+   * logs that may lack records refuse to open.
    *
    * @param directory created when it is needed; its parent must exist
    * @param logs directories of all logs that use this journal
    * @param options those of the logs, with the retention of all of them together
-   * @throws IOException if the disk fails, or the journal is unusable; then no log may be opened
+   * @throws IOException if the disk fails, or the journal has an unknown format; then no log may be
+   *     opened
    */
   public static SharedJournal open(Path directory, List<Path> logs, JournalOptions options)
       throws IOException {
@@ -115,9 +121,18 @@ public final class SharedJournal implements AutoCloseable {
       throws IOException {
     SharedJournal journal = new SharedJournal(directory, options, disk);
     if (journal.hasOldFiles) {
-      JournalReader.restore(directory, logs, disk);
+      JournalReader.restore(directory, logs, journal.incomplete, disk);
     }
     return journal;
+  }
+
+  /** Returns the empty file that exists while logs depend on a journal, and so reveals its loss. */
+  static Path useMark(Path directory) {
+    return directory.resolveSibling(directory.getFileName() + ".used");
+  }
+
+  IncompleteLogs incomplete() {
+    return incomplete;
   }
 
   private Path parent() {
@@ -128,8 +143,8 @@ public final class SharedJournal implements AutoCloseable {
     return housekeeping;
   }
 
-  /** Called when a log is forced. Deletes the files of an earlier process. Any thread. */
-  void onForce() {
+  /** Called before a log starts a segment. Deletes the files of an earlier process. Any thread. */
+  void onNewSegment() {
     if (hasOldFiles) {
       deleteOldFiles();
     }
@@ -138,12 +153,16 @@ public final class SharedJournal implements AutoCloseable {
   private synchronized void deleteOldFiles() {
     try {
       if (hasOldFiles) {
+        incomplete.note();
         deleteFiles();
+        hasOldFiles = false;
       }
     } catch (IOException kept) {
-      fail(kept);
+      LOG.warn(
+          "The old journal in {} cannot be deleted yet, so writes may be slower: {}",
+          directory,
+          kept.toString());
     }
-    hasOldFiles = false;
   }
 
   /**
@@ -156,7 +175,6 @@ public final class SharedJournal implements AutoCloseable {
    * @param logs opened with this journal
    */
   public void write(List<? extends ReplicaLog> logs) {
-    onForce();
     for (int i = 0; i < logs.size(); i++) {
       ChronicleLog log = (ChronicleLog) logs.get(i);
       if (log.newEntries().suitJournal()) {
@@ -164,13 +182,13 @@ public final class SharedJournal implements AutoCloseable {
       }
     }
     try {
-      if (isWorthIt() && !hasFailed && System.nanoTime() - pausedUntilNanos >= 0) {
+      if (isWorthIt() && !hasFailed && !hasOldFiles && System.nanoTime() - pausedUntilNanos >= 0) {
         writeGroup();
       }
     } catch (LogFullException full) { // the logs have the space for their records already
       LOG.debug("The journal in {} cannot be written now: {}", directory, full.toString());
       pausedUntilNanos = System.nanoTime() + FULL_PAUSE_NANOS;
-    } catch (IOException | LogFailedException failure) {
+    } catch (LogFailedException failure) {
       fail(failure);
       settle(settledOffset);
     } finally {
@@ -184,7 +202,7 @@ public final class SharedJournal implements AutoCloseable {
     return group.size() > 1 || (group.size() == 1 && unsettled.contains(group.get(0).active()));
   }
 
-  private void writeGroup() throws IOException {
+  private void writeGroup() {
     ChronicleLog target = queue;
     if (target != null) {
       makeRoom(target);
@@ -210,13 +228,25 @@ public final class SharedJournal implements AutoCloseable {
     }
   }
 
-  private ChronicleLog openQueue() throws IOException {
-    DurableFiles.createUnforcedDirectory(directory);
-    disk.forceDirectory(parent());
-    ChronicleLog opened =
-        ChronicleLog.open(directory.resolve(QUEUE), options, null, housekeeping, disk);
-    queue = opened;
-    return opened;
+  /** Creates the queue. Nothing depends on it yet, so any failure only pauses the journal. */
+  private ChronicleLog openQueue() {
+    try {
+      DurableFiles.createUnforcedDirectory(directory);
+      new LogRecovery(directory.resolve(QUEUE), disk).recover();
+      // After a failed attempt, the queue exists but may not be on disk.
+      for (Path folder : List.of(directory.resolve(QUEUE), directory, parent())) {
+        disk.forceDirectory(folder);
+      }
+      DurableFiles.open(useMark(directory), StandardOpenOption.CREATE, StandardOpenOption.WRITE)
+          .close();
+      disk.forceDirectory(parent());
+      ChronicleLog opened =
+          ChronicleLog.open(directory.resolve(QUEUE), options, null, housekeeping, disk);
+      queue = opened;
+      return opened;
+    } catch (IOException | LogFailedException failed) {
+      throw new LogFullException("its queue cannot be made: " + failed, failed);
+    }
   }
 
   private void appendCopies(ChronicleLog target) {
@@ -275,6 +305,8 @@ public final class SharedJournal implements AutoCloseable {
   }
 
   private void deleteFiles() throws IOException {
+    DurableFiles.delete(useMark(directory));
+    disk.forceDirectory(parent());
     for (Path path : PlainJournal.filesIn(directory)) {
       DurableFiles.delete(path);
     }

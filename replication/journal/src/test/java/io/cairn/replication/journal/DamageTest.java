@@ -388,7 +388,78 @@ final class DamageTest {
   }
 
   @Test
+  void aManifestIsRestoredFromItsCopyUnlessThatIsStale() throws IOException {
+    String sound = Files.readString(killed.resolve(ManifestFile.NAME));
+    for (String text :
+        List.of(
+            "", "cairn-log 2", sound.replace("log 2", "log 3"), sound.replace("open", "opem"))) {
+      Path copy = copyWith(file -> {});
+      Files.writeString(copy.resolve(ManifestFile.NAME), text);
+      assertThat(recover(copy)).hasSize(RECORDS);
+    }
+    Files.delete(killed.resolve(ManifestFile.NAME));
+    assertThat(recover(file -> {})).hasSize(RECORDS);
+    Files.createDirectory(killed.resolve("seg-2-4-40"));
+    assertThatThrownBy(() -> recover(file -> {})).isInstanceOf(LogCorruptedException.class);
+  }
+
+  /** Any record may be damaged, in an open segment or a sealed one. The store ends at 30. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRepairDropsOnlyWhatTheStoreHas(boolean isSealed) throws IOException {
+    if (isSealed) {
+      new LogRecovery(killed, TestLogs.UNSAFE).recover();
+    }
+    for (int bad : new int[] {0, 12, 29, 30, 38}) {
+      Path copy = copyWith(file -> file[(int) (positions.get(bad) + 90)] ^= 1);
+      LogRepair repair = new LogRepair(copy, null, TestLogs.UNSAFE);
+      if (bad < 30) {
+        assertThat(repair.repairOrNull(30, false))
+            .isEqualTo(new LogRepair.Result(0, bad + 1, RECORDS));
+        assertHolds(copy, bad + 1, RECORDS);
+      } else {
+        assertThat(repair.repairOrNull(30, false)).isNull();
+        assertThat(copy.resolve(ManifestFile.NAME))
+            .hasSameBinaryContentAs(killed.resolve(ManifestFile.NAME));
+        repair.repairOrNull(30, true);
+        assertHolds(copy, 0, bad);
+      }
+    }
+    Files.delete(fileIn(killed));
+    assertThat(new LogRepair(killed, null, TestLogs.UNSAFE).repairOrNull(RECORDS, false))
+        .as("only a seal proves where the log ended")
+        .isEqualTo(isSealed ? new LogRepair.Result(0, RECORDS, RECORDS) : null);
+  }
+
+  @Test
+  void aRepairSurvivesAPowerCutAtAnyStep() throws IOException {
+    for (int uses = 0; uses < 20; uses++) {
+      Path copy = copyWith(file -> file[(int) (positions.get(29) + 90)] ^= 1);
+      Path after = root.resolve("after-" + uses);
+      try (CrashDisk disk = CrashDisk.of(copy)) {
+        disk.dieAfter(uses);
+        try {
+          new LogRepair(copy, null, disk).repairOrNull(30, false);
+        } catch (IOException powerCut) {
+          assertThat(disk.isDead()).isTrue();
+        }
+        disk.cutPower(copy, after, new Random(uses));
+      }
+      new LogRepair(after, null, TestLogs.UNSAFE).repairOrNull(30, false);
+      assertHolds(after, 30, RECORDS);
+    }
+  }
+
+  private void assertHolds(Path directory, int from, int to) {
+    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+      assertThat(TestLogs.read(log, log.startOffset()).stream().map(LogRecord::crc))
+          .isEqualTo(written.subList(from, to).stream().map(LogRecord::crc).toList());
+    }
+  }
+
+  @Test
   void aManifestThatIsGoneDamagedOrNewerIsRefused() throws IOException {
+    Files.delete(killed.resolve(ManifestFile.COPY));
     Path gone = copyWith(file -> {});
     Files.delete(gone.resolve(ManifestFile.NAME));
     assertThatThrownBy(() -> recover(gone))
@@ -402,7 +473,7 @@ final class DamageTest {
         .hasMessageContaining("checksum");
     Path newer = copyWith(file -> {});
     manifest = newer.resolve(ManifestFile.NAME);
-    Files.writeString(manifest, Files.readString(manifest).replace("cairn-log 2", "cairn-log 3"));
+    Files.writeString(manifest, "cairn-log 3\nanything\n");
     assertThatThrownBy(() -> recover(newer))
         .isNotInstanceOf(LogCorruptedException.class)
         .hasMessageContaining("format is '3' and this version of Cairn reads format 2");

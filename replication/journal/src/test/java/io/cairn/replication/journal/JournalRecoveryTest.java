@@ -1,7 +1,6 @@
 package io.cairn.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import java.io.IOException;
@@ -18,6 +17,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The journal of a node that has crashed. Group 5 has no record of log c; the others have three.
@@ -122,6 +123,8 @@ final class JournalRecoveryTest {
 
   @Test
   void aTornLastGroupIsCutOff() throws IOException {
+    Files.delete(queue.resolve(DurableMark.NAME)); // its force has never ended
+
     loseOwnFiles();
     damageGroup(GROUPS - 1);
     assertThat(recover()).containsExactly(GROUPS - 1, GROUPS - 1, GROUPS - 2);
@@ -137,16 +140,49 @@ final class JournalRecoveryTest {
   }
 
   @Test
-  void aJournalThatLacksAFileIsRefused() throws IOException {
-    Files.delete(fileOf(queue));
-    assertThatThrownBy(this::open).isInstanceOf(IOException.class).hasMessageContaining("seg-1");
-    Files.delete(queue.resolve(ManifestFile.NAME));
-    assertThatThrownBy(this::open).isInstanceOf(IOException.class).hasMessageContaining("missing");
+  void rotInTheLastGroupOfALogIsDamageAlsoWhenTheJournalIsGone() throws IOException {
+    loseOwnFiles();
+    damageGroup(GROUPS - 1);
+    assertThat(
+            LogInspector.inspect(logs.get(0), journal, new LogInspector.Visitor() {}).corruptions())
+        .isOne();
+    assertThat(recover()).containsOnly(-1);
+    try (SharedJournal shared = open();
+        ChronicleLog other = open(root.resolve("d"), shared)) {
+      TestLogs.append(other, 100);
+    }
+    assertThat(journal).isEmptyDirectory();
+    assertThat(recover()).containsOnly(-1);
+
+    LogRepair repair = new LogRepair(logs.get(0), null, TestLogs.UNSAFE);
+    assertThat(repair.repairOrNull(GROUPS - 1, false)).isNull();
+    repair.repairOrNull(0, true);
+    assertThat(recover()).containsExactly(GROUPS - 1, -1, -1);
+    assertThat(logs.get(0).resolve(IncompleteLogs.NOTE)).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 40_960, 50_001})
+  void aJournalThatIsCutShortIsNoTornOne(int bytes) throws IOException {
+    loseOwnFiles();
+    Files.delete(queue.resolve(DurableMark.NAME));
+    Files.write(fileOf(queue), Arrays.copyOf(Files.readAllBytes(fileOf(queue)), bytes));
+    assertThat(recover()).containsOnly(-1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "queue", "queue/seg-1-1-0"})
+  void theLogsAreDamagedWhileAPartOfTheJournalIsMissing(String part) throws IOException {
+    loseOwnFiles();
+    Files.move(journal.resolve(part), root.resolve("away"));
+    assertThat(recover()).containsOnly(-1);
+    Files.move(root.resolve("away"), journal.resolve(part));
+    assertThat(recover()).containsExactly(GROUPS, GROUPS, GROUPS - 1);
   }
 
   /** A start may be refused because a shard's folder is missing, and succeed once it is back. */
   @Test
-  void theJournalStaysUntilALogIsForced() throws IOException {
+  void theJournalStaysUntilALogIsWritten() throws IOException {
     loseOwnFiles();
     SharedJournal.open(journal, logs.subList(0, 1), TestLogs.SMALL, TestLogs.UNSAFE).close();
     assertThat(recover()).containsExactly(GROUPS, GROUPS, GROUPS - 1);

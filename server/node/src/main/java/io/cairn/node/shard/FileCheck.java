@@ -29,6 +29,7 @@ public final class FileCheck {
   private final ReplicaLog log;
   private final Deque<String> tables = new ArrayDeque<>();
   private final long logEndOffset;
+  private final boolean isFromStart;
   private Place place;
 
   /**
@@ -38,6 +39,7 @@ public final class FileCheck {
     store = shard.store();
     log = shard.log();
     place = from;
+    isFromStart = from.equals(Place.START);
     logEndOffset = log.durableEndOffset();
     if (from.logOffset == 0) {
       store.tableFiles().stream()
@@ -60,10 +62,19 @@ public final class FileCheck {
    */
   public long step() {
     String table = tables.poll();
-    if (table == null) {
-      return readLog();
+    long bytes = table == null ? readLog() : readTable(table);
+    if (isFromStart && isDone()) {
+      store.onVerified();
+      log.onVerified();
     }
+    return bytes;
+  }
+
+  private long readTable(String table) {
     long bytes = store.verifyFile(table);
+    if (tables.isEmpty()) {
+      store.verifyManifest();
+    }
     place = new Place(table, 0);
     return bytes;
   }

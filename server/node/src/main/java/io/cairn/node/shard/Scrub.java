@@ -49,6 +49,12 @@ public final class Scrub implements AutoCloseable {
   /** By the open store, so that a replica that is replaced is looked at anew. */
   private final Map<KeyValueStore, Progress> known = new WeakHashMap<>();
 
+  /**
+   * The pauses of the damaged replicas that keep serving. They are read again, because a read error
+   * may pass.
+   */
+  private final Map<KeyValueStore, Long> recheckMillis = new WeakHashMap<>();
+
   public Scrub(Shards shards, ShardFolders folders, NodeConfig.Storage config) {
     this.shards = shards;
     this.folders = folders;
@@ -69,8 +75,18 @@ public final class Scrub implements AutoCloseable {
       if (store != null) {
         Progress progress = known.computeIfAbsent(store, unused -> read(shard.number()));
         // A time far ahead was noted by a wrong clock.
-        if (Math.abs(System.currentTimeMillis() - progress.doneMillis) >= periodMillis) {
+        long ageMillis = Math.abs(System.currentTimeMillis() - progress.doneMillis);
+        boolean isKept =
+            shards.damage().ofOrNull(shard.number()) != null && !shards.damage().othersServe();
+        long pauseMillis = recheckMillis.getOrDefault(store, LOOK_MILLIS);
+        if (!isKept) {
+          recheckMillis.remove(store);
+        }
+        if (ageMillis >= periodMillis) {
           due.add(new Due(shard, store, progress));
+        } else if (isKept && ageMillis >= pauseMillis) {
+          recheckMillis.put(store, 2 * pauseMillis);
+          due.add(new Due(shard, store, new Progress(progress.doneMillis, Place.START)));
         }
       }
     }

@@ -150,6 +150,9 @@ public interface ReplicaLog extends AutoCloseable {
     return null;
   }
 
+  /** Forgets that damage, because all records have since been read from the files. */
+  default void onVerified() {}
+
   /**
    * Closes the log as if the process had been killed: nothing more is written or forced. The next
    * start finds out what is on disk. Call it after a failure, when the log in memory may not match

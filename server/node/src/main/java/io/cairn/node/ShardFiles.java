@@ -1,0 +1,139 @@
+package io.cairn.node;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.NodeStartException;
+import io.cairn.node.data.ShardFolders;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.journal.LogRepair;
+import io.cairn.replication.journal.SharedJournal;
+import io.cairn.storage.StoreCopies;
+import io.cairn.storage.StoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Judges the log and the store of a closed shard together. Opening either one deletes what looks
+ * like the remains of a crash, so damage must be found before.
+ */
+final class ShardFiles {
+  /**
+   * The operator of a standalone node creates this file to give up the writes that a log has lost.
+   */
+  private static final String ACCEPT_LOSS = "accept-loss";
+
+  private static final Logger LOG = LoggerFactory.getLogger(ShardFiles.class);
+
+  private final ShardFolders folders;
+  private final int shard;
+  private final boolean isAlone;
+  private final Path store;
+  private final Path consent;
+  private final LogRepair log;
+
+  ShardFiles(DataDirectory directory, NodeConfig config, SharedJournal journal, int shard) {
+    folders = directory.shards();
+    this.shard = shard;
+    isAlone = config.cluster() == null;
+    store = folders.log(shard).resolveSibling("store");
+    consent = store.resolveSibling(ACCEPT_LOSS);
+    log = new LogRepair(folders.log(shard), journal);
+  }
+
+  /**
+   * Throws unless the log continues the store. A new shard gets its log first, so a store without a
+   * log has lost it.
+   */
+  void check() {
+    try {
+      if (Files.notExists(store) || DurableFiles.list(store).isEmpty()) {
+        log.maybeCreate();
+      }
+      long stored = StoreCopies.appliedOffset(store);
+      if (isAlone && Files.exists(consent)) {
+        acceptLoss(stored);
+      }
+      long start = log.check(stored);
+      if (start > stored) {
+        throw new StoreException(
+            StoreException.Category.CORRUPTION,
+            "store "
+                + store
+                + ": it ends at offset "
+                + stored
+                + ", and its log begins only at "
+                + start
+                + ": files are missing or old, or its MANIFEST is cut short");
+      }
+    } catch (IOException failed) {
+      throw new ReplicaLog.LogFailedException("its files cannot be used: " + failed, failed);
+    }
+  }
+
+  private void acceptLoss(long stored) throws IOException {
+    LogRepair.Result kept = log.repairOrNull(stored, true);
+    if (kept != null) {
+      folders.note(shard, kept.endOffset());
+      LOG.warn(
+          "Shard {} gives up any writes from offset {} on, because {} exists.",
+          shard,
+          kept.endOffset(),
+          consent);
+    }
+    DurableFiles.delete(consent);
+    DurableFiles.forceDirectory(consent.resolveSibling(""));
+  }
+
+  /** See {@link io.cairn.node.shard.Engines#repairLog}. */
+  String repairLog(NodeStartException refused) {
+    LogRepair.Result kept;
+    try {
+      if (refused.getCause() instanceof StoreException && log.check(0) == 0) {
+        throw withCure(
+            refused, "Or move " + store + " away and start again: the log still has every write.");
+      }
+      if (!(refused.getCause() instanceof ReplicaLog.LogCorruptedException)) {
+        throw refused;
+      }
+      kept = log.repairOrNull(StoreCopies.appliedOffset(store), false);
+    } catch (IOException | StoreException | ReplicaLog.LogFailedException failed) {
+      throw withCure(
+          refused,
+          "A repair has failed, and the next start tries it again: " + failed.getMessage() + ".");
+    }
+    if (kept == null) {
+      throw withCure(
+          refused,
+          "Or, to give up the newest writes of this shard, copy the data directory, create the empty file "
+              + consent
+              + " and start again.");
+    }
+    return "Shard "
+        + shard
+        + " had a damaged log: "
+        + refused.getCause().getMessage()
+        + ". "
+        + (kept.startOffset() == kept.formerStartOffset()
+            ? "All its records could be kept."
+            : "The offsets ["
+                + kept.formerStartOffset()
+                + ", "
+                + kept.startOffset()
+                + ") were dropped from it. The store has all their writes, but watches cannot read them.")
+        + " Check the disk.";
+  }
+
+  /** Adds a cure for a standalone node. A member is copied anew. */
+  private NodeStartException withCure(NodeStartException refused, String cure) {
+    return isAlone
+        ? new NodeStartException(
+            refused.getMessage() + " " + cure,
+            Objects.requireNonNullElse(refused.getCause(), refused))
+        : refused;
+  }
+}
