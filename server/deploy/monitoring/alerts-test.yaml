@@ -44,6 +44,16 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_disk_sick{job="cairn", instance="a"}', values: 0 1 0 0 0 1x5}
+      - {series: 'cairn_disk_sick{job="cairn", instance="b"}', values: 0x10}
+    alert_rule_test: [{alertname: CairnDiskSick, eval_time: 1m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CairnDiskSick", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+
   # Errors of the caller, and old ones, are no reason.
   - interval: 1m
     input_series:

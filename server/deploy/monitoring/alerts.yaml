@@ -34,6 +34,14 @@ groups:
           summary: A sync hangs on {{ $labels.instance }}.
           description: The node confirms nothing meanwhile. Look at the disk and the kernel's log.
 
+      - alert: CairnDiskSick
+        expr: cairn_disk_sick == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.instance }} hangs or crawls.
+          description: Other nodes take over if they can. Look at the disk and the kernel's log.
+
       - alert: CairnRequestsFail
         expr: increase(cairn_refused_total{reason=~"DISK_FULL|DATA_CORRUPT|INTERNAL"}[5m]) > 0
         labels: {severity: critical}

@@ -183,11 +183,13 @@ public final class CairnNode implements NodeView, AutoCloseable {
             joined.replicaLinks(),
             opened.process());
     shards = all;
+    parts.add(all.disk().start(opened, config, failStop));
     parts.add(() -> all.stop(parts.drainMillisLeft()));
     opened.noteStart();
     new NodeGauges(metrics).register(this, all, admission);
     ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);
+    all.disk().watch(pool.diskReads()::waitMillis);
     Surroundings around =
         new Surroundings(
             all,
@@ -358,7 +360,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   /**
    * Refuses new requests, hands over leadership and finishes running requests, all within {@code
    * drain-timeout}. Then writes everything to disk and ends. May be called twice; each call returns
-   * when the node is closed.
+   * when the node is closed, or has failed because its disk does not let it close.
    */
   @Override
   public void close() {
@@ -367,11 +369,22 @@ public final class CairnNode implements NodeView, AutoCloseable {
         () -> {
           LOG.info("Node {} has stopped", identity().nodeId());
           terminated.countDown();
-        });
+        },
+        this::givesUpClosing);
+  }
+
+  /** Nothing is lost by giving up, because all confirmed writes are in the logs. */
+  private boolean givesUpClosing(long overdueMillis) {
+    Shards all = shards;
+    boolean givesUp = all != null && all.disk().preventsStop(overdueMillis);
+    if (givesUp) {
+      failStop.fail("Its files cannot be closed", new IOException("the disk is sick"));
+    }
+    return givesUp;
   }
 
   private void abandonStart() {
-    parts.close(() -> {}, terminated::countDown);
+    parts.close(() -> {}, terminated::countDown, this::givesUpClosing);
   }
 
   private void drain() {

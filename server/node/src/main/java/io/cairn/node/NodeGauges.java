@@ -42,6 +42,12 @@ final class NodeGauges {
         "Size of the disk of the data directory",
         shards,
         all -> all.usage().disk().totalBytes());
+    metrics.gauge(
+        "cairn.disk.sick",
+        "",
+        "1 while the disk counts as sick, because syncs or reads hang or crawl",
+        shards,
+        all -> all.disk().isSick() ? 1 : 0);
     shards.whenHeld(
         shard -> {
           offsets(shard);
@@ -118,21 +124,21 @@ final class NodeGauges {
         "bytes",
         "Bytes of the store on disk",
         shard,
-        s -> s.storeStatistics().diskBytes());
+        s -> shards.disk().statistics(s).diskBytes());
     metrics.shardGauge(
         number,
         "cairn.store.memory",
         "bytes",
         "Bytes of the store's write buffers",
         shard,
-        s -> s.storeStatistics().memoryBytes());
+        s -> shards.disk().statistics(s).memoryBytes());
     metrics.shardGauge(
         number,
         "cairn.store.backlog",
         "",
         "Files that wait for a compaction; from 8 on, writers are slowed down",
         shard,
-        Shard::storeBacklog);
+        s -> shards.disk().hangs() ? 0 : s.storeBacklog());
     metrics.shardGauge(
         number,
         "cairn.store.keys",

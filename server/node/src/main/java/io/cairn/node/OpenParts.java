@@ -1,16 +1,19 @@
 package io.cairn.node;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The parts of a node that are open. They are closed once, the newest first. */
 final class OpenParts {
   private static final Logger LOG = LoggerFactory.getLogger(OpenParts.class);
+  private static final long CHECK_MILLIS = 200;
 
   private final long drainTimeoutMillis;
   private final Deque<Runnable> toClose = new ArrayDeque<>();
@@ -36,8 +39,9 @@ final class OpenParts {
    *
    * @param before runs first
    * @param after runs last, even if something failed
+   * @param givesUp ends the caller's wait; gets the milliseconds since the end of the drain timeout
    */
-  void close(Runnable before, Runnable after) {
+  void close(Runnable before, Runnable after, LongPredicate givesUp) {
     if (closing.compareAndSet(false, true)) {
       drainEndNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(drainTimeoutMillis);
       Thread thread =
@@ -55,18 +59,8 @@ final class OpenParts {
       thread.setDaemon(false);
       thread.start();
     }
-    boolean interrupted = false;
-    while (true) {
-      try {
-        closed.await();
-        break;
-      } catch (InterruptedException noted) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    while (!Uninterruptibles.awaitUninterruptibly(closed, CHECK_MILLIS, TimeUnit.MILLISECONDS)
+        && !givesUp.test(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - drainEndNanos))) {}
   }
 
   private void closeAll() {

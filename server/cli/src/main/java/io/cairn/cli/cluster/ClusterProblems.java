@@ -263,10 +263,16 @@ final class ClusterProblems {
                   inSync.size())));
     } else if (!hasController && !silent.isEmpty()) {
       findings.add(new Finding(suspect(silent), "STRONG writes wait for a replica that is gone."));
+    } else {
+      inSync.stream()
+          .filter(nodeId -> view.holdsUp(shard, nodeId))
+          .findFirst()
+          .ifPresent(
+              nodeId -> findings.add(new Finding(nodeId, "writes wait for node " + nodeId + ".")));
     }
     StatusResponse leader = view.statuses().get(shard.getLeader());
     if (!findings.isEmpty()
-        || (leader != null && leader.getHealth() == NodeHealth.NODE_HEALTH_READ_ONLY)) {
+        || (leader != null && leader.getHealth() != NodeHealth.NODE_HEALTH_SERVING)) {
       unwritable.add(shard.getShard());
     }
     if (view.replacementWaits(shard)) {

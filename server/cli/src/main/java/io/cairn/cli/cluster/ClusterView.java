@@ -38,6 +38,7 @@ public record ClusterView(
     DescribeResponse agreed, Map<Integer, StatusResponse> statuses, Map<Integer, String> silent) {
 
   private static final int NAMED_SHARDS = 5;
+  private static final long LONG_LAG_MILLIS = 3_000;
 
   /** A follower, and the status of the shard on its leader. */
   record Follower(ShardStatus leader, FollowerStatus status) {
@@ -214,6 +215,17 @@ public record ClusterView(
     return leader == null
         ? statuses.containsKey(shard.getLeader())
         : !leader.getRole().isEmpty() && !leader.getRole().equals("LEADER");
+  }
+
+  /** True if a replica says that it cannot write, or its leader has long been waiting for it. */
+  boolean holdsUp(ShardDescription shard, int nodeId) {
+    ShardStatus replica = shardOnNodeOrNull(shard.getShard(), nodeId);
+    ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
+    return (replica != null && replica.getStalled())
+        || (leader != null
+            && leader.getFollowersList().stream()
+                .anyMatch(
+                    one -> one.getNodeId() == nodeId && one.getLagMillis() > LONG_LAG_MILLIS));
   }
 
   /** True if a node reports that it must rebuild its replica by copying the whole shard. */

@@ -147,6 +147,14 @@ final class ControllerRole {
     ends.forEach(end -> byShard.put(end.shard(), end));
     firstStarts.put(from.nodeId(), heartbeat.firstStarts());
     placement.onReport(from.nodeId(), heartbeat, metadata);
+    detector.sickDisks().onReport(from.nodeId(), heartbeat.disk());
+    boolean standsAside = detector.sickDisks().standsAside(from.nodeId());
+    if (standsAside) {
+      placement.avoid(from.nodeId());
+    }
+    if (from.nodeId() == self) {
+      quorum.standAside(standsAside);
+    }
   }
 
   void onLeaving(ProcessId process) {
@@ -199,6 +207,9 @@ final class ControllerRole {
       placement.reset();
     }
     wasController = controller;
+    if (elapsedTicks > 0) {
+      detector.sickDisks().tick();
+    }
     FeatureLevel.Raise raise = levelRise.tick(elapsedTicks);
     ticksUntilLevelRises = levelRise.remainingTicks();
     if (!controller) {

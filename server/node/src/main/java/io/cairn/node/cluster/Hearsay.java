@@ -1,8 +1,13 @@
 package io.cairn.node.cluster;
 
+import com.google.protobuf.ByteString;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.metadata.MetadataCodec;
+import io.cairn.replication.metadata.MetadataFormatException;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The metadata and the controller, as that controller has told them to this node. A member of the
@@ -10,19 +15,25 @@ import java.util.concurrent.TimeUnit;
  * leaders. Only the cluster's thread writes; any thread reads.
  */
 final class Hearsay {
+  private static final Logger LOG = LoggerFactory.getLogger(Hearsay.class);
   private static final long BELIEVED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private volatile ClusterMetadata metadata = ClusterMetadata.empty();
   private volatile int controller = NodeMetadata.NONE;
   private volatile long heardAtNanos;
 
-  void onController(int nodeId) {
+  /** Takes {@link Heartbeat#agreed}, and returns the newest metadata that was told. */
+  ClusterMetadata onTold(int nodeId, ByteString encoded) {
     heardAtNanos = System.nanoTime();
     controller = nodeId;
-  }
-
-  void onMetadata(ClusterMetadata told) {
-    metadata = newerOr(told);
+    try {
+      if (!encoded.isEmpty()) {
+        metadata = newerOr(MetadataCodec.decodeMetadata(encoded.toByteArray()));
+      }
+    } catch (MetadataFormatException unknown) {
+      LOG.debug("The metadata of node {} cannot be read", nodeId, unknown);
+    }
+    return metadata;
   }
 
   ClusterMetadata newerOr(ClusterMetadata known) {

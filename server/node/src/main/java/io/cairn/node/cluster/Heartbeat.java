@@ -6,6 +6,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Usage;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Suspect;
+import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.placement.Placement;
@@ -14,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A regular report of a process about itself and others, sent to the controller and to the nodes
@@ -30,6 +32,9 @@ import java.util.stream.Collectors;
  * @param suspects processes to which a connection broke or failed since its last heartbeat
  * @param usage the node's free space, and the size and load of its shards
  * @param metadata digest of its newest metadata, if it is a member of the metadata quorum
+ * @param disk the health of its disk
+ * @param agreed null unless the controller reports to a node with a sick disk; then the encoded
+ *     metadata for its {@link Hearsay}, or empty if it has that
  */
 record Heartbeat(
     boolean ready,
@@ -40,8 +45,9 @@ record Heartbeat(
     List<Key> firstStarts,
     List<ProcessId> suspects,
     Usage usage,
-    MetadataDigests.Digest metadata) {
-
+    MetadataDigests.Digest metadata,
+    DiskHealth.Report disk,
+    @Nullable ByteString agreed) {
   Heartbeat {
     logEnds = List.copyOf(logEnds);
     firstStarts = List.copyOf(firstStarts);
@@ -59,7 +65,8 @@ record Heartbeat(
       boolean diskFull,
       Collection<ProcessId> suspects,
       Usage usage,
-      MetadataDigests.Digest metadata) {
+      MetadataDigests.Digest metadata,
+      DiskHealth.Report disk) {
     List<LogEnd> logEnds =
         shards.stream()
             .map(
@@ -79,7 +86,9 @@ record Heartbeat(
         firstStarts,
         List.copyOf(suspects),
         usage,
-        metadata);
+        metadata,
+        disk,
+        null);
   }
 
   static Heartbeat of(int fromNode, io.cairn.peer.v1.Heartbeat wire) {
@@ -107,7 +116,9 @@ record Heartbeat(
             wire.getLogEndsList().stream()
                 .collect(Collectors.toMap(io.cairn.peer.v1.LogEnd::getShard, Heartbeat::usage)),
             Set.copyOf(wire.getCopiedShardsList())),
-        new MetadataDigests.Digest(wire.getMetadataVersion(), wire.getMetadataCrc()));
+        new MetadataDigests.Digest(wire.getMetadataVersion(), wire.getMetadataCrc()),
+        new DiskHealth.Report(wire.getDiskSick(), wire.getDiskDelayMillis()),
+        wire.hasAgreedMetadata() ? wire.getAgreedMetadata() : null);
   }
 
   /**
@@ -131,12 +142,29 @@ record Heartbeat(
         wire.getEmpty());
   }
 
+  Heartbeat withAgreed(ByteString encoded) {
+    return new Heartbeat(
+        ready,
+        leaving,
+        diskFull,
+        logEnds,
+        knownVersion,
+        firstStarts,
+        suspects,
+        usage,
+        metadata,
+        disk,
+        encoded);
+  }
+
   PeerMessage toMessage() {
     io.cairn.peer.v1.Heartbeat.Builder wire =
         io.cairn.peer.v1.Heartbeat.newBuilder()
             .setReady(ready)
             .setLeaving(leaving)
             .setDiskFull(diskFull)
+            .setDiskSick(disk.sick())
+            .setDiskDelayMillis(disk.delayMillis())
             .setKnownVersion(knownVersion)
             .setBusy(usage.busy())
             .addAllCopiedShards(usage.copied())
@@ -167,6 +195,9 @@ record Heartbeat(
               .setNodeId(suspect.nodeId())
               .setStoreId(PeerCodec.text(suspect.storeId()))
               .setIncarnation(suspect.incarnation()));
+    }
+    if (agreed != null) {
+      wire.setAgreedMetadata(agreed);
     }
     return PeerMessage.newBuilder().setHeartbeat(wire).build();
   }

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import com.google.protobuf.ByteString;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.Shard;
@@ -11,8 +12,11 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.metadata.MetadataCodec;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +47,9 @@ final class Heartbeats {
 
   /** Processes that could not be reached since the last heartbeat. */
   private final Set<ProcessId> suspects = new HashSet<>();
+
+  /** For each node with a sick disk, the version of the metadata that it knows. */
+  private final Map<Integer, Long> knownToSick = new HashMap<>();
 
   private boolean diskFull;
   private int ticks;
@@ -81,6 +88,7 @@ final class Heartbeats {
   /** Names a process in the next heartbeat, because a connection to it broke or failed. */
   void suspect(ProcessId process) {
     suspects.add(process);
+    knownToSick.remove(process.nodeId());
     controllerRole.onHint(self.nodeId(), process);
   }
 
@@ -108,7 +116,8 @@ final class Heartbeats {
             diskFull,
             suspects,
             shards.usage(),
-            digests.newest());
+            digests.newest(),
+            shards.disk().health().report());
     controllerRole.onReport(self, heartbeat);
     if (network == null) {
       return;
@@ -119,7 +128,11 @@ final class Heartbeats {
     if (controller == self.nodeId()) {
       listeners.addAll(metadata.nodes().keySet()); // they watch the controller
     }
-    boolean isNews = leaving || !suspects.isEmpty() || controller == NodeMetadata.NONE;
+    boolean isNews =
+        leaving
+            || !suspects.isEmpty()
+            || controller == NodeMetadata.NONE
+            || heartbeat.disk().sick();
     if (isNews || ticks % TICKS_PER_HEARTBEAT_TO_ALL == 1) {
       listeners.addAll(members);
       listeners.addAll(quorum.memberIds()); // members may be newer than this node's configuration
@@ -127,8 +140,19 @@ final class Heartbeats {
     suspects.clear();
     PeerMessage message = heartbeat.toMessage();
     for (int listener : listeners) {
-      network.sendHeartbeat(listener, message);
+      Long known = knownToSick.get(listener);
+      network.sendHeartbeat(
+          listener,
+          known != null && quorum.isController()
+              ? heartbeat.withAgreed(newerThan(known, metadata)).toMessage()
+              : message);
     }
+  }
+
+  private static ByteString newerThan(long version, ClusterMetadata metadata) {
+    return metadata.version() > version
+        ? ByteString.copyFrom(MetadataCodec.encode(metadata))
+        : ByteString.EMPTY;
   }
 
   /**
@@ -151,6 +175,11 @@ final class Heartbeats {
                   + heartbeat.metadata().version()
                   + " is not the same here: run the same version of Cairn on all nodes, and"
                   + " report this as a bug"));
+    }
+    if (heartbeat.disk().sick()) {
+      knownToSick.put(from.nodeId(), heartbeat.knownVersion());
+    } else {
+      knownToSick.remove(from.nodeId());
     }
     controllerRole.onHeartbeat(from, heartbeat);
   }

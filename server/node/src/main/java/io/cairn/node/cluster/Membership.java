@@ -18,7 +18,6 @@ import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LevelRise;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -74,7 +73,7 @@ final class Membership {
    * @param network null for a standalone node
    */
   record Surroundings(
-      MetadataQuorum quorum,
+      PlannedMoves quorum,
       @Nullable PeerNetwork network,
       Shards shards,
       FailStop failStop,
@@ -85,7 +84,7 @@ final class Membership {
   private final ProcessId self;
   private final List<String> endpoints;
   private final String zone;
-  private final MetadataQuorum quorum;
+  private final PlannedMoves quorum;
   private final @Nullable PeerNetwork network;
   private final Shards shards;
   private final FailStop failStop;
@@ -185,7 +184,8 @@ final class Membership {
   void proposeIsr(AlterIsr change) {
     thread.execute(
         () -> {
-          gathered.put(change.shard(), change);
+          gathered.compute(
+              change.shard(), (shard, older) -> shards.disk().excuseOrNull(change, metadata));
           if (unansweredBatches == 0) {
             maybeProposeGathered();
           }
@@ -243,7 +243,13 @@ final class Membership {
   }
 
   void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
-    thread.execute(() -> heartbeats.onHeartbeat(from, heartbeat));
+    thread.execute(
+        () -> {
+          if (heartbeat.agreed() != null) {
+            hear(quorum.hearsay().onTold(from.nodeId(), heartbeat.agreed()));
+          }
+          heartbeats.onHeartbeat(from, heartbeat);
+        });
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.cairn.node.cluster;
 
 import io.cairn.node.shard.Shards;
+import io.cairn.node.shard.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.IsrChange;
@@ -118,6 +119,12 @@ final class PlacementRole {
                 }
               }
             });
+  }
+
+  /** Gives the node no leaders and no replicas, until its next report. */
+  void avoid(int nodeId) {
+    full.add(nodeId);
+    disks.put(nodeId, Usage.UNKNOWN.disk());
   }
 
   private static void note(Set<Integer> nodes, int nodeId, boolean isOne) {

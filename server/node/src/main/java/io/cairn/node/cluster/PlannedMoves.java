@@ -40,6 +40,7 @@ final class PlannedMoves implements MetadataQuorum {
   private final @Nullable PeerNetwork network;
   private final Supplier<@Nullable Shards> shards;
   private final NodeThread timer;
+  private final Hearsay hearsay = new Hearsay();
 
   /**
    * @param network null for a standalone node
@@ -58,6 +59,10 @@ final class PlannedMoves implements MetadataQuorum {
     this.network = network;
     this.shards = shards;
     this.timer = timer;
+  }
+
+  Hearsay hearsay() {
+    return hearsay;
   }
 
   MetadataQuorum plain() {
@@ -149,7 +154,7 @@ final class PlannedMoves implements MetadataQuorum {
 
   @Override
   public ClusterMetadata current() {
-    return quorum.current();
+    return hearsay.newerOr(quorum.current());
   }
 
   @Override
@@ -159,12 +164,12 @@ final class PlannedMoves implements MetadataQuorum {
 
   @Override
   public boolean isController() {
-    return quorum.isController();
+    return quorum.isController() && hearsay.controllerOr(self) == self;
   }
 
   @Override
   public int controllerOrNone() {
-    return quorum.controllerOrNone();
+    return hearsay.controllerOr(quorum.controllerOrNone());
   }
 
   @Override

@@ -3,7 +3,10 @@ package io.cairn.node.shard;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +19,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +40,7 @@ public final class DiskWatch {
   private static final long QUEUE_MILLIS = 750;
 
   private static final long HANG_MILLIS = 2_000;
+  private static final long CRAWLING_STOP_MILLIS = 20_000;
 
   private final Collection<Shard> shards;
   private final Engines engines;
@@ -118,6 +124,11 @@ public final class DiskWatch {
     return health.waitMillis() >= HANG_MILLIS;
   }
 
+  /** True if a stop that has exceeded its drain timeout by this much should wait no longer. */
+  public boolean preventsStop(long overdueMillis) {
+    return isSick() && overdueMillis > (hangs() ? HANG_MILLIS : CRAWLING_STOP_MILLIS);
+  }
+
   /** True if the shard's replica cannot write now. */
   public boolean stalls(Shard shard) {
     return hangs() || shard.isDiskStalled() || shard.storeProblemOrNull() != null;
@@ -126,6 +137,25 @@ public final class DiskWatch {
   /** Returns zeros while the disk hangs, because the store may hold its lock meanwhile. */
   public StoreStatistics statistics(Shard shard) {
     return hangs() ? new StoreStatistics(0, 0, 0, false, 0) : shard.storeStatistics();
+  }
+
+  /** See {@link DiskHealth#excuseOrNull}. */
+  public @Nullable AlterIsr excuseOrNull(AlterIsr change, ClusterMetadata metadata) {
+    return held()
+        .filter(shard -> shard.number() == change.shard())
+        .findFirst()
+        .map(
+            shard ->
+                health.excuseOrNull(
+                    change,
+                    metadata,
+                    shard.status().followers().stream()
+                        .filter(ReplicaStatus.Follower::connected)
+                        .collect(
+                            Collectors.toMap(
+                                ReplicaStatus.Follower::nodeId,
+                                one -> one.lagTicks() * Shards.TICK_MILLIS))))
+        .orElse(null);
   }
 
   private String sickness() {

@@ -2,7 +2,9 @@ package io.cairn.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.cairn.node.shard.Usage;
+import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.placement.Placement;
@@ -33,7 +35,9 @@ class HeartbeatTest {
                     0, new Placement.ShardUsage(7, 900, Key.of(new byte[] {'g'}), 50, false),
                     1, new Placement.ShardUsage(0, 0, null, 3, true)),
                 Set.of(1)),
-            new MetadataDigests.Digest(17, -5));
+            new MetadataDigests.Digest(17, -5),
+            new DiskHealth.Report(true, 900),
+            ByteString.copyFromUtf8("metadata"));
     assertThat(Heartbeat.of(7, heartbeat.toMessage().getHeartbeat())).isEqualTo(heartbeat);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.node.shard.Usage;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
@@ -103,7 +104,9 @@ class PlacementRoleTest {
             List.of(),
             List.of(),
             usage,
-            MetadataDigests.Digest.NONE),
+            MetadataDigests.Digest.NONE,
+            DiskHealth.Report.WELL,
+            null),
         metadata);
   }
 

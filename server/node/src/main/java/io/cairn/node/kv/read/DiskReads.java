@@ -6,7 +6,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Reads of single keys that may wait for the disk. A reader thread performs reads until none is
@@ -40,6 +42,9 @@ public final class DiskReads {
   /** The number of reader threads that are running or scheduled. */
   private final AtomicInteger atWork = new AtomicInteger();
 
+  /** For each reader thread, when its group of reads began; 0 if the slot is free. */
+  private final AtomicLongArray began;
+
   /**
    * @param readers has a thread for each of {@code maxReaders} tasks
    * @param maxReads reads that may be under way or wait; more are refused
@@ -48,6 +53,17 @@ public final class DiskReads {
     this.readers = readers;
     this.maxReaders = maxReaders;
     this.maxReads = maxReads;
+    began = new AtomicLongArray(maxReaders);
+  }
+
+  /** Returns the age of the oldest read under way. Any thread. */
+  public long waitMillis() {
+    long longest = 0;
+    for (int slot = 0; slot < maxReaders; slot++) {
+      long since = began.get(slot);
+      longest = Math.max(longest, since == 0 ? 0 : System.nanoTime() - since);
+    }
+    return TimeUnit.NANOSECONDS.toMillis(longest);
   }
 
   /**
@@ -85,6 +101,10 @@ public final class DiskReads {
     List<DiskRead> done = new ArrayList<>(GROUP);
     do {
       long beganNanos = System.nanoTime();
+      int slot = 0;
+      while (!began.compareAndSet(slot, 0, beganNanos | 1)) {
+        slot = (slot + 1) % maxReaders;
+      }
       for (DiskRead read = waiting.poll(); read != null; read = waiting.poll()) {
         read.read();
         reads.decrementAndGet();
@@ -92,9 +112,11 @@ public final class DiskReads {
         if (done.size() == GROUP || System.nanoTime() - beganNanos > GROUP_NANOS) {
           flush(done);
           beganNanos = System.nanoTime();
+          began.lazySet(slot, beganNanos | 1);
         }
       }
       flush(done);
+      began.set(slot, 0);
       atWork.decrementAndGet();
       // Check the queue again: a read added just before the decrement may not have started a reader
       // thread.
