@@ -24,6 +24,7 @@ import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.FailStop;
+import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Scrub;
 import io.cairn.node.shard.Shard;
@@ -101,7 +102,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     this.config = config;
     metrics = new NodeMetrics(config.limits().maxShardHistograms());
     this.transport = transport.apply(config, failStop);
-    admission = new Admission(config.limits().maxInFlightBytes());
+    admission = new Admission(HeapBudget.ofThisProcess(config).inFlightBytes());
     parts = new OpenParts(config.drainTimeoutMillis());
   }
 
