@@ -13,6 +13,7 @@ import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,6 +85,28 @@ class ClusterProblemsTest {
             "Node 1: It ends.",
             "The nodes use different access files: 9f2c on 1; none (open to all) on 2, 3.",
             "The nodes trust different authorities: [CN=new, CN=old] on 1; [CN=old] on 2, 3.");
+  }
+
+  @Test
+  void aStalledReplicaStopsWritesWhileItIsInSync() {
+    StatusResponse.Builder sick = WELL.toBuilder().addProblems("The disk is sick.");
+    sick.getShardsBuilder(0).setStalled(true);
+    ShardDescription.Builder without =
+        shard().clearInSyncReplicas().addAllInSyncReplicas(List.of(1, 2));
+    StatusResponse.Builder waiting = WELL.toBuilder();
+    waiting.getShardsBuilder(0).addFollowersBuilder().setNodeId(3).setLagMillis(9_000);
+
+    assertThat(unwritable(shard(), Map.of(1, sick.build()))).containsExactly(0);
+    assertThat(unwritable(shard(), Map.of(1, WELL, 3, sick.build()))).containsExactly(0);
+    assertThat(unwritable(shard(), Map.of(1, waiting.build()))).containsExactly(0);
+    assertThat(unwritable(without, Map.of(1, waiting.build(), 3, sick.build()))).isEmpty();
+  }
+
+  private static Set<Integer> unwritable(
+      ShardDescription.Builder shard, Map<Integer, StatusResponse> statuses) {
+    return ClusterProblems.of(
+            new ClusterView(nodes(true).addShards(shard).build(), statuses, Map.of()))
+        .unwritable();
   }
 
   @Test

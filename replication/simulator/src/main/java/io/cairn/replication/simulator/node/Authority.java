@@ -2,6 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.FailureDetector;
 import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
@@ -100,6 +101,7 @@ public final class Authority {
 
   private void tick() {
     world.schedule(TICK_MICROS, this::tick);
+    detector.sickDisks().tick();
     if (!isAway()) {
       for (MetadataChange change : detector.tick()) {
         apply(change);
@@ -139,6 +141,7 @@ public final class Authority {
       SimulatedProcess process,
       boolean ready,
       boolean diskFull,
+      DiskHealth.Report disk,
       List<LogEnd> ends,
       Map<Integer, Placement.ShardUsage> led,
       long knownVersion) {
@@ -146,7 +149,8 @@ public final class Authority {
     detector.onHeartbeat(
         from.nodeId(), from.storeId(), from.incarnation(), ready, ends, knownVersion);
     detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), diskFull);
-    placer.onHeartbeat(from.nodeId(), led);
+    detector.sickDisks().onReport(from.nodeId(), disk);
+    placer.onHeartbeat(from.nodeId(), led, detector.sickDisks().standsAside(from.nodeId()));
     if (!isAway() && knownVersion < metadata.version()) {
       tell(process.node());
     }

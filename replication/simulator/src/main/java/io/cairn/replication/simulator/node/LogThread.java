@@ -61,7 +61,12 @@ final class LogThread implements Effect.LogHandler {
   private void wake() {
     busy = true;
     replica.schedule(
-        process.stalls() ? chance.between(100, 300_000) : chance.between(1, 60), this::work);
+        process.stalls() ? chance.between(100, 300_000) : chance.between(1, 60),
+        onDisk(this::work));
+  }
+
+  private Runnable onDisk(Runnable action) {
+    return process.disk().delay.before(replica, action);
   }
 
   private void work() {
@@ -74,7 +79,7 @@ final class LogThread implements Effect.LogHandler {
       }
       if (mustForce) {
         int force = chance.between(100, 1_000);
-        replica.schedule(process.stalls() ? 500L * force : force, this::force);
+        replica.schedule(process.stalls() ? 500L * force : force, onDisk(this::force));
       } else {
         busy = false;
       }
@@ -158,7 +163,8 @@ final class LogThread implements Effect.LogHandler {
   void read(Effect.ReadLog read) {
     boolean late = process.stalls();
     replica.schedule(
-        late ? chance.between(1_000, 200_000) : chance.between(10, 2_000), () -> readNow(read));
+        late ? chance.between(1_000, 200_000) : chance.between(10, 2_000),
+        onDisk(() -> readNow(read)));
   }
 
   private void readNow(Effect.ReadLog read) {

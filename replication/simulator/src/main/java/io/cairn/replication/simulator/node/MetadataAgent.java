@@ -4,7 +4,9 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetadataAgent {
   private static final Release RELEASE = new Release("", 1, FeatureLevel.SHARD_BATCH);
+  private static final long TICK_MILLIS = 50;
 
   private final SimulatedProcess process;
   private final Cluster cluster;
   private final World world;
   private final Registration registration;
+  private final DiskHealth disk = new DiskHealth(TICK_MILLIS, DiskHealth.SICK_AFTER_MILLIS);
   private Registration.Standing standing = Registration.Standing.MAY_REGISTER;
   private @Nullable ClusterMetadata known;
 
@@ -115,6 +120,7 @@ final class MetadataAgent {
   }
 
   void tick() {
+    disk.tick(process.disk().delay.probedMillis(world));
     heartbeat();
   }
 
@@ -141,7 +147,21 @@ final class MetadataAgent {
     }
     boolean full = ready && process.disk().space != LogSpace.AVAILABLE;
     long version = known == null ? -1 : known.version();
-    toAuthority(() -> cluster.authority.onHeartbeat(process, ready, full, ends, led, version));
+    DiskHealth.Report health = cluster.parts.diskReport(disk);
+    toAuthority(
+        () -> cluster.authority.onHeartbeat(process, ready, full, health, ends, led, version));
+  }
+
+  /** See {@link DiskHealth#excuseOrNull}. */
+  @Nullable AlterIsr excuseOrNull(AlterIsr change, ReplicaStatus status) {
+    return disk.excuseOrNull(
+        change,
+        known(),
+        status.followers().stream()
+            .filter(ReplicaStatus.Follower::connected)
+            .collect(
+                Collectors.toMap(
+                    ReplicaStatus.Follower::nodeId, one -> one.lagTicks() * TICK_MILLIS)));
   }
 
   void hint(ProcessId gone) {

@@ -20,6 +20,7 @@ public final class NodeDisk {
   final int number;
 
   public final UUID storeId;
+  public final DiskDelay delay = new DiskDelay();
 
   /** By shard. */
   public final SortedMap<Integer, Folder> folders = new TreeMap<>();

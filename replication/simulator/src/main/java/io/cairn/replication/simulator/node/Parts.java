@@ -13,6 +13,7 @@ import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.Frontier;
@@ -66,6 +67,11 @@ public class Parts {
 
   public ChangeResult apply(ClusterMetadata metadata, MetadataChange change) {
     return metadata.apply(change);
+  }
+
+  /** Returns what heartbeats say of a disk. */
+  public DiskHealth.Report diskReport(DiskHealth health) {
+    return health.report();
   }
 
   /** Makes a snapshot for another node. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Runs the product's {@link Placement} on what the nodes report, in runs that reshape. */
 final class Placer {
@@ -25,6 +26,7 @@ final class Placer {
   private final Map<Integer, Placement.ShardUsage> usages = new TreeMap<>();
   private final Map<Integer, Long> writtenMicros = new TreeMap<>();
   private final Map<Integer, Long> heardMicros = new TreeMap<>();
+  private final Set<Integer> avoided = new TreeSet<>();
   private int ticks;
   private boolean isAtRest = true;
 
@@ -38,8 +40,13 @@ final class Placer {
     return isAtRest;
   }
 
-  void onHeartbeat(int nodeId, Map<Integer, Placement.ShardUsage> led) {
-    disks.put(nodeId, DISK);
+  void onHeartbeat(int nodeId, Map<Integer, Placement.ShardUsage> led, boolean standsAside) {
+    disks.put(nodeId, standsAside ? new Placement.Disk(0, 0) : DISK);
+    if (standsAside) {
+      avoided.add(nodeId);
+    } else {
+      avoided.remove(nodeId);
+    }
     heardMicros.put(nodeId, world.nowMicros());
     led.forEach(
         (shard, usage) -> {
@@ -57,7 +64,7 @@ final class Placer {
     Set<Integer> unused = world.isLiveness() ? Set.of() : olderThan(unusedMicros, writtenMicros);
     Set<Integer> lost = olderThan(LOST_MICROS, heardMicros);
     Placement.Facts facts =
-        new Placement.Facts(disks, usages, Set.of(), Set.of(), lost, Set.of(), Set.of(), unused);
+        new Placement.Facts(disks, usages, Set.of(), avoided, lost, Set.of(), Set.of(), unused);
     List<MetadataChange> changes = Placement.next(metadata, facts).changes();
     isAtRest = changes.isEmpty();
     return changes;
