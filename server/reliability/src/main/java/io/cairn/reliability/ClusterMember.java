@@ -1,5 +1,6 @@
 package io.cairn.reliability;
 
+import io.cairn.node.config.CairnVersion;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
@@ -35,6 +36,7 @@ final class ClusterMember implements AutoCloseable {
   private final Map<String, String> environment;
   private final List<String> complaints = new ArrayList<>();
   private @Nullable RunningNode node; // guarded by this
+  private @Nullable FaultyDisk disk; // guarded by this
 
   /**
    * @param environment the node's configuration
@@ -52,7 +54,17 @@ final class ClusterMember implements AutoCloseable {
     this.log = log;
     this.clientPort = clientPort;
     this.environment = new HashMap<>(environment);
-    this.environment.put(LEVELS, LEVELS_FLAG + "1-1");
+    this.environment.put(LEVELS, LEVELS_FLAG + "1-" + CairnVersion.release().newestLevel());
+  }
+
+  /** Puts the data on a {@link FaultyDisk}, from the next process on. */
+  synchronized void useFaultyDisk() throws IOException, InterruptedException {
+    disk = FaultyDisk.create(log.resolveSibling("faulty-disk-" + nodeId), data);
+    environment.putAll(disk.environment());
+  }
+
+  synchronized FaultyDisk disk() {
+    return Objects.requireNonNull(disk, "it has no faulty disk");
   }
 
   int nodeId() {

@@ -77,10 +77,7 @@ final class ClusterRounds implements AutoCloseable {
   ClusterReport run(List<String> names, boolean reshapes, boolean backsUp, Duration duration)
       throws Exception {
     long begin = System.nanoTime();
-    // At level 1 the faults would never meet the shared journal.
-    cluster.members().forEach(member -> member.runAtLevels("1-2"));
-    cluster.spare().runAtLevels("1-2");
-    start();
+    start(names);
     if (backsUp) {
       backups =
           new Backups(
@@ -107,18 +104,25 @@ final class ClusterRounds implements AutoCloseable {
     };
   }
 
-  /** Runs one round with exactly these faults. */
+  /** Runs one round with exactly these faults. The cluster begins at feature level 1. */
   ClusterReport runOnce(List<String> names) throws Exception {
-    start();
+    cluster.members().forEach(member -> member.runAtLevels("1-1"));
+    start(names);
     List<String> left = new ArrayList<>(names);
     round(() -> left.isEmpty() ? "" : left.remove(0));
     finish();
     return report;
   }
 
-  private void start() throws IOException {
+  private void start(List<String> names) throws IOException, InterruptedException {
+    if (names.stream().map(Nemeses::named).anyMatch(SickDisk.class::isInstance)) {
+      for (ClusterMember member : cluster.members()) {
+        member.useFaultyDisk();
+      }
+    }
     cluster.startAll();
     cluster.awaitInSync(WHOLE_AGAIN_SECONDS);
+    out.println("the cluster is at feature level " + cluster.view().getLevel());
     cold.write();
   }
 

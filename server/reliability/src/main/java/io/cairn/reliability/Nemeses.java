@@ -23,6 +23,10 @@ final class Nemeses {
     ALL.put("cut", NetworkNemeses.Cut::new);
     ALL.put("delay", NetworkNemeses.Delay::new);
     ALL.put("slow-disk", DiskNemeses.Slow::new);
+    ALL.put("sick-controller", () -> new SickDisk(SickDisk.Symptom.HUNG_SYNCS, true));
+    ALL.put("hung-syncs", () -> new SickDisk(SickDisk.Symptom.HUNG_SYNCS, false));
+    ALL.put("crawling-syncs", () -> new SickDisk(SickDisk.Symptom.CRAWLING_SYNCS, false));
+    ALL.put("hung-reads", () -> new SickDisk(SickDisk.Symptom.HUNG_READS, false));
     ALL.put("full-disk", DiskNemeses.Full::new);
     ALL.put("power-cut", DiskNemeses.PowerCut::new);
     ALL.put("bit-rot", BitRot::new);

@@ -249,6 +249,7 @@ final class OperatorNemeses {
         first.awaitRefusal("was used at feature level " + (level + 1));
         first.runAtLevels(next);
         first.start();
+        cluster.awaitInSync(90);
       }
     }
 

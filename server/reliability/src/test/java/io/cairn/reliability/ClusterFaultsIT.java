@@ -39,12 +39,12 @@ class ClusterFaultsIT {
       ClusterReport report =
           rounds.runOnce(
               List.of(
+                  "upgrade", // first, so that the kills meet the shared journal
                   "kill-leader",
                   "kill-follower",
                   "pause",
                   "isolation",
-                  "wiped-directory",
-                  "upgrade"));
+                  "wiped-directory"));
 
       assertThat(report.good()).as("%s%n%s", report, story).isTrue();
       assertThat(report.failovers().count()).isEqualTo(1);
