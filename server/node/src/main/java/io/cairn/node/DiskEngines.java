@@ -207,7 +207,13 @@ final class DiskEngines implements Engines {
   }
 
   @Override
+  public String repairLog(int shard, NodeStartException refused) {
+    return new ShardFiles(directory, config, journal, shard).repairLog(refused);
+  }
+
+  @Override
   public KeyValueStore openStore(int shard) {
+    new ShardFiles(directory, config, journal, shard).check();
     return RocksDbStore.open(
         directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()));
   }

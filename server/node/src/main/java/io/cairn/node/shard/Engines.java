@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
@@ -108,6 +109,16 @@ public interface Engines extends AutoCloseable {
   /** See {@link io.cairn.node.data.DiskRoom#lacksInodes}. */
   default boolean lacksInodes(boolean isSuspected) {
     return false;
+  }
+
+  /**
+   * Drops the damaged part of a closed log, if the store has all its operations.
+   *
+   * @param refused the failure to open the shard; thrown, with its cure, if that is impossible
+   * @return a sentence that says what was dropped
+   */
+  default String repairLog(int shard, NodeStartException refused) {
+    throw refused;
   }
 
   KeyValueStore openStore(int shard);
