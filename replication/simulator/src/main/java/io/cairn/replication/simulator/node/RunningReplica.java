@@ -3,6 +3,7 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrBatch;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.Effect;
@@ -243,11 +244,11 @@ public final class RunningReplica implements Effect.Handler {
 
   @Override
   public void onProposeIsr(Effect.ProposeIsr propose) {
-    cluster.truth.shard(held.number).onProposal(propose.change());
-    process
-        .agent()
-        .propose(
-            chance.coin() ? propose.change() : new IsrBatch(List.of(propose.change()), List.of()));
+    AlterIsr change = process.agent().excuseOrNull(propose.change(), status());
+    if (change != null) {
+      cluster.truth.shard(held.number).onProposal(change);
+      process.agent().propose(chance.coin() ? change : new IsrBatch(List.of(change), List.of()));
+    }
   }
 
   @Override

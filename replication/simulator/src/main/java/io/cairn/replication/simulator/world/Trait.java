@@ -70,7 +70,9 @@ public enum Trait {
   /** Files of replicas get damaged. Never drawn: these runs have a batch of their own. */
   BIT_ROT(0),
   /** Backups take cuts. Never drawn: these runs have a batch of their own. */
-  BACKUPS(0);
+  BACKUPS(0),
+  /** Disks hang or crawl. Never drawn: these runs have a batch of their own. */
+  SICK_DISKS(0);
 
   /** Of each of these sets a run has one trait at most. */
   private static final List<Set<Trait>> EXCLUSIVE =
