@@ -12,6 +12,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.Invariant;
@@ -461,10 +462,11 @@ class NodeFailureTest {
     for (Path file : logFiles()) {
       flipABit(file, "value7");
     }
+    DurableFiles.delete(directory.resolve("shards/0/store")); // only the log has the writes
     assertThatThrownBy(() -> TestNodes.start(directory))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("Shard 0 cannot be opened")
-        .hasMessageEndingWith(Advice.KEEP);
+        .hasMessageContaining(Advice.KEEP);
   }
 
   @Test
@@ -478,8 +480,8 @@ class NodeFailureTest {
         directory.resolve("shards/0/log"), RecursiveDeleteOption.ALLOW_INSECURE);
     assertThatThrownBy(() -> TestNodes.start(directory))
         .isInstanceOf(NodeStartException.class)
-        .hasMessageContaining("ends at offset 0")
-        .hasMessageContaining("Put the newest one back");
+        .hasMessageContaining("log is missing")
+        .hasMessageContaining(Advice.KEEP);
   }
 
   private List<Path> logFiles() throws IOException {

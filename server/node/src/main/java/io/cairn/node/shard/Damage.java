@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,23 @@ public final class Damage {
   /** True if the failure is damage that another node can make up for. It then stops no node. */
   boolean isReparable(Throwable failed) {
     return !isAlone && isCauseOf(failed);
+  }
+
+  /**
+   * Opens a shard. If its log is damaged only where the store has everything, that part is dropped.
+   */
+  RunningReplica openPastDamage(int shard, IntFunction<RunningReplica> open) {
+    try {
+      return open.apply(shard);
+    } catch (NodeStartException refused) {
+      if (!isCauseOf(refused)) {
+        throw refused;
+      }
+      String sentence = shards.engines().repairLog(shard, refused);
+      LOG.warn("{}", sentence);
+      repairs.put(shard, new Repair(sentence, System.nanoTime()));
+      return open.apply(shard);
+    }
   }
 
   /** True if a shard cannot be opened because of damage, so that the node can run without it. */
@@ -123,7 +141,10 @@ public final class Damage {
     }
   }
 
-  /** Called when all files of a shard were read. The operator may have put sound ones back. */
+  /**
+   * Called when all files of a shard were read. A read error may have passed, or the operator may
+   * have put sound files back.
+   */
   public synchronized void onVerified(Shard shard) {
     if (shard.isHeld() && shard.damageOrNull() == null && found.remove(shard.number()) != null) {
       LOG.info("Shard {} is no longer damaged", shard.number());

@@ -115,6 +115,7 @@ class RepairTest {
     TestCalls.put(cluster, "a", "in the log");
     cluster.stop(1);
     flip(cluster.dataDirectory(1).resolve("shards/0/log/manifest"));
+    flip(cluster.dataDirectory(1).resolve("shards/0/log/manifest.copy"));
     cluster.start(1);
     awaitRepairs(1);
   }
