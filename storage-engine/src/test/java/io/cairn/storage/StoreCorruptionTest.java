@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -300,7 +302,7 @@ class StoreCorruptionTest {
   void refusesToTakeAStoreWithoutCurrentForANewOne() throws IOException {
     Path file = dataFile();
     Files.delete(path.resolve("CURRENT"));
-    Files.delete(StoreFolder.files(path, "MANIFEST-*").get(0));
+    Files.delete(manifest());
     assertThatThrownBy(this::open)
         .isInstanceOf(StoreException.class)
         .hasMessage("store " + path + ": the file CURRENT is missing");
@@ -341,6 +343,7 @@ class StoreCorruptionTest {
   @Test
   void aRunningStoreRenewsItsOptionsAndChecksItsManifest() throws IOException {
     try (KeyValueStore store = open()) {
+      Path manifest = manifest();
       for (Path file : StoreFolder.files(path, "{CURRENT,OPTIONS-*}")) {
         Files.delete(file);
       }
@@ -348,7 +351,6 @@ class StoreCorruptionTest {
       store.verifyManifest();
       StoreTesting.apply(store, "a", "1", KEYS);
       store.flush();
-      Path manifest = StoreFolder.files(path, "MANIFEST-*").get(0);
       cut(manifest, Files.size(manifest) - 1);
       assertThatThrownBy(store::verifyManifest).isSameAs(store.damageOrNull());
     }
@@ -358,7 +360,7 @@ class StoreCorruptionTest {
   void aDamagedManifestIsFoundWithoutDeletingATable() throws IOException {
     open().close(); // begins a manifest with a list of all files
     List<Path> files = StoreFolder.files(path, "*");
-    Path manifest = StoreFolder.files(path, "MANIFEST-*").get(0);
+    Path manifest = manifest();
     byte[] sound = Files.readAllBytes(manifest);
     for (int at = 0; at < sound.length; at += 5) {
       Files.write(manifest, sound);
@@ -384,6 +386,48 @@ class StoreCorruptionTest {
       assertThat(reported(() -> StoreCopies.verifyFile(table))).as("at %d", at).isTrue();
       flipBit(table, at);
     }
+  }
+
+  @Test
+  void flushesAndCompactionsDoNotMakeAManifestLookDamaged() {
+    try (KeyValueStore store = open()) {
+      CompletableFuture<Void> writer =
+          CompletableFuture.runAsync(
+              () -> {
+                for (int i = 0; i < 100; i++) {
+                  StoreTesting.apply(store, "a", "1", KEYS + i);
+                  store.flush();
+                }
+              });
+      while (!writer.isDone()) {
+        store.verifyManifest();
+      }
+      writer.join();
+    }
+  }
+
+  /** Linux answers a read of a process's address 0 with EIO. */
+  @Test
+  @Tag("system")
+  void anUnreadableManifestIsDamage() throws IOException {
+    try (KeyValueStore store = open()) {
+      Path manifest = manifest();
+      Files.delete(manifest);
+      Files.createSymbolicLink(manifest, Path.of("/proc/self/mem"));
+      assertThatThrownBy(store::verifyManifest)
+          .isSameAs(store.damageOrNull())
+          .hasMessageContaining("While reading");
+    }
+    assertThat(reported(this::readAll)).isTrue();
+  }
+
+  /** Returns the manifest, and deletes an older one that RocksDB has yet to delete. */
+  private Path manifest() throws IOException {
+    List<Path> all = StoreFolder.files(path, "MANIFEST-*");
+    for (Path old : all.subList(0, all.size() - 1)) {
+      Files.deleteIfExists(old);
+    }
+    return all.get(all.size() - 1);
   }
 
   private static void cut(Path file, long length) throws IOException {
