@@ -21,11 +21,11 @@
   </scm>
 
   <modules>
+    <module>test-defaults</module>
     <module>storage-engine</module>
     <module>replication</module>
     <module>server</module>
     <module>benchmarks</module>
-    <module>benchmarks/budgets</module>
   </modules>
 
   <properties>
@@ -81,9 +81,10 @@
     <!-- What tests print goes to target/*-reports/CLASS-output.txt. The console gets results and failures. -->
     <tests.quiet>true</tests.quiet>
     <!-- The tests *IT start what the build has made. -->
-    <tests.programs.skip>${skipTests}</tests.programs.skip>
-    <!-- How many runs of a cluster the simulator makes. -->
-    <cairn.seeds>2000</cairn.seeds>
+    <tests.programs.skip>true</tests.programs.skip>
+    <!-- The tests with these tags run only with -Pfull, or if -Dtest names them. See docs/internals/testing.md. -->
+    <tests.full.tags>cluster,slow,system</tests.full.tags>
+    <excludedGroups>${tests.full.tags}</excludedGroups>
     <!-- One line for 17 and 25: what Chronicle Queue needs, and nothing a user has to type. -->
     <jvm.flags>-XX:+IgnoreUnrecognizedVMOptions --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/jdk.internal.util=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
     <!-- What libraries do and nobody needs. project.build.directory, because Chronicle would make a folder target in the
@@ -93,7 +94,8 @@
     <!-- For modules of generated code: what an old protoc generates uses classes that newer versions of protobuf-java call
          deprecated. -->
     <compiler.lint.generated/>
-    <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:NullAway:ERROR -Xep:DefaultLocale:ERROR -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.cairn -XepOpt:NullAway:UnannotatedSubPackages=io.cairn.v1 -XepOpt:NullAway:ExcludedFieldAnnotations=net.jqwik.api.ForAll,org.openjdk.jmh.annotations.Param,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:HandleTestAssertionLibraries=true</compiler.checks>
+    <!-- This flag changes nothing. -Pfull puts Error Prone here, which triples the compiler's time. -->
+    <compiler.checks>-g</compiler.checks>
   </properties>
 
   <dependencyManagement>
@@ -109,6 +111,7 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-test-defaults</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-storage-engine</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
@@ -180,6 +183,7 @@
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <!-- Java passes arguments to processes in the locale's encoding, which it reads once, when it starts. -->
             <environmentVariables><LC_ALL>C.UTF-8</LC_ALL></environmentVariables>
+            <systemPropertyVariables><cairn.excluded.tags>${excludedGroups}</cairn.excluded.tags></systemPropertyVariables>
             <includes>
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
@@ -214,7 +218,6 @@ junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor = 1
             <argLine>@{argLine} ${tests.jvm} ${jvm.flags} ${library.flags}</argLine>
             <environmentVariables><LC_ALL>C.UTF-8</LC_ALL></environmentVariables>
             <properties>
-              <!-- More than for other tests: the budgets are one test. -->
               <configurationParameters>
 junit.jupiter.execution.timeout.default = 20 m
 junit.jupiter.execution.timeout.mode = disabled_on_debug
@@ -343,31 +346,67 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
 
   <profiles>
     <profile>
-      <!-- For the daily work: `./mvnw verify -Pquick`. docs/internals/contributing.md says what it leaves out. -->
+      <!-- All tests, and Error Prone. Needs root and the programs that .ci/run installs. -->
+      <id>full</id>
+      <properties>
+        <excludedGroups/>
+        <tests.programs.skip>${skipTests}</tests.programs.skip>
+        <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:NullAway:ERROR -Xep:DefaultLocale:ERROR -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.cairn -XepOpt:NullAway:UnannotatedSubPackages=io.cairn.v1 -XepOpt:NullAway:ExcludedFieldAnnotations=net.jqwik.api.ForAll,org.openjdk.jmh.annotations.Param,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:HandleTestAssertionLibraries=true</compiler.checks>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Other flags alone do not make Maven compile again, so Error Prone would not see what is built already. -->
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset><directory>${project.build.outputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.testOutputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.directory}/generated-sources/annotations</directory></fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- -Pfull,rest leaves out the tests that `./mvnw verify` runs. -->
+      <id>rest</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <groups>${tests.full.tags}</groups>
+              <!-- A class may have tests in both runs. -->
+              <reportsDirectory>${project.build.directory}/rest-reports</reportsDirectory>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Leaves out the application folder and its archive. -->
       <id>quick</id>
       <properties>
-        <excludedGroups>cluster,budget,slow</excludedGroups>
-        <tests.programs.skip>true</tests.programs.skip>
         <assembly.skipAssembly>true</assembly.skipAssembly>
-        <cairn.seeds>300</cairn.seeds>
-        <!-- Error Prone takes two thirds of the compiler's time. This flag changes nothing. -->
-        <compiler.checks>-g</compiler.checks>
       </properties>
     </profile>
     <profile>
-      <!-- Tests that are named with -Dtest=... print on the console. -->
+      <!-- Tests that are named with -Dtest=... run whatever their tags are, and print on the console. -->
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties>
+        <excludedGroups/>
         <tests.quiet>false</tests.quiet>
-      </properties>
-    </profile>
-    <profile>
-      <!-- A build that only makes the program, as the README's first command does, needs no Error Prone either. -->
-      <id>program-only</id>
-      <activation><property><name>skipTests</name><value>true</value></property></activation>
-      <properties>
-        <compiler.checks>-g</compiler.checks>
       </properties>
     </profile>
     <profile>

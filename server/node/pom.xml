@@ -12,8 +12,7 @@
 
   <properties>
     <cairn.module>io.cairn.node</cairn.module>
-    <!-- Three clusters for two processors: a cluster waits for most of its time, but starves among many. -->
-    <tests.forks>3</tests.forks>
+    <tests.forks>2</tests.forks>
     <tests.per.processor>0.5</tests.per.processor>
     <!-- In this order short tests come last. Otherwise a long test of a cluster may run alone at the end. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
@@ -38,6 +37,7 @@
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-storage-engine</artifactId><scope>test</scope><type>test-jar</type></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId><scope>test</scope><type>test-jar</type></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-test-defaults</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><version>${guava.version}</version><scope>test</scope></dependency>
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
@@ -55,4 +55,14 @@
       <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <properties>
+        <!-- Three clusters for two processors: a cluster waits for most of its time, but starves among many. -->
+        <tests.forks>3</tests.forks>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param subject benchmark that is guarded
  * @param baseline benchmark that it is compared with; null when the limit is in bytes
+ * @param isNodeTime true if it limits the time of whole nodes, which need a long warm-up
  */
-record Budget(String subject, @Nullable String baseline, double limit) {
+record Budget(String subject, @Nullable String baseline, double limit, boolean isNodeTime) {
 
   /** If subject time / baseline time is below this, the baseline's time is probably too high. */
   private static final double IMPLAUSIBLE_RATIO = 0.4;
@@ -38,11 +39,15 @@ record Budget(String subject, @Nullable String baseline, double limit) {
 
   private static Budget parse(String line) {
     List<String> words = List.of(line.strip().split("\\s+"));
-    if (words.size() == 4 && words.get(0).equals("time")) {
-      return new Budget(words.get(1), words.get(2), Double.parseDouble(words.get(3)));
+    if (words.size() == 4 && words.get(0).matches("(node-)?time")) {
+      return new Budget(
+          words.get(1),
+          words.get(2),
+          Double.parseDouble(words.get(3)),
+          words.get(0).equals("node-time"));
     }
     if (words.size() == 3 && words.get(0).equals("bytes")) {
-      return new Budget(words.get(1), null, Double.parseDouble(words.get(2)));
+      return new Budget(words.get(1), null, Double.parseDouble(words.get(2)), false);
     }
     throw new IllegalArgumentException(
         "budgets.txt: neither 'time BENCHMARK BASELINE LIMIT' nor 'bytes BENCHMARK LIMIT': "
@@ -60,6 +65,11 @@ record Budget(String subject, @Nullable String baseline, double limit) {
     // Written so that a NaN breaks the budget.
     return new Verdict(
         actual, actual <= limit, baselineMeasurement != null && actual < IMPLAUSIBLE_RATIO);
+  }
+
+  /** The number of measurements whose median decides. Bytes vary far less than times. */
+  int rounds() {
+    return baseline == null ? 3 : 5;
   }
 
   String unit() {

@@ -1,21 +1,19 @@
 package io.cairn.benchmarks;
 
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures each benchmark that has a budget, right after its baseline, and reports which budgets
- * are kept. The first round is brief. Later rounds are long, and repeat only two kinds of
- * benchmarks. One that is over budget is repeated, because other work on the machine disturbs
- * single measurements, until the median of its long measurements keeps the budget or no longer can.
- * One that is far faster than its baseline is repeated, because the baseline was probably measured
- * wrong.
+ * Judges each budget by the median of a fixed number of rounds, all of which count. Once most of
+ * them agree, the others cannot change the verdict and are left out. A benchmark and its baseline
+ * are measured one after the other, and take turns to be first.
+ *
+ * <p>Brief measurements share a JVM, where benchmarks can disturb each other. So a budget that was
+ * broken once, or kept implausibly well, gets thorough ones in its remaining rounds.
  */
 final class BudgetCheck {
 
@@ -24,28 +22,41 @@ final class BudgetCheck {
     Measurement measure(String benchmark) throws Exception;
   }
 
-  /** One brief round and five long ones. */
-  static final int MEASUREMENTS = 6;
+  /** The rounds of one budget so far. */
+  private static final class Tally {
+    final Budget budget;
+    int kept;
+    int broken;
+    boolean isDoubted;
 
-  /** In this round, and later, even an implausible measurement counts. */
-  private static final int TRUSTED_ROUND = 4;
+    Tally(Budget budget) {
+      this.budget = budget;
+    }
+
+    void add(Budget.Verdict verdict) {
+      if (verdict.kept()) {
+        kept++;
+      } else {
+        broken++;
+      }
+      isDoubted |= !verdict.kept() || verdict.implausible();
+    }
+
+    boolean isOpen() {
+      return Math.max(kept, broken) <= budget.rounds() / 2;
+    }
+  }
 
   private static final String ROW = "%-46s %12s %10s %12s %10s %10s  %s%n";
 
   private final Measurer brief;
   private final Measurer thorough;
   private final PrintStream out;
-  private final int measurements;
 
-  /**
-   * @param thorough measures in all rounds but the first
-   * @param measurements how often a broken budget is measured at most, including the first time
-   */
-  BudgetCheck(Measurer brief, Measurer thorough, PrintStream out, int measurements) {
+  BudgetCheck(Measurer brief, Measurer thorough, PrintStream out) {
     this.brief = brief;
     this.thorough = thorough;
     this.out = out;
-    this.measurements = measurements;
   }
 
   /**
@@ -53,72 +64,39 @@ final class BudgetCheck {
    */
   boolean run(List<Budget> budgets) throws Exception {
     out.printf(ROW, "benchmark", "time", "allocated", "baseline", "actual", "budget", "");
-    Map<Budget, Integer> leads = new HashMap<>(); // how often kept, minus how often broken
-    List<Budget> open = budgets;
-    int broken = 0;
-    for (int round = 1; !open.isEmpty(); round++) {
-      if (round > 1) {
-        out.println("measuring again, for longer, what was over budget or implausibly fast:");
-      }
-      Map<Budget, Budget.Verdict> verdicts = measure(open, round == 1 ? brief : thorough);
-      int left = measurements - round;
-      open = new ArrayList<>();
-      for (Map.Entry<Budget, Budget.Verdict> each : verdicts.entrySet()) {
-        Budget.Verdict verdict = each.getValue();
-        boolean isDoubted =
-            verdict.kept()
-                ? verdict.implausible() && round < TRUSTED_ROUND && left > 0
-                : round == 1;
-        int lead =
-            leads.merge(each.getKey(), isDoubted ? 0 : verdict.kept() ? 1 : -1, Integer::sum);
-        if (lead + left <= 0) {
-          broken++;
-        } else if (lead <= 0) {
-          open.add(each.getKey());
-        }
-      }
+    List<Tally> tallies = budgets.stream().map(Tally::new).toList();
+    for (int round = 1; tallies.stream().anyMatch(Tally::isOpen); round++) {
+      out.println("round " + round + ":");
+      measure(tallies.stream().filter(Tally::isOpen).toList(), round % 2 == 1);
+    }
+    List<Tally> broken = tallies.stream().filter(tally -> tally.broken > tally.kept).toList();
+    for (Tally tally : broken) {
+      out.println(
+          "The median of " + tally.budget.subject() + " is above " + tally.budget.limitText());
     }
     out.println(
-        broken == 0
+        broken.isEmpty()
             ? budgets.size() + " budgets kept"
-            : broken + " of " + budgets.size() + " budgets BROKEN");
-    return broken == 0;
+            : broken.size() + " of " + budgets.size() + " budgets BROKEN");
+    return broken.isEmpty();
   }
 
-  private Map<Budget, Budget.Verdict> measure(List<Budget> budgets, Measurer measurer)
-      throws Exception {
-    Map<String, Measurement> known = new HashMap<>();
-    Map<Budget, Budget.Verdict> verdicts = new LinkedHashMap<>();
-    for (List<Budget> ofOneSubject : bySubject(budgets)) {
-      for (Budget budget : ofOneSubject) {
-        Measurement baseline =
-            budget.baseline() == null ? null : measureOnce(budget.baseline(), known, measurer);
-        Measurement subject = measureOnce(budget.subject(), known, measurer);
-        Budget.Verdict verdict = budget.judge(subject, baseline);
-        if (verdict.implausible() && measurer == brief && budget.baseline() != null) {
-          // The baseline ran first, while the JVM was still compiling the code that both share.
-          known.remove(budget.baseline());
-          baseline = measureOnce(budget.baseline(), known, measurer);
-          verdict = budget.judge(subject, baseline);
-        }
-        print(budget, subject, baseline, verdict);
-        verdicts.put(budget, verdict);
+  private void measure(List<Tally> tallies, boolean isBaselineFirst) throws Exception {
+    Map<Measurer, Map<String, Measurement>> results = new HashMap<>();
+    for (Tally tally : tallies) {
+      Budget budget = tally.budget;
+      Measurer measurer = tally.isDoubted ? thorough : brief;
+      Map<String, Measurement> known = results.computeIfAbsent(measurer, unused -> new HashMap<>());
+      if (!isBaselineFirst) {
+        measureOnce(budget.subject(), known, measurer);
       }
+      Measurement baseline =
+          budget.baseline() == null ? null : measureOnce(budget.baseline(), known, measurer);
+      Measurement subject = measureOnce(budget.subject(), known, measurer);
+      Budget.Verdict verdict = budget.judge(subject, baseline);
+      print(budget, subject, baseline, verdict);
+      tally.add(verdict);
     }
-    return verdicts;
-  }
-
-  /**
-   * Groups the budgets by subject. In each group, budgets with a baseline come first, so that the
-   * baseline is measured just before the subject.
-   */
-  private static Iterable<List<Budget>> bySubject(List<Budget> budgets) {
-    Map<String, List<Budget>> groups = new LinkedHashMap<>();
-    for (Budget budget : budgets) {
-      List<Budget> group = groups.computeIfAbsent(budget.subject(), name -> new ArrayList<>());
-      group.add(budget.baseline() == null ? group.size() : 0, budget);
-    }
-    return groups.values();
   }
 
   private static Measurement measureOnce(

@@ -31,10 +31,19 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
 
   private static final TimeValue BRIEF_ITERATION = TimeValue.milliseconds(150);
 
-  private final boolean isBrief;
+  /** On two processors a node gets faster for about 15 s. */
+  private static final int NODE_WARMUP_SECONDS = 20;
 
-  private JmhMeasurer(boolean isBrief) {
-    this.isBrief = isBrief;
+  private enum Length {
+    BRIEF,
+    THOROUGH,
+    WARM
+  }
+
+  private final Length length;
+
+  private JmhMeasurer(Length length) {
+    this.length = length;
   }
 
   /**
@@ -42,12 +51,17 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
    * which breaks every budget.
    */
   static JmhMeasurer brief() {
-    return new JmhMeasurer(true);
+    return new JmhMeasurer(Length.BRIEF);
   }
 
   /** Measures in a new JVM, for the time that the benchmark's annotations define. */
   static JmhMeasurer thorough() {
-    return new JmhMeasurer(false);
+    return new JmhMeasurer(Length.THOROUGH);
+  }
+
+  /** Like {@link #thorough}, after a warm-up that is long enough for whole nodes. */
+  static JmhMeasurer warm() {
+    return new JmhMeasurer(Length.WARM);
   }
 
   @Override
@@ -65,13 +79,16 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
             .addProfiler(GCProfiler.class)
             .verbosity(VerboseMode.SILENT)
             .shouldFailOnError(true);
-    if (isBrief) {
+    if (length == Length.BRIEF) {
       options.forks(0).measurementIterations(5).measurementTime(BRIEF_ITERATION);
       if (warmupMillis(name.group("class")) > LONG_WARMUP_MILLIS) {
         options.warmupIterations(1).warmupTime(TimeValue.seconds(1));
       }
     } else {
       options.jvmArgsAppend(JvmFlags.read().toArray(new String[0]));
+    }
+    if (length == Length.WARM) {
+      options.warmupIterations(NODE_WARMUP_SECONDS).warmupTime(TimeValue.seconds(1));
     }
     if (name.group("parameters") != null) {
       for (String parameter : name.group("parameters").split(",", -1)) {
@@ -83,7 +100,7 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
     try {
       results = new Runner(options.build()).run();
     } catch (RunnerException failure) {
-      if (!isBrief) {
+      if (length != Length.BRIEF) {
         throw failure;
       }
       System.out.println(benchmark + " failed: " + failure.getCause());

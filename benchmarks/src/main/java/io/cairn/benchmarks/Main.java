@@ -26,6 +26,8 @@ public final class Main {
       """
       usage: java -jar benchmarks.jar budgets [NAME]   measure the guarded set (or the benchmarks whose name holds NAME)
                                                        and fail when a budget of budgets.txt is broken
+             java -jar benchmarks.jar node-budgets [NAME]
+                                                       the same for the times of whole nodes, which take long
              java -jar benchmarks.jar long [REGEX]     measure all benchmarks (or those that match) for long
              java -jar benchmarks.jar jmh [OPTION...]  run JMH itself; -h lists its options
              java -jar benchmarks.jar shards [1|3 [N...]]
@@ -73,14 +75,10 @@ public final class Main {
       org.openjdk.jmh.Main.main(JvmFlags.asJmhOptions(rest).toArray(new String[0]));
       return 0;
     }
-    if (rest.size() <= 1 && command.equals("budgets")) {
-      List<Budget> budgets = readBudgets(rest.isEmpty() ? "" : rest.get(0));
-      // The first, brief round alone must detect a deliberate slowdown (see Planted).
-      int measurements = Planted.Kind.asked() == Planted.Kind.NONE ? BudgetCheck.MEASUREMENTS : 1;
-      JvmFlags.setProperties();
-      BudgetCheck check =
-          new BudgetCheck(JmhMeasurer.brief(), JmhMeasurer.thorough(), System.out, measurements);
-      return check.run(budgets) ? 0 : 1;
+    if (rest.size() <= 1 && command.matches("(node-)?budgets")) {
+      return checkBudgets(command.equals("node-budgets"), rest.isEmpty() ? "" : rest.get(0))
+          ? 0
+          : 1;
     }
     if (rest.size() <= 1 && command.equals("long")) {
       runLong(rest.isEmpty() ? ".*" : rest.get(0));
@@ -145,10 +143,19 @@ public final class Main {
     return 2;
   }
 
-  private static List<Budget> readBudgets(String part) throws IOException {
+  private static boolean checkBudgets(boolean ofNodes, String part) throws Exception {
+    boolean isPlanted = Planted.Kind.asked() != Planted.Kind.NONE;
+    JvmFlags.setProperties();
+    JmhMeasurer first = ofNodes ? JmhMeasurer.warm() : JmhMeasurer.brief();
+    // Brief measurements alone must detect a deliberate slowdown.
+    JmhMeasurer inDoubt = ofNodes || isPlanted ? first : JmhMeasurer.thorough();
+    return new BudgetCheck(first, inDoubt, System.out).run(readBudgets(ofNodes, part));
+  }
+
+  private static List<Budget> readBudgets(boolean ofNodes, String part) throws IOException {
     List<Budget> budgets =
         Budget.parseAll(Resources.read("budgets.txt")).stream()
-            .filter(budget -> budget.subject().contains(part))
+            .filter(budget -> budget.isNodeTime() == ofNodes && budget.subject().contains(part))
             .toList();
     if (budgets.isEmpty()) {
       throw new IllegalArgumentException("no budget is about a benchmark named '" + part + "'");

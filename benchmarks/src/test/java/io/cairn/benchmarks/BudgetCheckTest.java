@@ -25,7 +25,10 @@ class BudgetCheckTest {
   @Test
   void readsTimesAndBytesAndLeavesCommentsOut() {
     assertThat(Budget.parseAll("# a comment\n\ntime A.put  B.put 1.5\nbytes A.put 0.5\n"))
-        .containsExactly(new Budget("A.put", "B.put", 1.5), new Budget("A.put", null, 0.5));
+        .containsExactly(
+            new Budget("A.put", "B.put", 1.5, false), new Budget("A.put", null, 0.5, false));
+    assertThat(Budget.parseAll("node-time A.put B.put 2"))
+        .containsExactly(new Budget("A.put", "B.put", 2, true));
   }
 
   @Test
@@ -43,120 +46,86 @@ class BudgetCheckTest {
   }
 
   @Test
-  void aTimeIsJudgedAgainstItsBaseline() throws Exception {
-    answer("Raw.put", new Measurement(100, 0));
-    answer("Ours.put", new Measurement(150, 0));
+  void aTimeIsJudgedAgainstItsBaselineInAlternatingOrder() throws Exception {
+    answer("Raw", "222");
+    answer("Ours", "333");
 
-    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
-    assertThat(measured).containsExactly("Raw.put", "Ours.put");
+    assertThat(check("time Ours Raw 1.5")).isTrue();
+    assertThat(measured).containsExactly("Raw", "Ours", "Ours", "Raw", "Raw", "Ours");
     assertThat(output()).contains("1.50 x").contains("1 budgets kept");
   }
 
-  @Test
-  void bytesAreJudgedAlone() throws Exception {
-    Measurement measurement = new Measurement(150, 24);
-    answer("Ours.put", measurement, measurement, measurement, measurement);
+  @ParameterizedTest
+  @CsvSource({
+    "111, true",
+    "99111, true",
+    "19191, true",
+    "999, false",
+    "11999, false",
+    "91919, false"
+  })
+  void theMedianOfFiveTimesDecides(String times, boolean isKept) throws Exception {
+    answer("Raw", "11111");
+    answer("Ours", times);
 
-    assertThat(check(new Budget("Ours.put", null, 24))).isTrue();
-    assertThat(check(new Budget("Ours.put", null, 23.9))).isFalse();
+    assertThat(check("time Ours Raw 5")).isEqualTo(isKept);
+    assertThat(measured).hasSize(2 * times.length());
+    assertThat(output()).contains(isKept ? "1 budgets kept" : "1 of 1 budgets BROKEN");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"55, true", "655, true", "66, false", "566, false"})
+  void bytesAreJudgedAloneByTheMedianOfThree(String bytes, boolean isKept) throws Exception {
+    answer("Ours", bytes);
+
+    assertThat(check("bytes Ours 5")).isEqualTo(isKept);
+    assertThat(measured).hasSize(bytes.length());
   }
 
   @Test
   void whatIsOverItsBudgetIsMeasuredForLongerOnBothSides() throws Exception {
-    Measurement raw = new Measurement(100, 0);
-    answer("Raw.put", raw, raw);
-    answer("Ours.put", new Measurement(400, 0), new Measurement(110, 0));
+    answer("Raw", "1111");
+    answer("Ours", "4111");
 
-    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
-    assertThat(measured).containsExactly("Raw.put", "Ours.put", "long Raw.put", "long Ours.put");
-    assertThat(output()).contains("BROKEN").contains("1 budgets kept");
-  }
-
-  /** Each digit is a measurement, the first one the brief one. The limit is 5. */
-  @ParameterizedTest
-  @CsvSource({"9911, true", "999111, true", "9999, false", "99199, false", "991919, false"})
-  void theMedianOfTheLongMeasurementsDecides(String bytes, boolean isKept) throws Exception {
-    answer(
-        "Ours.put",
-        bytes
-            .chars()
-            .mapToObj(digit -> new Measurement(1, digit - '0'))
-            .toArray(Measurement[]::new));
-
-    assertThat(check(BudgetCheck.MEASUREMENTS, new Budget("Ours.put", null, 5))).isEqualTo(isKept);
-    assertThat(measured).hasSize(bytes.length());
-    assertThat(output()).contains(isKept ? "1 budgets kept" : "1 of 1 budgets BROKEN");
-  }
-
-  @Test
-  void whatIsMeasuredOnceOnlyFailsAtOnce() throws Exception {
-    answer("Ours.put", new Measurement(1, 25), new Measurement(1, 24));
-
-    assertThat(check(1, new Budget("Ours.put", null, 24))).isFalse();
-    assertThat(measured).containsExactly("Ours.put");
+    assertThat(check("time Ours Raw 1.5")).isTrue();
+    assertThat(measured.subList(2, 8)).containsOnly("long Raw", "long Ours");
   }
 
   /** If the baseline's measured time is too high, a slow benchmark seems to keep its budget. */
-  @Test
-  void whatIsTooGoodToBeTrueIsMeasuredAgain() throws Exception {
-    Measurement ours = new Measurement(160, 0);
-    answer(
-        "Raw.put",
-        new Measurement(450, 0),
-        new Measurement(450, 0),
-        new Measurement(100, 0),
-        new Measurement(100, 0));
-    answer("Ours.put", ours, ours, ours);
+  @ParameterizedTest
+  @CsvSource({"9111, false", "999, true"})
+  void whatIsTooGoodToBeTrueIsMeasuredForLonger(String baseline, boolean isKept) throws Exception {
+    answer("Raw", baseline);
+    answer("Ours", "2222");
 
-    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isFalse();
+    assertThat(check("time Ours Raw 1.5")).isEqualTo(isKept);
+    assertThat(measured).startsWith("Raw", "Ours", "long Ours", "long Raw");
     assertThat(output()).contains("too good");
-  }
-
-  @Test
-  void aBaselineThatWasStillColdNeedsNoLongLook() throws Exception {
-    answer("Raw.put", new Measurement(450, 0), new Measurement(100, 0));
-    answer("Ours.put", new Measurement(140, 0));
-
-    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
-    assertThat(measured).containsExactly("Raw.put", "Ours.put", "Raw.put");
-    assertThat(output()).contains("1.40 x");
-  }
-
-  @Test
-  void whatIsThatGoodEachTimeIsKept() throws Exception {
-    Measurement raw = new Measurement(100, 0);
-    Measurement ours = new Measurement(20, 0);
-    answer("Raw.put", raw, raw, raw, raw);
-    answer("Ours.put", ours, ours, ours);
-
-    assertThat(check(new Budget("Ours.put", "Raw.put", 1.5))).isTrue();
-    assertThat(measured).hasSize(7);
   }
 
   @Test
   void aMeasurementThatIsNoNumberFails() throws Exception {
     Measurement unknown = new Measurement(1, Double.NaN);
-    answer("Ours.put", unknown, unknown, unknown);
+    script.put("Ours", new ArrayDeque<>(List.of(unknown, unknown)));
 
-    assertThat(check(new Budget("Ours.put", null, 1))).isFalse();
+    assertThat(check("bytes Ours 1")).isFalse();
   }
 
   @Test
   void oneMeasurementServesSeveralBudgets() throws Exception {
-    answer("Raw.put", new Measurement(100, 0));
-    answer("Ours.put", new Measurement(100, 0));
+    answer("Raw", "111");
+    answer("Ours", "111");
 
-    assertThat(check(new Budget("Ours.put", null, 1), new Budget("Ours.put", "Raw.put", 2)))
-        .isTrue();
-    assertThat(measured).containsExactly("Raw.put", "Ours.put");
+    assertThat(check("time Ours Raw 2\nbytes Ours 1")).isTrue();
+    assertThat(measured).hasSize(6);
   }
 
-  private void answer(String benchmark, Measurement... measurements) {
-    script.put(benchmark, new ArrayDeque<>(List.of(measurements)));
-  }
-
-  private boolean check(Budget... budgets) throws Exception {
-    return check(3, budgets);
+  /** Each digit is the time and the bytes of one measurement. */
+  private void answer(String benchmark, String digits) {
+    script.put(
+        benchmark,
+        new ArrayDeque<>(
+            digits.chars().mapToObj(digit -> new Measurement(digit - '0', digit - '0')).toList()));
   }
 
   private BudgetCheck.Measurer measurer(String prefix) {
@@ -166,14 +135,13 @@ class BudgetCheckTest {
     };
   }
 
-  private boolean check(int measurements, Budget... budgets) throws Exception {
+  private boolean check(String budgets) throws Exception {
     BudgetCheck check =
         new BudgetCheck(
             measurer(""),
             measurer("long "),
-            new PrintStream(printed, true, StandardCharsets.UTF_8),
-            measurements);
-    return check.run(List.of(budgets));
+            new PrintStream(printed, true, StandardCharsets.UTF_8));
+    return check.run(Budget.parseAll(budgets));
   }
 
   private String output() {

@@ -16,10 +16,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Simulates the product under faults. {@code -Dcairn.seeds=N} runs another number of seeds, {@code
@@ -31,16 +34,45 @@ class SimulationTest {
   private static final int SEEDS = Integer.getInteger("cairn.seeds", 2_000);
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
 
+  /** The seeds that {@code ./mvnw verify} runs. */
+  private static final int SHORT_BATCH = Math.min(300, SEEDS);
+
   @Test
-  void everyPromiseHoldsInTheBatch() {
-    Map<Event, Long> totals = runAll(LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS));
-    System.out.println(SEEDS + " seeds from " + FIRST_SEED + ": " + totals);
-    assertThat(totals.getOrDefault(Event.UNDECIDED, 0L)).isLessThan(1 + SEEDS / 100);
+  void everyPromiseHoldsInTheFirstSeeds() {
+    runBatch(FIRST_SEED, SHORT_BATCH);
+  }
+
+  @Test
+  @Tag("slow")
+  void everyPromiseHoldsInTheOtherSeeds() {
+    runBatch(FIRST_SEED + SHORT_BATCH, SEEDS - SHORT_BATCH);
+  }
+
+  private static void runBatch(long first, int seeds) {
+    Map<Event, Long> totals = runAll(LongStream.range(first, first + seeds));
+    System.out.println(seeds + " seeds from " + first + ": " + totals);
+    assertThat(totals.getOrDefault(Event.UNDECIDED, 0L)).isLessThan(1 + seeds / 100);
     for (Event event : Event.values()) {
-      assertThat(totals.getOrDefault(event, 0L))
-          .as(event.name())
-          .isGreaterThanOrEqualTo((long) SEEDS * fewestPerThousandSeeds(event) / 1_000);
+      // A few runs have most of the rare events, so a short batch may miss them.
+      if (seeds >= 1_000 || fewestPerThousandSeeds(event) > 100) {
+        assertThat(totals.getOrDefault(event, 0L))
+            .as(event.name())
+            .isGreaterThanOrEqualTo((long) seeds * fewestPerThousandSeeds(event) / 1_000);
+      }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "OFFERS_PLACED, DEPOSED_LEADERS, FEW_CLIENTS",
+    "OFFERS_SUPERSEDED, DEPOSED_LEADERS, FEW_CLIENTS",
+    "MERGES, RESHAPING, MERGING",
+    "OLD_COPIES, OLD_COPIES, ONE_SHARD",
+    "FORCED_LEADERS, FORCED_LEADERS, ONE_SHARD",
+    "UNMOUNTS, OPERATOR_FAULTS, ONE_SHARD"
+  })
+  void everyPromiseHoldsAroundARareEvent(Event event, Trait one, Trait other) {
+    assertThreeRunsHave(event, Bias.NONE.with(one, other));
   }
 
   /** A batch in which too little has happened proves nothing. */
@@ -104,6 +136,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void everyPromiseHoldsInTheSeedsOfThisCommit() throws IOException {
     long first = CommitSeed.get();
     runAll(LongStream.range(first, first + 100));
@@ -132,13 +165,17 @@ class SimulationTest {
             Trait.RESTLESS_OPERATOR,
             Trait.CRASHES,
             Trait.LAGGING_QUORUM);
+    assertThreeRunsHave(Event.DELETED_SHARDS_REOPENED, bias);
+  }
+
+  private static void assertThreeRunsHave(Event event, Bias bias) {
     LongStream seeds =
         LongStream.rangeClosed(1, 1_000)
             .filter(
                 seed ->
                     new Simulation(seed, bias, new Parts(), Transcript.none())
                         .run()
-                        .containsKey(Event.DELETED_SHARDS_REOPENED));
+                        .containsKey(event));
     assertThat(seeds.limit(3).count()).isEqualTo(3);
   }
 

@@ -1,4 +1,0 @@
-@NullMarked
-package io.cairn.budgets;
-
-import org.jspecify.annotations.NullMarked;
