@@ -1,8 +1,11 @@
 package io.cairn.cli.released;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.reflect.Modifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -11,6 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
 
 /**
  * The signatures of the supported classes, as the JDK's javap prints them. The classes that protoc
@@ -33,14 +37,10 @@ final class JavaSignatures {
           "io.cairn.node.config.ConfigException",
           "io.cairn.node.data.NodeStartException");
 
-  /** Public only because the client and the node share them. Their Javadoc says so. */
-  private static final Set<String> INTERNAL_CLASSES =
-      Set.of(
-          "io.cairn.api.FeedCursors",
-          "io.cairn.api.GrpcProviders",
-          "io.cairn.api.Positions",
-          "io.cairn.api.Printable");
+  /** The Javadoc of a class that is public only because Cairn's own modules share it. */
+  private static final Pattern INTERNAL = Pattern.compile("(?m)^(/\\*| )\\*.*\\bInternal:");
 
+  private static final Pattern SOURCE = Pattern.compile(".*/src/main/java/(.*)\\.java");
   private static final Pattern TYPE = Pattern.compile("(.*(?:class|interface)) ([\\w.$]+).* \\{");
 
   /** No caller depends on these modifiers. */
@@ -49,12 +49,27 @@ final class JavaSignatures {
 
   private JavaSignatures() {}
 
-  static boolean isSupported(String name) throws ClassNotFoundException {
+  /** Returns the classes of a checkout whose Javadoc says "Internal:". */
+  static Set<String> internalClasses(Path checkout) throws IOException {
+    Set<String> names = new TreeSet<>();
+    try (Stream<Path> files = Files.walk(checkout)) {
+      for (Path file : files.toList()) {
+        Matcher source = SOURCE.matcher(file.toString());
+        if (source.matches() && INTERNAL.matcher(Files.readString(file)).find()) {
+          names.add(source.group(1).replace('/', '.'));
+        }
+      }
+    }
+    return names;
+  }
+
+  static boolean isSupported(String name, Set<String> internalClasses)
+      throws ClassNotFoundException {
     String outermost = name.replaceFirst("\\$.*", "");
     boolean isListed =
         SUPPORTED_CLASSES.contains(outermost)
             || SUPPORTED_PACKAGES.contains(name.substring(0, name.lastIndexOf('.')));
-    if (!isListed || INTERNAL_CLASSES.contains(outermost)) {
+    if (!isListed || internalClasses.contains(outermost)) {
       return false;
     }
     for (Class<?> type = load(name); type != null; type = type.getEnclosingClass()) {

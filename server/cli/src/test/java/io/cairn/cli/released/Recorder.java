@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -24,12 +25,13 @@ final class Recorder {
   private Recorder() {}
 
   /**
-   * @param arguments the folder of all releases, this one's name, a folder for nodes
+   * @param arguments the folder of all releases, this one's name, a folder for nodes, its checkout
    */
   public static void main(String[] arguments) throws Exception {
     Path releases = Path.of(arguments[0]);
     String release = arguments[1];
-    new Baseline(releases, "java.txt").write(release, JavaSignatures.of(supportedClasses()));
+    new Baseline(releases, "java.txt")
+        .write(release, JavaSignatures.of(supportedClasses(Path.of(arguments[3]))));
     new Baseline(releases, "commands.txt").write(release, Inputs.commands());
     new Baseline(releases, "settings.txt").write(release, Inputs.settings());
     try (Outputs outputs =
@@ -45,14 +47,16 @@ final class Recorder {
     }
   }
 
-  private static List<String> supportedClasses() throws IOException, ClassNotFoundException {
+  private static List<String> supportedClasses(Path checkout)
+      throws IOException, ClassNotFoundException {
+    Set<String> internal = JavaSignatures.internalClasses(checkout.toRealPath());
     List<String> names = new ArrayList<>();
     for (String jar : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       if (jar.matches(".*/cairn-[^/]*\\.jar")) {
         try (ZipFile zip = new ZipFile(jar)) {
           for (String entry : zip.stream().map(ZipEntry::getName).toList()) {
             String name = entry.replaceFirst("\\.class$", "").replace('/', '.');
-            if (entry.endsWith(".class") && JavaSignatures.isSupported(name)) {
+            if (entry.endsWith(".class") && JavaSignatures.isSupported(name, internal)) {
               names.add(name);
             }
           }

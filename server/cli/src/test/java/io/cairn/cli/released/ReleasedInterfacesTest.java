@@ -33,6 +33,14 @@ class ReleasedInterfacesTest {
   }
 
   @Test
+  void aClassThatCallsItselfInternalIsNotRecorded() throws Exception {
+    Set<String> internal = JavaSignatures.internalClasses(Path.of("../client/src"));
+
+    assertThat(JavaSignatures.isSupported("io.cairn.client.Relay", internal)).isFalse();
+    assertThat(JavaSignatures.isSupported("io.cairn.client.CairnClient", internal)).isTrue();
+  }
+
+  @Test
   void commandsAndFlags() throws Exception {
     assertKept("commands.txt", Inputs.commands()::contains);
   }
