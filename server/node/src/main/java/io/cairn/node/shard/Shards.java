@@ -286,7 +286,7 @@ public final class Shards {
   /** Opens log and store of a shard. Returns null if they are too damaged for that. */
   private @Nullable RunningReplica openOrNoteDamage(int number) {
     try {
-      RunningReplica replica = reopen.apply(number);
+      RunningReplica replica = damage.openPastDamage(number, reopen);
       damage.recall(number);
       return replica;
     } catch (NodeStartException refused) {
