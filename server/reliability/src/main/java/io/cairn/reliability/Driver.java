@@ -1,10 +1,12 @@
 package io.cairn.reliability;
 
 import io.cairn.reliability.Experiment.Report;
+import io.cairn.reliability.sweep.Sweep;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
@@ -20,6 +22,10 @@ public final class Driver {
     Path directory = Files.createDirectories(Path.of(args[1])).toRealPath();
     if (args[2].equals("cluster")) {
       System.exit(cluster(cairn, directory, args) ? 0 : 1);
+    }
+    if (args[2].equals("sweep")) {
+      args[2] = directory.toString();
+      Sweep.main(Arrays.copyOfRange(args, 2, args.length));
     }
     int runs = Integer.parseInt(args[3]);
     long seed = args.length > 4 ? Long.parseLong(args[4]) : new Random().nextLong();
