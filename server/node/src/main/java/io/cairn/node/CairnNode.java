@@ -230,7 +230,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     parts.add(joined::disconnect);
     joined.start(all, clientAddress(), commits);
     if (joined.isAlone()) {
-      all.awaitServing();
+      all.awaitServing(() -> SelfTest.checkWrites(opened.path()));
     }
     if (!failStop.hasFailed()) {
       health = NodeHealth.NODE_HEALTH_SERVING;

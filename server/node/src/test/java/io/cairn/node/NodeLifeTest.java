@@ -7,9 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.client.spi.EmbeddedNodeProvider;
+import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.NodeHealth;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,6 +110,19 @@ class NodeLifeTest {
       ManagedChannel channel = TestNodes.channel(node);
       assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "k")).isEqualTo("new");
       TestNodes.close(channel);
+    }
+  }
+
+  /** A crash between the merge and the deletion leaves the same. */
+  @Test
+  void theFolderOfAShardThatTheMetadataLacksDoesNotHoldUpTheStart() throws Exception {
+    Path data = directory.resolve("data");
+    write(data, "old");
+    try (DataDirectory stopped = DataDirectory.open(TestNodes.config(data, Map.of()))) {
+      stopped.checkShard(1);
+    }
+    try (CairnNode node = TestNodes.start(data)) {
+      assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
     }
   }
 

@@ -34,7 +34,7 @@ public final class SelfTest {
    * @throws NodeStartException if data would not be safe here
    */
   public static List<String> run(Path directory) {
-    checkWriteForceRead(directory);
+    checkWriteForceRead(directory, true);
     List<String> warnings = new ArrayList<>();
     try {
       FileStore fileStore = Files.getFileStore(directory);
@@ -53,7 +53,14 @@ public final class SelfTest {
     return warnings;
   }
 
-  private static void checkWriteForceRead(Path directory) {
+  /**
+   * @throws NodeStartException with the cause and the cure, if the disk is full or fails now
+   */
+  public static void checkWrites(Path directory) {
+    checkWriteForceRead(directory, false);
+  }
+
+  private static void checkWriteForceRead(Path directory, boolean triesLinks) {
     Path probe = directory.resolve("self-test.tmp");
     byte[] written = new byte[PROBE_BYTES];
     for (int i = 0; i < written.length; i++) {
@@ -73,7 +80,9 @@ public final class SelfTest {
         channel.force(true);
       }
       boolean same = Arrays.equals(written, Files.readAllBytes(probe));
-      warnWithoutLinks(probe);
+      if (triesLinks) {
+        warnWithoutLinks(probe);
+      }
       DurableFiles.delete(probe);
       if (!same) {
         throw new NodeStartException(

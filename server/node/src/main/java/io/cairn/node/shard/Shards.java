@@ -456,15 +456,23 @@ public final class Shards {
     return catchUp;
   }
 
-  /** Waits until this node leads all shards and accepts requests for them. */
-  public void awaitServing() {
-    held().forEach(this::awaitServing);
+  /**
+   * Waits until this node leads all shards and accepts requests for them.
+   *
+   * @param checkDisk called while that takes long; throws if the disk is the cause
+   */
+  public void awaitServing(Runnable checkDisk) {
+    held().forEach(shard -> awaitServing(shard, checkDisk));
   }
 
-  private void awaitServing(Shard shard) {
+  private void awaitServing(Shard shard, Runnable checkDisk) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_TIMEOUT_MILLIS);
     try {
-      while (!shard.awaitServing(50)) {
+      // A shard that was merged just before a crash still has its folder, and never serves again.
+      for (int looks = 1; !shard.awaitServing(50) && all().contains(shard); looks++) {
+        if (looks % 10 == 0) {
+          checkDisk.run();
+        }
         FailStop.Failure failure = failStop.failureOrNull();
         if (failure != null) {
           throw new NodeStartException(failure.reason(), failure.cause());

@@ -258,7 +258,8 @@ public final class SnapshotFetcher implements AutoCloseable {
       LOG.info("Shard {} was copied from node {}", shard, source);
       return Outcome.WHOLE;
     } catch (StatusException | IOException | StoreException failed) {
-      if (Damage.isCauseOf(failed)
+      boolean isOwnDisk = failed instanceof StoreException unread && unread.isReadError();
+      if ((Damage.isCauseOf(failed) && !isOwnDisk)
           || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
         LOG.warn(
             "The copy of shard {} from node {} is damaged, and is not used: {}",

@@ -307,7 +307,7 @@ class ShardsTest {
         Shards.open(
             List.of(0), config, engines, failStop, new NodeMetrics(), ReplicaLinks.NONE, self);
     shards.all().get(0).onMetadata(TestMetadata.alone(self, 1));
-    shards.awaitServing();
+    shards.awaitServing(() -> {});
     return shards;
   }
 
