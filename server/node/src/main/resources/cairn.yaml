@@ -86,11 +86,11 @@
 # 4KiB to 64MiB
 #limits.max-message: 4MiB
 
-# Bytes of requests being served and of answers being sent, over all clients. Beyond it, requests are refused as OVERLOADED.
+# Bytes of requests being served and of answers being sent, over all clients. Beyond it, requests are refused as OVERLOADED. A small heap lowers it.
 # 1MiB to 16GiB
 #limits.max-in-flight: 64MiB
 
-# Bytes of writes that are accepted and not yet applied to a store, divided among the shards of the node. Beyond it, writes are refused as OVERLOADED.
+# Memory for writes that are accepted and not yet applied to a store, for all shards together. Beyond it, writes are refused as OVERLOADED. A small heap lowers it.
 # 1MiB to 16GiB
 #limits.max-unapplied: 64MiB
 
@@ -158,11 +158,11 @@
 # 10ms to 10m
 #log.slow-sync: 5s
 
-# Writes with an id that are remembered, to recognise one that is sent again. Divided among the shards of the node, and at least 10,000 for each.
+# Writes with an id that are remembered, to recognise one that is sent again. Divided among the shards of the node, and at least 10,000 for each if the heap allows.
 # 1 to 10000000
 #retry-window: 100000
 
-# Bytes of a shard's log that are kept only for the retry window, so that it survives a restart.
+# Bytes of a shard's log that are kept only for the retry window, so that it survives a restart. All shards together keep at most this or log.retention.
 # 1MiB to 1024GiB
 #retry-window-bytes: 64MiB
 

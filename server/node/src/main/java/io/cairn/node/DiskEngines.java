@@ -39,9 +39,6 @@ final class DiskEngines implements Engines {
   /** Chosen so that a record of the default {@code log.max-record} fits in a quarter block. */
   private static final int BLOCK_BYTES = 32 << 20;
 
-  /** Followers and change feeds that are a little behind are served from memory. */
-  private static final int RECENT_BYTES = 8 << 20;
-
   private static final Logger LOG = LoggerFactory.getLogger(DiskEngines.class);
 
   private final DataDirectory directory;
@@ -70,7 +67,7 @@ final class DiskEngines implements Engines {
   private static SharedJournal openJournal(DataDirectory directory, NodeConfig config) {
     List<Path> logs = directory.shardNumbers().stream().map(directory.shards()::log).toList();
     try {
-      return SharedJournal.open(directory.journal(), logs, journalOptions(config, 1));
+      return SharedJournal.open(directory.journal(), logs, journalOptions(config));
     } catch (IOException failed) {
       throw new NodeStartException(
           "The journal in " + directory.journal() + " cannot be used: " + failed + ".", failed);
@@ -96,7 +93,7 @@ final class DiskEngines implements Engines {
         defaults.backgroundJobs());
   }
 
-  private static JournalOptions journalOptions(NodeConfig config, int shards) {
+  private static JournalOptions journalOptions(NodeConfig config) {
     return new JournalOptions(
         config.log().segmentBytes(),
         // Block size, at most the segment size: each file is two blocks longer than its segment,
@@ -105,7 +102,7 @@ final class DiskEngines implements Engines {
         config.log().retentionBytes(),
         config.log().diskReserveBytes(),
         config.limits().maxUnappliedBytes(),
-        RECENT_BYTES / shards);
+        HeapBudget.ofThisProcess(config).recentBytes());
   }
 
   @Override
@@ -220,7 +217,7 @@ final class DiskEngines implements Engines {
 
   @Override
   public ReplicaLog openLog(int shard) {
-    return ChronicleLog.open(directory.log(shard), journalOptions(config, shards()), journal);
+    return ChronicleLog.open(directory.log(shard), journalOptions(config), journal);
   }
 
   @Override

@@ -3,11 +3,13 @@ package io.cairn.replication.journal;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.LogFullException;
+import io.cairn.replication.core.log.Shares;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,9 @@ final class Housekeeper implements AutoCloseable {
 
   private static final long LEAST_AHEAD_BYTES = 1 << 20;
   private static final long STEP_BYTES = 4 << 20;
+
+  /** Many logs divide this, and so have less than {@link #LEAST_AHEAD_BYTES} each. */
+  private static final long LEAST_AHEAD_OF_ALL_BYTES = 32 << 20;
 
   /**
    * How long after a segment becomes active the next one is filled. The delay keeps the disk free
@@ -34,10 +39,17 @@ final class Housekeeper implements AutoCloseable {
 
   private final Disk disk;
   private final Housekeeping shared;
+  private final Shares.Share share;
+  private final RecentRecords recent;
   private final ChronicleSetup.Failable log;
   private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean isQueued = new AtomicBoolean();
+
+  /** Its part of the space that the node's logs fill ahead, beyond the least of two segments. */
+  private final AtomicLong claimedBytes = new AtomicLong();
+
+  private long appendedAtTick;
 
   /** Held during a turn. */
   private final Object working = new Object();
@@ -85,6 +97,13 @@ final class Housekeeper implements AutoCloseable {
     this.disk = disk;
     this.log = log;
     this.shared = shared;
+    share = shared.join();
+    recent = new RecentRecords(share.of(options.recentBytes()));
+  }
+
+  /** The log's newest records, which are kept within its share of the node's memory. */
+  RecentRecords recent() {
+    return recent;
   }
 
   /**
@@ -155,6 +174,7 @@ final class Housekeeper implements AutoCloseable {
   void rest() {
     resting = true;
     hasWrites = false;
+    claim(0);
     synchronized (preparing) {
       discardPrepared();
     }
@@ -182,7 +202,11 @@ final class Housekeeper implements AutoCloseable {
 
   /** Asks for a turn if there is work. A quiet log gets none. */
   void onTick() {
-    if (isUnfinished || appendedSoFar() - lastAppended >= TOP_UP_BYTES) {
+    long appended = appendedSoFar();
+    share.onTick(appended - appendedAtTick);
+    appendedAtTick = appended;
+    recent.limit(share.of(options.recentBytes()));
+    if (isUnfinished || appended - lastAppended >= TOP_UP_BYTES) {
       wake();
     }
   }
@@ -304,7 +328,10 @@ final class Housekeeper implements AutoCloseable {
       prepareNext();
       return;
     }
-    long wantedEnd = segment.position() + aheadBytes(segment);
+    long ahead = aheadBytes(segment);
+    long filled = filledBytes() - segment.position();
+    claim(Math.max(0, Math.max(ahead, filled) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
+    long wantedEnd = segment.position() + ahead;
     while (segment == active
         && segment.filledEnd() < Math.min(wantedEnd, segment.segmentBytes())
         && mayFill()) {
@@ -316,7 +343,7 @@ final class Housekeeper implements AutoCloseable {
       isUnfinished = true;
     }
     if (segment == active) {
-      wakeAtPosition = segment.position() + aheadBytes(segment) / 2;
+      wakeAtPosition = segment.position() + ahead / 2;
     }
   }
 
@@ -327,7 +354,7 @@ final class Housekeeper implements AutoCloseable {
   private void fillNext(long wantedEnd) throws IOException {
     prepareNext();
     ActiveSegment next = prepared;
-    long end = Math.max(LEAST_AHEAD_BYTES, wantedEnd);
+    long end = Math.max(leastAheadBytes(), wantedEnd);
     if (next != null && next.filledEnd() < Math.min(end, next.segmentBytes()) && mayFill()) {
       next.fillTo(end);
       forceFilled(next);
@@ -353,8 +380,16 @@ final class Housekeeper implements AutoCloseable {
   private long aheadBytes(ActiveSegment segment) {
     long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
     long appended = shared.usableBytes() < options.reserveBytes() ? 0 : inEpoch;
-    return Math.max(LEAST_AHEAD_BYTES, Math.min(appended, options.inFlightBytes()))
-        + ActiveSegment.OWN_BYTES;
+    long room = shared.roomAhead(options.inFlightBytes(), claimedBytes.get());
+    return Math.max(leastAheadBytes(), Math.min(appended, room)) + ActiveSegment.OWN_BYTES;
+  }
+
+  private long leastAheadBytes() {
+    return Math.min(LEAST_AHEAD_BYTES, share.of(LEAST_AHEAD_OF_ALL_BYTES));
+  }
+
+  private void claim(long bytes) {
+    shared.addAhead(bytes - claimedBytes.getAndSet(bytes));
   }
 
   private boolean mayPrepare() {
@@ -410,6 +445,8 @@ final class Housekeeper implements AutoCloseable {
     synchronized (working) {
       orFail(this::runChores);
     }
+    claim(0);
+    share.leave();
     discardPrepared();
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.replication.core.log.Shares;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -10,12 +11,13 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The background work that the logs of a node share: the threads of their {@link Housekeeper}s, the
- * measurement of free space, and the division of the retention. Any thread may use it.
+ * measurement of free space, and the division of retention and space ahead. Any thread may use it.
  */
 final class Housekeeping implements AutoCloseable {
   static final String THREAD_PREFIX = "cairn-log-files-";
@@ -35,6 +37,10 @@ final class Housekeeping implements AutoCloseable {
   private volatile long usableBytes;
   private boolean spaceUnknown; // guarded by this
   private volatile long shareBytes;
+  private final Shares shares = new Shares();
+
+  /** The space that all logs have filled ahead, or may fill. */
+  private final AtomicLong aheadBytes = new AtomicLong();
 
   /**
    * Starts no thread until a log is added.
@@ -71,6 +77,20 @@ final class Housekeeping implements AutoCloseable {
 
   void remove(ChronicleLog log) {
     logs.remove(log);
+  }
+
+  /** Returns the share of a new log. Its work is the bytes that it appends. */
+  Shares.Share join() {
+    return shares.join();
+  }
+
+  /** Returns how far a log may fill ahead: among others, a quarter of what those leave. */
+  long roomAhead(long limitBytes, long ownBytes) {
+    return shares.count() == 1 ? limitBytes : (limitBytes - aheadBytes.get() + ownBytes) / 4;
+  }
+
+  void addAhead(long bytes) {
+    aheadBytes.addAndGet(bytes);
   }
 
   /** Runs the work soon. It must handle its own failures. */

@@ -14,8 +14,10 @@ import io.cairn.replication.core.record.LogRecord;
  *     reserveBytes} nothing is kept.
  * @param reserveBytes free space below which puts are refused. Below a quarter of it, deletes are
  *     refused too; that quarter is for records that have been accepted.
- * @param inFlightBytes the most bytes that may be accepted but not yet appended when space runs out
- * @param recentBytes size of the newest records kept in memory for readers near the log's end
+ * @param inFlightBytes the most bytes that may be accepted but not yet appended when space runs
+ *     out. Logs with a {@link SharedJournal} fill this much ahead together.
+ * @param recentBytes size of the newest records kept in memory for readers near the log's end;
+ *     shared in the same way
  */
 public record JournalOptions(
     long segmentBytes,

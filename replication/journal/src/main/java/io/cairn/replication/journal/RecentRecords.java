@@ -1,6 +1,7 @@
 package io.cairn.replication.journal;
 
 import io.cairn.replication.core.record.LogRecord;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -10,57 +11,101 @@ import org.jspecify.annotations.Nullable;
  * search. The search checks what it finds, because a slot may have been reused meanwhile.
  */
 final class RecentRecords {
-  private static final int SLOTS = 1 << 14;
+  private static final int FIRST_SLOTS = 1 << 6;
+  private static final int MOST_SLOTS = 1 << 14;
 
-  private final AtomicReferenceArray<@Nullable LogRecord> slots = new AtomicReferenceArray<>(SLOTS);
-  private final long limitBytes;
-  private long bytes;
-  private final AtomicLong first = new AtomicLong();
-  private final AtomicLong end = new AtomicLong();
+  /** Only the log thread changes a ring. Any thread may replace it by an empty one. */
+  private volatile Ring ring = new Ring(FIRST_SLOTS);
+
+  private volatile long limitBytes;
 
   RecentRecords(long limitBytes) {
     this.limitBytes = limitBytes;
   }
 
-  private static int slot(long number) {
-    return (int) (number & (SLOTS - 1));
+  /**
+   * Changes the limit. Drops all records if they far exceed it: an idle log adds none. Any thread.
+   */
+  void limit(long newLimitBytes) {
+    limitBytes = newLimitBytes;
+    if (ring.bytes.get() > 2 * newLimitBytes) {
+      clear();
+    }
   }
 
   void add(LogRecord record) {
-    bytes += record.lengthBytes();
-    while (end.get() > first.get() && (bytes > limitBytes || end.get() - first.get() == SLOTS)) {
-      dropFirst();
+    Ring now = ring;
+    long room = limitBytes - record.lengthBytes();
+    while (now.size() > 0 && (now.bytes.get() > room || now.size() == MOST_SLOTS)) {
+      now.dropFirst();
     }
-    if (bytes > limitBytes) {
-      bytes = 0;
+    if (room < 0) {
       return;
     }
-    long number = end.get();
-    slots.setRelease(slot(number), record);
-    end.setRelease(number + 1);
-  }
-
-  private void dropFirst() {
-    long number = first.get();
-    LogRecord record = slots.getPlain(slot(number));
-    first.setRelease(number + 1);
-    slots.setRelease(slot(number), null);
-    bytes -= record == null ? 0 : record.lengthBytes();
+    if (now.size() == now.slots.length()) {
+      now = now.doubled();
+      ring = now;
+    }
+    now.add(record);
   }
 
   void clear() {
-    while (end.get() > first.get()) {
-      dropFirst();
+    ring = new Ring(FIRST_SLOTS);
+  }
+
+  private static final class Ring {
+    final AtomicReferenceArray<@Nullable LogRecord> slots;
+    final AtomicLong first = new AtomicLong();
+    final AtomicLong end = new AtomicLong();
+    final AtomicLong bytes = new AtomicLong();
+
+    Ring(int size) {
+      slots = new AtomicReferenceArray<>(size);
+    }
+
+    long size() {
+      return end.get() - first.get();
+    }
+
+    int slot(long number) {
+      return (int) (number & (slots.length() - 1));
+    }
+
+    void add(LogRecord record) {
+      long number = end.get();
+      slots.setRelease(slot(number), record);
+      end.setRelease(number + 1);
+      bytes.setRelease(bytes.get() + record.lengthBytes());
+    }
+
+    void dropFirst() {
+      long number = first.get();
+      bytes.setRelease(bytes.get() - at(number).lengthBytes());
+      first.setRelease(number + 1);
+      slots.setRelease(slot(number), null);
+    }
+
+    Ring doubled() {
+      Ring larger = new Ring(2 * slots.length());
+      for (long number = first.get(); number < end.get(); number++) {
+        larger.add(at(number));
+      }
+      return larger;
+    }
+
+    private LogRecord at(long number) {
+      return Objects.requireNonNull(slots.getPlain(slot(number)));
     }
   }
 
   /** Returns the record that contains the offset; null if it is not in memory. */
   @Nullable LogRecord findOrNull(long offset) {
-    long low = first.get();
-    long high = end.get();
+    Ring now = ring;
+    long low = now.first.get();
+    long high = now.end.get();
     while (low < high) {
       long middle = (low + high) >>> 1;
-      LogRecord record = slots.getAcquire(slot(middle));
+      LogRecord record = now.slots.getAcquire(now.slot(middle));
       if (record == null) {
         return null;
       }

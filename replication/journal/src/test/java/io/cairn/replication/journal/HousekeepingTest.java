@@ -68,6 +68,38 @@ final class HousekeepingTest {
         .isBetween(RETENTION_BYTES / 2, RETENTION_BYTES / 2 + OPTIONS.segmentBytes());
   }
 
+  @Test
+  void logsFillAheadWithinOneLimit() {
+    JournalOptions large = new JournalOptions(32 << 20, 4 << 20, 0, 32 << 20, 8 << 20, 0);
+    List<ChronicleLog> busy = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      ChronicleLog log = ChronicleLog.open(root.resolve("busy-" + i), large, journal, disk);
+      logs.add(log);
+      busy.add(log);
+      for (int records = 0; records < 16; records++) {
+        TestLogs.append(log, 512 << 10);
+      }
+      await().until(() -> log.sizeBytes() > 10 << 20);
+    }
+
+    long ahead = busy.stream().mapToLong(log -> log.sizeBytes() - (8 << 20)).sum();
+    assertThat(ahead).isLessThan(large.inFlightBytes() + busy.size() * (2L << 20));
+  }
+
+  @Test
+  void anIdleLogGivesUpItsRecentRecordsWhenItsShareFalls() {
+    RecentRecords recent = new RecentRecords(1 << 20);
+    for (int offset = 0; offset < 200; offset++) {
+      recent.add(
+          LogRecord.of(LogRecord.Type.DATA, 1, offset, 0, 0, List.of(TestLogs.operation(0, 10))));
+    }
+    assertThat(recent.findOrNull(0)).isNotNull();
+
+    recent.limit(100);
+
+    assertThat(recent.findOrNull(0)).isNull();
+  }
+
   private static void fill(ChronicleLog log) {
     for (int i = 0; i < 300; i++) {
       TestLogs.append(log, 10_000);

@@ -92,6 +92,12 @@ final class PeerRouter
   }
 
   @Override
+  public boolean isCongested(ProcessId to) {
+    PeerNetwork peers = network;
+    return peers != null && peers.isCongested(to.nodeId());
+  }
+
+  @Override
   public void sendToShard(int shard, ProcessId to, PeerMessage message) {
     Shards opened = shards;
     Shard here = opened == null ? null : opened.openOrNull(shard);

@@ -44,7 +44,7 @@ final class SizeWatch {
 
   void check() {
     long now = System.nanoTime();
-    if (now - lastNanos < PERIOD_NANOS || shards.isShortOfFiles()) {
+    if (now - lastNanos < PERIOD_NANOS || shards.isFull()) {
       return;
     }
     lastNanos = now;

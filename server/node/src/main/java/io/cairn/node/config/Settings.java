@@ -180,15 +180,15 @@ public final class Settings {
           MIB,
           16 * GIB,
           "Bytes of requests being served and of answers being sent, over all clients. Beyond"
-              + " it, requests are refused as OVERLOADED.");
+              + " it, requests are refused as OVERLOADED. A small heap lowers it.");
   public static final Setting MAX_UNAPPLIED =
       size(
           "limits.max-unapplied",
           64 * MIB,
           MIB,
           16 * GIB,
-          "Bytes of writes that are accepted and not yet applied to a store, divided among the"
-              + " shards of the node. Beyond it, writes are refused as OVERLOADED.");
+          "Memory for writes that are accepted and not yet applied to a store, for all shards"
+              + " together. Beyond it, writes are refused as OVERLOADED. A small heap lowers it.");
   public static final Setting MAX_WAITING_READS =
       number(
           "limits.max-waiting-reads",
@@ -298,7 +298,7 @@ public final class Settings {
           1,
           10_000_000,
           "Writes with an id that are remembered, to recognise one that is sent again. Divided"
-              + " among the shards of the node, and at least 10,000 for each.");
+              + " among the shards of the node, and at least 10,000 for each if the heap allows.");
 
   public static final Setting RETRY_WINDOW_BYTES =
       size(
@@ -307,7 +307,7 @@ public final class Settings {
           MIB,
           TIB,
           "Bytes of a shard's log that are kept only for the retry window, so that it survives"
-              + " a restart.");
+              + " a restart. All shards together keep at most this or log.retention.");
 
   public static final Setting BLOCK_CACHE =
       size(

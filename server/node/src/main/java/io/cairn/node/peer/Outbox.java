@@ -4,6 +4,7 @@ import io.cairn.peer.v1.Batch;
 import io.cairn.peer.v1.PeerMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -15,22 +16,48 @@ final class Outbox {
   /** The largest batch. A larger message leaves alone. */
   static final int BATCH_BYTES = 256 << 10;
 
+  /** The bytes that gRPC is given until it is ready again. It copies them to direct memory. */
+  static final int BURST_BYTES = 4 << 20;
+
   private final List<PeerMessage> waiting = new ArrayList<>();
+  private final long maxBytes;
+  private long waitingBytes;
+  private long burstBytes;
+
+  /**
+   * @param maxBytes beyond it records are dropped; their leaders send them again
+   */
+  Outbox(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  boolean isCongested() {
+    return waitingBytes >= BURST_BYTES;
+  }
 
   /** Returns true if it is the first, so that the caller must arrange for {@link #drain}. */
   boolean add(PeerMessage message) {
+    if (waitingBytes >= maxBytes && !message.getAppend().getRecords().isEmpty()) {
+      return false;
+    }
+    waitingBytes += message.getSerializedSize();
     waiting.add(message);
     return waiting.size() == 1;
   }
 
   /**
-   * Passes all messages on, in their order.
+   * Passes messages on, in their order. Call it again when the stream becomes ready.
    *
    * @param inBatches false for a node that knows no batches
    */
-  void drain(boolean inBatches, Consumer<PeerMessage> stream) {
+  void drain(boolean inBatches, BooleanSupplier isReady, Consumer<PeerMessage> stream) {
     int first = 0;
     while (first < waiting.size()) {
+      if (isReady.getAsBoolean()) {
+        burstBytes = 0;
+      } else if (burstBytes >= BURST_BYTES) {
+        break;
+      }
       int end = inBatches ? endOfBatch(first) : first + 1;
       stream.accept(
           end == first + 1
@@ -38,9 +65,13 @@ final class Outbox {
               : PeerMessage.newBuilder()
                   .setBatch(Batch.newBuilder().addAllMessages(waiting.subList(first, end)))
                   .build());
-      first = end;
+      for (; first < end; first++) {
+        int bytes = waiting.get(first).getSerializedSize();
+        waitingBytes -= bytes;
+        burstBytes += bytes;
+      }
     }
-    waiting.clear();
+    waiting.subList(0, first).clear();
   }
 
   private int endOfBatch(int first) {
@@ -53,6 +84,8 @@ final class Outbox {
   }
 
   void clear() {
+    waitingBytes = 0;
+    burstBytes = 0;
     waiting.clear();
   }
 }

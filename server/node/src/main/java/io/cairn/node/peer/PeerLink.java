@@ -20,6 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>Heartbeats have a second stream on the same connection, so that they do not wait behind large
  * records. The two streams end together.
  *
- * <p>The link itself does not limit how much is queued for a slow receiver; the senders do. A
- * leader limits its bytes in flight to each follower, and heartbeats are dropped while their stream
- * is not ready.
+ * <p>The {@link Outbox} limits what is queued for a slow receiver. Heartbeats are dropped while
+ * their stream is not ready.
  */
 final class PeerLink implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -51,10 +51,14 @@ final class PeerLink implements AutoCloseable {
    */
   private static final long GREETING_MILLIS = 5_000;
 
+  /** As much as the pending writes may take, whose bytes most waiting messages share. */
+  private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 6;
+
   private final int nodeId;
   private final Function<String, ManagedChannel> newChannel;
   private final Executor loop;
   private final Runnable drain = this::drain;
+  private final BooleanSupplier isReady = this::isReady;
   private final Hello hello;
   private final ScheduledExecutorService timer;
   private final PeerNetwork.Listener listener;
@@ -66,7 +70,7 @@ final class PeerLink implements AutoCloseable {
   private @Nullable ClientCallStreamObserver<PeerMessage> stream; // guarded by this
   private @Nullable ClientCallStreamObserver<PeerMessage> heartbeats; // guarded by this
   private @Nullable ProcessId peer; // guarded by this
-  private final Outbox outbox = new Outbox(); // for the stream; guarded by this
+  private final Outbox outbox = new Outbox(MAX_WAITING_BYTES); // guarded by this
   private boolean takesBatches; // guarded by this
   private boolean closed; // guarded by this
   private boolean nobodyThere; // guarded by this
@@ -169,9 +173,19 @@ final class PeerLink implements AutoCloseable {
 
   private synchronized void drain() {
     if (stream != null) {
-      outbox.drain(takesBatches, stream::onNext);
+      outbox.drain(takesBatches, isReady, stream::onNext);
+    } else {
+      outbox.clear();
     }
-    outbox.clear();
+  }
+
+  /** The last messages of a closed link do not wait. */
+  private synchronized boolean isReady() {
+    return closed || (stream != null && stream.isReady());
+  }
+
+  synchronized boolean isCongested() {
+    return outbox.isCongested();
   }
 
   /** Drops the heartbeat if earlier ones still wait, or if no process is connected. */
@@ -276,6 +290,7 @@ final class PeerLink implements AutoCloseable {
     @Override
     public void beforeStart(ClientCallStreamObserver<PeerMessage> requestStream) {
       requests = requestStream;
+      requestStream.setOnReadyHandler(drain);
     }
 
     @Override
@@ -334,6 +349,7 @@ final class PeerLink implements AutoCloseable {
         lost = peer;
         peer = null;
         stream = null;
+        outbox.clear();
         if (heartbeats != null) {
           heartbeats.cancel(reason, null);
           heartbeats = null;

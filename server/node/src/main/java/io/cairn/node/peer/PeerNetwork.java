@@ -189,6 +189,11 @@ public final class PeerNetwork implements AutoCloseable {
     return link != null && link.send(message);
   }
 
+  public boolean isCongested(int nodeId) {
+    PeerLink link = links.get(nodeId);
+    return link != null && link.isCongested();
+  }
+
   public void sendHeartbeat(int nodeId, PeerMessage message) {
     PeerLink link = links.get(nodeId);
     if (link != null) {

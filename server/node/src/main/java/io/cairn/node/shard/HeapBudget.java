@@ -1,12 +1,17 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.replication.core.replica.NodeBudget;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Divides the Java heap among the work of all shards. A setting can lower a part, but not raise it.
  * The table is in docs/reference/limits.md.
  */
 public record HeapBudget(long heapBytes, NodeConfig config) {
+  /** The heap of a shard without pending writes: its queues, its metrics, and two open segments. */
+  private static final long SHARD_BYTES = 128 << 10;
+
   public static HeapBudget ofThisProcess(NodeConfig config) {
     return new HeapBudget(Runtime.getRuntime().maxMemory(), config);
   }
@@ -16,6 +21,32 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     NodeConfig.Limits limits = config.limits();
     long least = 3L * Math.max(limits.maxMessageBytes(), limits.scanChunkBytes());
     return Math.min(limits.maxInFlightBytes(), Math.max(least, heapBytes / 8));
+  }
+
+  NodeBudget.Limits replicas() {
+    long pending = Math.min(config.limits().maxUnappliedBytes(), heapBytes / 6);
+    return new NodeBudget.Limits(
+        pending,
+        Math.min(3 * pending, heapBytes / 3),
+        heapBytes / 16 / NodeBudget.WINDOW_ENTRY_BYTES,
+        Math.max(config.log().retryWindowBytes(), config.log().retentionBytes()));
+  }
+
+  /** The newest records of all logs, for followers and change feeds that are a little behind. */
+  public long recentBytes() {
+    return Math.min(8 << 20, heapBytes / 64);
+  }
+
+  /** Returns a sentence for the operator if the heap is too small for so many shards, or null. */
+  @Nullable String problemOrNull(int shards) {
+    long most = heapBytes / 3 / SHARD_BYTES;
+    return shards <= most
+        ? null
+        : "This node has "
+            + shards
+            + " shards, and its heap is enough for "
+            + most
+            + ". Raise CAIRN_HEAP, or add nodes.";
   }
 
   /** The records that are applied between two writes of the {@link CommitMarks}. */

@@ -11,6 +11,11 @@ public interface ReplicaLinks {
   /** Sends the message, or drops it if there is no connection to that process. Does not wait. */
   void send(int shard, ProcessId to, PeerMessage message);
 
+  /** True if so much waits to be sent to that process that no more should be read for it. */
+  default boolean isCongested(ProcessId to) {
+    return false;
+  }
+
   /** Like {@link #send}, but to the replica of another shard, which may be in this process. */
   default void sendToShard(int shard, ProcessId to, PeerMessage message) {
     send(shard, to, message);

@@ -9,6 +9,7 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.NodeBudget;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.KeyValueStore;
@@ -35,7 +36,7 @@ final class RunningReplica {
   /**
    * The settings and services that a replica gets from its node.
    *
-   * @param shards number of shards that share the node's memory
+   * @param account its part of the node's memory
    * @param reopened number of times that this process has opened the shard before
    * @param logs writes the logs of all shards
    * @param helpers run a replica when no other thread has time for it
@@ -46,7 +47,7 @@ final class RunningReplica {
   record Surroundings(
       int nodeId,
       int shard,
-      int shards,
+      NodeBudget.Account account,
       int reopened,
       NodeConfig config,
       Engines engines,
@@ -56,7 +57,7 @@ final class RunningReplica {
       Executor helpers,
       ShardMetrics metrics,
       ReplicaLinks links,
-      Executor catchUp,
+      NodeThread catchUp,
       CommitSignal commits,
       Runnable onServing) {}
 
@@ -65,6 +66,7 @@ final class RunningReplica {
   /** The most retries of a log read whose records the log thread has yet to append. */
   private static final int APPEND_PATIENCE = 1_000;
 
+  private static final long CONGESTION_MILLIS = 10;
   private static final int FEW_SHARDS = 32;
   private static final long SMALL_FLUSH_BYTES = 4 << 20;
   private static final long NOTE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -198,9 +200,16 @@ final class RunningReplica {
 
   /**
    * Reads records for a follower that is behind. Tries again after a moment if the log thread has
-   * yet to append them. The answer has no records if they have been trimmed.
+   * yet to append them, or the connection is congested. The answer has no records if they have been
+   * trimmed.
    */
   private void readLog(Effect.ReadLog read, int patience) {
+    if (around.links().isCongested(read.to())) {
+      around
+          .catchUp()
+          .after(CONGESTION_MILLIS, TimeUnit.MILLISECONDS, () -> readLog(read, patience));
+      return;
+    }
     if (read.fromOffset() >= log.endOffset() && patience > 0) {
       LockSupport.parkNanos(this, APPEND_CHECK_NANOS);
       around.catchUp().execute(() -> readLog(read, patience - 1));
@@ -225,7 +234,7 @@ final class RunningReplica {
     } catch (ReplicaLog.LogClosedException closed) {
       return; // the shard is being closed, and nobody waits for the records
     }
-    report(new Input.LogRead(read.to(), read.fromOffset(), records));
+    reportNow(new Input.LogRead(read.to(), read.fromOffset(), records));
   }
 
   /** Notes the failure if it is damage. Returns true if the node goes on despite it. */
@@ -371,11 +380,13 @@ final class RunningReplica {
   /** Ends the threads, which closes the log. Nothing is written to the store afterwards. */
   void stop() {
     if (!started) {
+      around.account().close();
       log.close();
       return;
     }
     replicaThread.stop();
     replicaThread.join();
+    around.account().close();
     shardLog.stop();
     applier.stop();
   }

@@ -31,9 +31,6 @@ final class ShardOpener {
   /** The longest time that the replay waits for a store that is full or busy. */
   private static final long PATIENCE_SECONDS = 300;
 
-  private static final long LEAST_BYTES = 1 << 20;
-  private static final int LEAST_WINDOW = 10_000;
-
   private static final String START_AGAIN =
       "Nothing is lost: see that its disk has free space, then start again.";
 
@@ -60,6 +57,7 @@ final class ShardOpener {
       return new RunningReplica(around, replica, log, store);
     } catch (RuntimeException failed) {
       closeQuietly(log, failed);
+      around.account().close();
       closeQuietly(store, failed);
       throw explained(number, failed);
     } catch (Error failed) {
@@ -129,7 +127,7 @@ final class ShardOpener {
         new Replica(
             self,
             number,
-            options(around.config(), around.shards()),
+            options(around.config()),
             new Start(
                 log.startOffset(),
                 log.endOffset(),
@@ -146,7 +144,8 @@ final class ShardOpener {
                     .map(
                         entry ->
                             new OpenTransactions.Entry(Key.of(entry.key()), Key.of(entry.value())))
-                    .toList()));
+                    .toList()),
+            around.account());
     long from = replica.recoverFromOffset();
     if (from < log.endOffset()) {
       replay(number, replica, store, log, from);
@@ -203,24 +202,16 @@ final class ShardOpener {
     replica.step(new Input.Applied(writer.endOffset()), effect -> {});
   }
 
-  /**
-   * Returns the limits of a replica. The node's budgets are divided among its shards. A shard that
-   * is opened later gets less than earlier ones, so the total grows only with the logarithm of the
-   * number of shards.
-   */
-  private static ReplicaOptions options(NodeConfig config, int shards) {
+  /** Returns the limits of a replica that has the node's whole budget to itself. */
+  private static ReplicaOptions options(NodeConfig config) {
     ReplicaOptions.Replication normal = ReplicaOptions.Replication.defaults();
     return new ReplicaOptions(
         config.log().maxRecordBytes(),
-        Math.max(
-            Math.max(LEAST_BYTES, config.log().maxRecordBytes()),
-            config.limits().maxUnappliedBytes() / shards),
+        config.limits().maxUnappliedBytes(),
         config.log().maxUnsyncedRecords(),
         config.limits().maxWaitingReads(),
         ReplicaOptions.DEFAULT_MAX_PENDING_RANGES,
-        Math.max(
-            Math.min(LEAST_WINDOW, config.log().retryWindowOperations()),
-            config.log().retryWindowOperations() / shards),
+        config.log().retryWindowOperations(),
         config.log().retryWindowBytes(),
         new ReplicaOptions.Replication(
             (int) (config.replication().lagTimeoutMillis() / Shards.TICK_MILLIS),
@@ -228,7 +219,7 @@ final class ShardOpener {
             normal.silenceTicks(),
             normal.proposalTicks(),
             normal.resendTicks(),
-            Math.max(LEAST_BYTES, config.replication().maxInFlightBytes() / shards),
+            config.replication().maxInFlightBytes(),
             normal.readBytes(),
             normal.restTicks()));
   }

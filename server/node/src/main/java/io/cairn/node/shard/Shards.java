@@ -9,6 +9,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.NodeBudget;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
@@ -24,7 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -81,6 +81,7 @@ public final class Shards {
   private final LogWriter logs;
 
   private final HeapBudget heap;
+  private final NodeBudget budget;
   private final Appliers appliers;
   private final ThreadPoolExecutor helpers;
   private final ThreadPoolExecutor openers;
@@ -104,11 +105,7 @@ public final class Shards {
   /** The number of times that each shard was opened. */
   private final Map<Integer, Integer> opened = new ConcurrentHashMap<>();
 
-  /**
-   * @param first number of shards that are opened at first
-   */
   private Shards(
-      int first,
       NodeConfig config,
       Engines engines,
       FailStop failStop,
@@ -117,6 +114,7 @@ public final class Shards {
       ProcessId self) {
     this.self = self;
     heap = HeapBudget.ofThisProcess(config);
+    budget = new NodeBudget(heap.replicas());
     appliers = new Appliers(failStop, heap, engines::onApplied);
     helpers =
         pool(
@@ -127,7 +125,7 @@ public final class Shards {
               new RunningReplica.Surroundings(
                   self.nodeId(),
                   number,
-                  Math.max(first, held().size() + 1),
+                  budget().open(),
                   opened.merge(number, 1, Integer::sum) - 1,
                   config,
                   engines,
@@ -184,9 +182,11 @@ public final class Shards {
       NodeMetrics metrics,
       ReplicaLinks links,
       ProcessId self) {
-    Shards shards = new Shards(numbers.size(), config, engines, failStop, metrics, links, self);
+    Shards shards = new Shards(config, engines, failStop, metrics, links, self);
     try {
+      shards.budget.expect(numbers.size());
       shards.holdAll(numbers);
+      shards.budget.expect(0);
     } catch (RuntimeException | Error refused) {
       shards.stop(0);
       throw refused;
@@ -407,13 +407,14 @@ public final class Shards {
   public List<String> problems() {
     List<String> problems = new ArrayList<>(disk.problems());
     Optional.ofNullable(files.problemOrNull()).ifPresent(problems::add);
+    Optional.ofNullable(heap.problemOrNull(held().size())).ifPresent(problems::add);
     held().forEach(shard -> problems.addAll(shard.problems()));
     return problems;
   }
 
-  /** True if the process may soon be unable to open more files. */
-  public boolean isShortOfFiles() {
-    return files.problemOrNull() != null;
+  /** True if the process lacks the open files or the heap for another shard. */
+  public boolean isFull() {
+    return files.problemOrNull() != null || heap.problemOrNull(held().size() + 1) != null;
   }
 
   /** Runs the task each time that the {@link #usage} was measured, about once a second. */
@@ -452,7 +453,11 @@ public final class Shards {
     return logs;
   }
 
-  private Executor catchUp() {
+  private NodeBudget budget() {
+    return budget;
+  }
+
+  private NodeThread catchUp() {
     return catchUp;
   }
 

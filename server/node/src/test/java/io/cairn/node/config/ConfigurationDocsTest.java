@@ -58,7 +58,7 @@ class ConfigurationDocsTest {
             4. the default.
 
             `cairn config show` prints every value and where it came from. Sizes have a unit (B, KiB, MiB, GiB), and so have
-            durations (ms, s, m, h).
+            durations (ms, s, m, h, d).
 
             In the file, names, paths and keys are taken as they are spelt, also `no` or `010`. `cluster.members` and
             `split-keys` may be lists. Of a setting that is given twice the last counts, with a warning. The variables that

@@ -10,7 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
-  private final Outbox outbox = new Outbox();
+  private final Outbox outbox = new Outbox(2L * Outbox.BURST_BYTES);
+  private boolean isReady = true;
 
   @Test
   void smallMessagesLeaveTogetherAndInOrder() {
@@ -23,6 +24,20 @@ class OutboxTest {
   void anOlderNodeGetsThemOneByOne() {
     add(10, 10);
     assertThat(drain(false)).containsExactly(List.of(0), List.of(1));
+  }
+
+  @Test
+  void aNodeThatReadsNothingTakesBoundedMemory() {
+    isReady = false;
+    add(Outbox.BURST_BYTES, Outbox.BURST_BYTES, 10, 0);
+
+    assertThat(drain(false)).containsExactly(List.of(0));
+    assertThat(drain(false)).isEmpty();
+    assertThat(outbox.isCongested()).isTrue();
+
+    isReady = true;
+    assertThat(drain(false)).containsExactly(List.of(1), List.of(3));
+    assertThat(outbox.isCongested()).isFalse();
   }
 
   private void add(int... sizes) {
@@ -39,6 +54,7 @@ class OutboxTest {
     List<List<Integer>> sent = new ArrayList<>();
     outbox.drain(
         inBatches,
+        () -> isReady,
         message ->
             sent.add(
                 (message.hasBatch() ? message.getBatch().getMessagesList() : List.of(message))

@@ -8,7 +8,7 @@ import io.cairn.replication.core.record.LogRecord;
  * restart. Their total size is limited.
  */
 public final class KeptRecords {
-  private final long maxBytes;
+  private long maxBytes;
 
   /** The records' lengths, by their last offsets. */
   private final OffsetQueue<Integer> lengths = new OffsetQueue<>();
@@ -34,6 +34,17 @@ public final class KeptRecords {
   public void add(LogRecord record, long windowStartOffset) {
     lengths.add(record.endOffset() - 1, record.lengthBytes());
     bytes += record.lengthBytes();
+    dropOldest(windowStartOffset);
+  }
+
+  /** Changes the limit, and frees what is beyond it or before the window. */
+  public void limit(long newMaxBytes, long windowStartOffset) {
+    maxBytes = newMaxBytes;
+    dropOldest(windowStartOffset);
+    lengths.shrink();
+  }
+
+  private void dropOldest(long windowStartOffset) {
     while (bytes > maxBytes || lengths.hasBelow(windowStartOffset)) {
       startOffset = lengths.firstOffset() + 1;
       bytes -= lengths.removeFirst();

@@ -26,7 +26,7 @@ public final class OffsetQueue<T> {
   /** Appends an item. Its offset must not be below that of the last item. */
   public void add(long offset, T item) {
     if (size == offsets.length) {
-      grow();
+      resize(2 * size);
     }
     int mask = offsets.length - 1;
     Invariant.check(
@@ -80,14 +80,21 @@ public final class OffsetQueue<T> {
     return list;
   }
 
-  private void grow() {
-    int capacity = offsets.length;
+  /** Frees the memory that an earlier burst has left. */
+  public void shrink() {
+    if (offsets.length > FIRST_CAPACITY && size < offsets.length / 4) {
+      resize(Math.max(FIRST_CAPACITY, 2 * Integer.highestOneBit(size)));
+    }
+  }
+
+  private void resize(int capacity) {
     long[] oldOffsets = offsets;
     @Nullable Object[] oldItems = items;
-    offsets = Arrays.copyOfRange(oldOffsets, head, head + 2 * capacity);
-    items = Arrays.copyOfRange(oldItems, head, head + 2 * capacity);
-    System.arraycopy(oldOffsets, 0, offsets, capacity - head, head);
-    System.arraycopy(oldItems, 0, items, capacity - head, head);
+    int unwrapped = Math.min(size, oldOffsets.length - head);
+    offsets = Arrays.copyOfRange(oldOffsets, head, head + capacity);
+    items = Arrays.copyOfRange(oldItems, head, head + capacity);
+    System.arraycopy(oldOffsets, 0, offsets, unwrapped, size - unwrapped);
+    System.arraycopy(oldItems, 0, items, unwrapped, size - unwrapped);
     head = 0;
   }
 }

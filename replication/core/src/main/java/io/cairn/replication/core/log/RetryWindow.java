@@ -31,11 +31,11 @@ public final class RetryWindow {
    * The initial size of the ring buffer of write ids. It is small, so that a shard with few writes
    * takes little memory.
    */
-  private static final int FIRST_SIZE = 1_024;
+  private static final int FIRST_SIZE = 256;
 
   private static final int GROWTH = 4;
 
-  private final int capacity;
+  private int capacity;
 
   /** The current size of the ring buffer of write ids. It grows up to the window's capacity. */
   private int size;
@@ -84,6 +84,18 @@ public final class RetryWindow {
     return new RetryWindow(this);
   }
 
+  public int capacity() {
+    return capacity;
+  }
+
+  /** Changes the capacity. A smaller window forgets its oldest operations, and frees memory. */
+  public void capacity(int operations) {
+    capacity = operations;
+    if (size > capacity) {
+      resize(capacity);
+    }
+  }
+
   /** Moves an empty window. */
   public void restartAt(long offset) {
     Invariant.check(startOffset == endOffset, "only an empty retry window can be moved");
@@ -106,7 +118,7 @@ public final class RetryWindow {
   public void add(long clientId, long sequence) {
     if (endOffset - startOffset == size) {
       if (size < capacity) {
-        grow();
+        resize(Math.min(capacity, size * GROWTH));
       } else {
         removeFirst();
       }
@@ -163,12 +175,21 @@ public final class RetryWindow {
     return -1;
   }
 
-  /** Enlarges the ring. It must not have wrapped yet, so that its first entry is at index 0. */
-  private void grow() {
-    int count = size;
-    size = Math.min(capacity, size * GROWTH);
-    clientIds = Arrays.copyOf(clientIds, size);
-    sequences = Arrays.copyOf(sequences, size);
+  /** Moves the newest entries to the start of a new ring. */
+  private void resize(int newSize) {
+    int count = (int) Math.min(newSize, endOffset - startOffset);
+    long[] newClientIds = new long[newSize];
+    long[] newSequences = new long[newSize];
+    for (int i = 0; i < count; i++) {
+      int position = position(endOffset - count + i);
+      newClientIds[i] = clientIds[position];
+      newSequences[i] = sequences[position];
+    }
+    size = newSize;
+    clientIds = newClientIds;
+    sequences = newSequences;
+    startPosition = 0;
+    startOffset = endOffset - count;
     table = newTable(size);
     for (int position = 0; position < count; position++) {
       if (clientIds[position] != Operation.NO_CLIENT) {

@@ -46,6 +46,9 @@ final class CutOffWrites {
   private long number;
   private int ticksUntilSent;
 
+  /** The average heap of a waiting write. */
+  private long writeBytes;
+
   /**
    * @param number the first offer gets this number plus one
    */
@@ -116,6 +119,11 @@ final class CutOffWrites {
     while (bytes > options.maxUnappliedBytes()) {
       bytes -= waiting.pollLastEntry().getValue().write.memoryBytes();
     }
+    writeBytes = bytes / Math.max(1, waiting.size());
+  }
+
+  long heapBytes() {
+    return waiting.size() * writeBytes;
   }
 
   /**

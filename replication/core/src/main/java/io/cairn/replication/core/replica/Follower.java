@@ -117,7 +117,8 @@ final class Follower {
     int silenceTicks = context.options().replication().silenceTicks() + restTicks;
     status.isolated(unheardTicks > 2 * silenceTicks);
     boolean silent = silentTicks >= (joined ? silenceTicks : answerTicks);
-    if (leader != null && (silent || (turnedAway && !isFarBehind() && !isDiskFull()))) {
+    if (leader != null
+        && (silent || (turnedAway && !isFarBehind() && !isDiskFull() && !isNodeFull()))) {
       answerTicks = joined ? 1 : Math.min(2 * answerTicks, silenceTicks);
       joinAgain(effects);
     }
@@ -147,6 +148,11 @@ final class Follower {
   /** True if the records that are not yet in the store exceed their memory limit. */
   private boolean isFarBehind() {
     return log.unappliedBytes() > context.options().maxUnappliedBytes();
+  }
+
+  private boolean isNodeFull() {
+    boolean waitsForStore = status.appliedOffset() < status.highWatermark();
+    return !context.account().mayFollow(log.pendingTail.heapBytes(), waitsForStore);
   }
 
   /**
@@ -251,7 +257,7 @@ final class Follower {
         record.epoch(),
         status.epoch());
     boolean isStart = record.type() == LogRecord.Type.EPOCH_START; // small, and reads need it
-    if (isFarBehind() || (isDiskFull() && !isStart)) {
+    if (isFarBehind() || ((isDiskFull() || isNodeFull()) && !isStart)) {
       turnedAway = true; // it joins again once it has space, and gets the record then
       return false;
     }

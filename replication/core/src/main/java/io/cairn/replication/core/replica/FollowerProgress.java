@@ -229,12 +229,11 @@ final class FollowerProgress {
   }
 
   /** True if the record is the next one to send, and may be sent now. */
-  boolean canTake(LogRecord record) {
+  boolean canTake(LogRecord record, long maxInFlightBytes) {
     return joined
         && readingFromOffset == NOT_READING
         && nextOffset == record.baseOffset()
-        && (inFlightBytes == 0
-            || inFlightBytes + record.lengthBytes() <= options.maxInFlightBytes());
+        && (inFlightBytes == 0 || inFlightBytes + record.lengthBytes() <= maxInFlightBytes);
   }
 
   void onSent(LogRecord record) {
@@ -248,11 +247,11 @@ final class FollowerProgress {
   }
 
   /** True if records have to be read from the log for the follower now. */
-  boolean needsRead(long logEndOffset) {
+  boolean needsRead(long logEndOffset, long maxInFlightBytes) {
     return joined
         && readingFromOffset == NOT_READING
         && nextOffset < logEndOffset
-        && inFlightBytes <= options.maxInFlightBytes() / 2;
+        && inFlightBytes <= maxInFlightBytes / 2;
   }
 
   /** Returns the offset to read from. No other read begins until this one has ended. */

@@ -26,6 +26,7 @@ final class Followers {
   private final ReplicaOptions.Replication options;
   private final ReplicaStatus status;
   private final LogState log;
+  private final NodeBudget.Account account;
   private final ShardClock clock;
 
   /** By node, in the order of their ids. */
@@ -38,6 +39,7 @@ final class Followers {
 
   private int ticksSinceRound;
   private int unusedTicks;
+  private long maxInFlightBytes;
 
   Followers(ReplicaContext context) {
     self = context.self().nodeId();
@@ -45,6 +47,8 @@ final class Followers {
     status = context.status();
     log = context.log();
     clock = context.clock();
+    account = context.account();
+    maxInFlightBytes = account.inFlightBytes(options.maxInFlightBytes());
   }
 
   /** Returns the progress of a node. Creates it if the node is new to this leader. */
@@ -159,7 +163,7 @@ final class Followers {
   /** Sends a new record of the log to the followers that were sent all earlier records. */
   void send(LogRecord record, Consumer<Effect> effects) {
     for (FollowerProgress follower : byNode.values()) {
-      if (follower.canTake(record)) {
+      if (follower.canTake(record, maxInFlightBytes)) {
         follower.onSent(record);
         send(follower, List.of(record), effects);
       }
@@ -173,7 +177,7 @@ final class Followers {
   }
 
   private void maybeRead(FollowerProgress follower, Consumer<Effect> effects) {
-    if (follower.needsRead(status.logEndOffset())) {
+    if (follower.needsRead(status.logEndOffset(), maxInFlightBytes)) {
       effects.accept(
           new Effect.ReadLog(follower.process(), follower.startRead(), options.readBytes()));
     }
@@ -273,6 +277,7 @@ final class Followers {
   }
 
   void onTick(Consumer<Effect> effects) {
+    maxInFlightBytes = account.inFlightBytes(options.maxInFlightBytes());
     boolean isolated = false;
     List<ReplicaStatus.Follower> seen = new ArrayList<>();
     for (FollowerProgress follower : byNode.values()) {

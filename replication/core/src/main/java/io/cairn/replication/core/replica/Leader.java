@@ -217,10 +217,18 @@ final class Leader {
   }
 
   /**
-   * True if a read, or the opening of the epoch, waits for committed records to reach the store.
+   * True if a request, or the opening of the epoch, waits for committed records to reach the store.
    */
   boolean waitsForStore() {
-    return status.role() == Role.OPENING_EPOCH || waiting.hasAppliedReads();
+    return status.role() == Role.OPENING_EPOCH || waiting.waitForStore();
+  }
+
+  long heapBytes() {
+    return writes.heapBytes();
+  }
+
+  void shrink() {
+    waiting.shrink();
   }
 
   void onApplied(Consumer<Effect> effects) {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderWrites {
   private final ReplicaOptions options;
+  private final NodeBudget.Account account;
   private final ReplicaStatus status;
   private final LogState log;
   private final ShardClock clock;
@@ -67,6 +68,7 @@ final class LeaderWrites {
     hasEveryKey = keys.containsAll(KeySelection.ALL);
     namesKeys = metadata.nextNumber() > 1;
     options = context.options();
+    account = context.account();
     status = context.status();
     log = context.log();
     clock = context.clock();
@@ -384,15 +386,25 @@ final class LeaderWrites {
     return pending == 0 || pending + ranges <= options.maxPendingRanges();
   }
 
-  /** If nothing else is under way, a single write is always accepted, however large it is. */
   private boolean hasMemoryFor(long bytes) {
-    long used =
-        log.unappliedBytes()
-            + gathered.memoryBytes()
-            + waiting.retryBytes()
-            + blocked.memoryBytes()
-            + transactions.preparedBytes();
+    return fitsShard(bytes) && account.mayAccept(heapBytes(), bytes);
+  }
+
+  /** If nothing else is under way, a single write fits, however large it is. */
+  private boolean fitsShard(long bytes) {
+    long used = log.unappliedBytes() + bytesBesideLog();
     return used == 0 || used + bytes <= options.maxUnappliedBytes();
+  }
+
+  long heapBytes() {
+    return log.pendingTail.heapBytes() + bytesBesideLog();
+  }
+
+  private long bytesBesideLog() {
+    return gathered.memoryBytes()
+        + waiting.retryBytes()
+        + blocked.memoryBytes()
+        + transactions.preparedBytes();
   }
 
   /**
@@ -435,7 +447,9 @@ final class LeaderWrites {
    * clients wait for it. They slow down, and are not refused later.
    */
   long confirmableEndOffset() {
-    boolean storeLags = log.unappliedBytes() > options.maxUnappliedBytes() / 2;
+    boolean storeLags =
+        log.unappliedBytes() > options.maxUnappliedBytes() / 2
+            || account.isTight(log.pendingTail.heapBytes());
     return storeLags ? status.appliedOffset() : status.highWatermark();
   }
 
@@ -489,7 +503,9 @@ final class LeaderWrites {
   // Writes cut off from a replica's log, and keys copied for a merge: no client waits for them
 
   boolean canTakeOffered(long bytes, LogSpace spaceNow) {
-    return spaceNow == LogSpace.AVAILABLE && hasMemoryFor(bytes);
+    return spaceNow == LogSpace.AVAILABLE
+        && fitsShard(bytes)
+        && account.mayFollow(heapBytes(), false);
   }
 
   /**

@@ -117,6 +117,24 @@ final class LogState {
     return true;
   }
 
+  /** Resizes the {@link RetryWindow}. That copies it, so a small change is ignored. */
+  void fitWindow(ReplicaOptions options, NodeBudget.Account account) {
+    int wanted = account.windowOperations(options.retryWindowOperations());
+    if (wanted == options.retryWindowOperations()
+        || Math.abs(wanted - retryWindow.capacity()) > wanted / 4) {
+      retryWindow.capacity(wanted);
+    }
+  }
+
+  /** Frees the memory that an earlier burst has left. */
+  void shrink(long windowLogBytes) {
+    kept.limit(windowLogBytes, retryWindow.startOffset());
+    pendingTail.shrink();
+    unsynced.shrink();
+    uncommitted.shrink();
+    unapplied.shrink();
+  }
+
   // Recovery
 
   /**

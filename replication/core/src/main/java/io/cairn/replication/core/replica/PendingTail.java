@@ -61,9 +61,18 @@ public final class PendingTail {
 
   static final Key NONE = Key.of(new byte[0]);
 
+  /** The heap of a record's objects, and of its places in the replica's queues. */
+  private static final int RECORD_BYTES = 128;
+
+  /** The heap of an entry with its map node, two keys and an array, without the key's bytes. */
+  private static final int ENTRY_BYTES = 168;
+
+  /** The tables of a tail that never had more than this are not worth shrinking. */
+  private static final int SMALL_BYTES = 64 << 10;
+
   /**
    * The newest entry of each key. Not sorted, because each write is added and removed, and only
-   * scans need an order. A cut of the log replaces the map.
+   * scans need an order. A cut of the log replaces the map, and so does {@link #shrink}.
    */
   private volatile ConcurrentHashMap<Key, Entry> entries = new ConcurrentHashMap<>();
 
@@ -72,7 +81,9 @@ public final class PendingTail {
   /** Everything below is in the store. */
   private volatile long storedEndOffset;
 
-  private final ArrayDeque<LogRecord> records = new ArrayDeque<>();
+  private long heapBytes;
+  private long peakBytes;
+  private ArrayDeque<LogRecord> records = new ArrayDeque<>();
   private final OperationCursor cursor = new OperationCursor();
 
   /**
@@ -82,12 +93,28 @@ public final class PendingTail {
     return storedEndOffset;
   }
 
+  /** Returns the heap that the records and their index take. */
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Frees the tables that an earlier burst has left. */
+  void shrink() {
+    if (peakBytes > SMALL_BYTES && heapBytes < peakBytes / 8) {
+      entries = new ConcurrentHashMap<>(entries);
+      records = new ArrayDeque<>(records);
+      peakBytes = heapBytes;
+    }
+  }
+
   /** Makes the operations of the log's next record visible. */
   void add(LogRecord record) {
     records.addLast(record);
+    heapBytes += RECORD_BYTES + record.lengthBytes();
     long modifiedMillis = record.timestampMillis();
     cursor.wrap(record);
     while (cursor.next()) {
+      heapBytes += ENTRY_BYTES + cursor.keyLength();
       switch (cursor.kind()) {
         case PUT -> entries.put(ownKey(), entry(modifiedMillis, false));
         case DELETE -> entries.put(ownKey(), entry(modifiedMillis, true));
@@ -147,6 +174,7 @@ public final class PendingTail {
   /** Removes what is in the store now. */
   void removeBelow(long appliedOffset) {
     storedEndOffset = appliedOffset;
+    peakBytes = Math.max(peakBytes, heapBytes);
     if (!ranges.isEmpty() && ranges.get(0).offset() < appliedOffset) {
       List<DeletedRange> fewer = new ArrayList<>(ranges);
       fewer.removeIf(range -> range.offset() < appliedOffset);
@@ -161,8 +189,10 @@ public final class PendingTail {
   }
 
   private void removeEntries(LogRecord record) {
+    heapBytes -= RECORD_BYTES + record.lengthBytes();
     cursor.wrap(record);
     while (cursor.next()) {
+      heapBytes -= ENTRY_BYTES + cursor.keyLength();
       if (cursor.kind() == Operation.Kind.PUT || cursor.kind() == Operation.Kind.DELETE) {
         Key key = key();
         Entry entry = entries.get(key);
@@ -192,6 +222,7 @@ public final class PendingTail {
     restRanges.removeIf(range -> range.offset() < storedEndOffset);
     ranges = Collections.unmodifiableList(restRanges);
     entries = rest.entries;
+    heapBytes = rest.heapBytes;
   }
 
   /**

@@ -30,9 +30,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica {
 
+  private static final int SHRINK_TICKS = 100;
+
   private final ProcessId self;
   private final int shard;
   private final ReplicaOptions options;
+  private final NodeBudget.Account account;
   private final ReplicaStatus status = new ReplicaStatus();
   private final ShardClock clock;
   private final LogState log;
@@ -49,20 +52,32 @@ public final class Replica {
   private long metadataVersion;
   private long lastLedEpoch;
   private long joinNumber;
+  private long ticks;
+  private long logEndAtTick;
+
+  /** Creates a replica that shares no memory with others. */
+  public Replica(ProcessId self, int shard, ReplicaOptions options, Start start) {
+    this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.NONE).open());
+  }
 
   /**
    * @param self the process of this replica
    * @param shard the number of its shard
    */
-  public Replica(ProcessId self, int shard, ReplicaOptions options, Start start) {
+  public Replica(
+      ProcessId self, int shard, ReplicaOptions options, Start start, NodeBudget.Account account) {
+    this.account = account;
     this.self = self;
     this.shard = shard;
     this.options = options;
     clock = new ShardClock(start.clock());
     log = new LogState(options, start, status, clock);
+    log.fitWindow(options, account);
+    logEndAtTick = start.logEndOffset();
     joinNumber = (long) start.reopened() << PeerMessage.Join.NUMBER_BITS;
     cutOff = new CutOffWrites(options, clock, joinNumber);
-    context = new ReplicaContext(self, shard, options, status, log, clock, cutOff, promises);
+    context =
+        new ReplicaContext(self, shard, options, account, status, log, clock, cutOff, promises);
     recovery = new Recovery(start);
     status.epoch(start.lastEpoch());
   }
@@ -92,12 +107,13 @@ public final class Replica {
   }
 
   /**
-   * True if somebody waits until the records of {@link Effect.Apply} are in the store. Otherwise
-   * unapplied records may pile up, to half of {@link ReplicaOptions#maxUnappliedBytes}. Beyond that
-   * STRONG writes wait for the store.
+   * True if somebody waits until the records of {@link Effect.Apply} are in the store, or memory is
+   * short. Otherwise unapplied records may pile up, to half of {@link
+   * ReplicaOptions#maxUnappliedBytes}. Beyond that STRONG writes wait for the store.
    */
   public boolean waitsForStore() {
-    return leader != null && leader.waitsForStore();
+    return (leader != null && leader.waitsForStore())
+        || account.isTight(log.pendingTail.heapBytes());
   }
 
   /**
@@ -105,7 +121,7 @@ public final class Replica {
    * it. If it is the log end, there is nothing to recover.
    */
   public long recoverFromOffset() {
-    return recovery.fromOffset(options.retryWindowOperations());
+    return recovery.fromOffset(log.retryWindow.capacity());
   }
 
   /**
@@ -178,6 +194,8 @@ public final class Replica {
     } else {
       throw new IllegalArgumentException("no rule for " + input);
     }
+    account.use(leader == null ? log.pendingTail.heapBytes() : leader.heapBytes());
+    account.useForCutOff(cutOff.heapBytes());
   }
 
   /**
@@ -353,6 +371,7 @@ public final class Replica {
   }
 
   private void onTick(long nowNanos, Consumer<Effect> effects) {
+    fitMemory();
     promises.onTick(nowNanos);
     clock.onTick(nowNanos);
     if (leader != null) {
@@ -361,6 +380,18 @@ public final class Replica {
       follower.onTick(nowNanos, effects);
     }
     maybeTrim(effects);
+  }
+
+  private void fitMemory() {
+    account.onTick(status.logEndOffset() - logEndAtTick);
+    logEndAtTick = status.logEndOffset();
+    log.fitWindow(options, account);
+    if (++ticks % SHRINK_TICKS == 0) {
+      log.shrink(account.windowLogBytes(options.retryWindowBytes()));
+      if (leader != null) {
+        leader.shrink();
+      }
+    }
   }
 
   // Writes and reads

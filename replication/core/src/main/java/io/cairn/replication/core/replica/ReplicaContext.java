@@ -7,6 +7,7 @@ record ReplicaContext(
     ProcessId self,
     int shard,
     ReplicaOptions options,
+    NodeBudget.Account account,
     ReplicaStatus status,
     LogState log,
     ShardClock clock,

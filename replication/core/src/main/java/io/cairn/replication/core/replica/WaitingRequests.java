@@ -182,8 +182,15 @@ final class WaitingRequests {
     }
   }
 
-  boolean hasAppliedReads() {
-    return appliedReads.size() > 0;
+  boolean waitForStore() {
+    return appliedReads.size() > 0 || strongWrites.hasBelow(status.highWatermark());
+  }
+
+  /** Frees the memory that an earlier burst has left. */
+  void shrink() {
+    eventualWrites.shrink();
+    strongWrites.shrink();
+    appliedReads.shrink();
   }
 
   void completeAppliedReads(long appliedOffset, Consumer<Effect> effects) {

@@ -30,6 +30,7 @@ class OffsetQueueProperties {
         assertThat(queue.hasBelow(model.element() + 1)).isTrue();
         assertThat(queue.removeFirst()).isEqualTo(model.remove());
       }
+      queue.shrink();
       assertThat(queue.size()).isEqualTo(model.size());
     }
   }

@@ -46,6 +46,24 @@ class RetryWindowProperties {
     }
   }
 
+  @Property(tries = 100)
+  void keepsItsNewestWritesWhenItIsResized(
+      @ForAll @Size(max = 10) List<@IntRange(min = 1, max = 600) Integer> capacities) {
+    RetryWindow window = new RetryWindow(1, 0);
+    long start = 0;
+    for (int capacity : capacities) {
+      window.capacity(capacity);
+      for (int i = 0; i < 130; i++) {
+        window.add(7, window.endOffset());
+      }
+      start = Math.max(start, window.endOffset() - capacity);
+      assertThat(window.startOffset()).isEqualTo(start);
+      for (long offset = 0; offset < window.endOffset(); offset++) {
+        assertThat(window.find(7, offset)).isEqualTo(offset < start ? -1 : offset);
+      }
+    }
+  }
+
   @Property(tries = 20)
   void keepsItsTableCleanOverManyRounds(
       @ForAll @IntRange(min = 1, max = 9_000) int capacity, @ForAll long client) {

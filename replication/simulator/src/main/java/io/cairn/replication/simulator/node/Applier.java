@@ -1,9 +1,11 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.SimulatedStore;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayDeque;
 
@@ -57,7 +59,11 @@ final class Applier {
 
   private void applySome() {
     for (int left = chance.between(1, Math.max(1, queue.size())); left > 0; left--) {
-      store.apply(queue.remove());
+      LogRecord record = queue.remove();
+      store.apply(record);
+      if (world.shape.has(Trait.SMALL_HEAPS) && chance.coin()) {
+        replica.folder().mark = CommitMark.after(record);
+      }
     }
     if (chance.perMille(world.faults().storeFailure())) {
       report(reports, new Input.DiskFailed("the store takes no more"));

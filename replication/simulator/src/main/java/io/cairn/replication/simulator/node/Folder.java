@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.SimulatedDisk;
 import io.cairn.replication.simulator.world.SimulatedLog;
@@ -19,6 +20,7 @@ public final class Folder {
   }
 
   Rot rot = Rot.NONE;
+  CommitMark mark = CommitMark.NONE;
   final SimulatedDisk log;
   public final SimulatedStore store;
   public final FolderTruth truth;

@@ -75,14 +75,17 @@ public final class RunningReplica implements Effect.Handler {
             log.epochHistory(),
             store.appliedOffset(),
             store.flushedOffset(),
-            isOnlyReplica ? log.endOffset() : store.appliedOffset(),
+            isOnlyReplica
+                ? log.endOffset()
+                : held.folder.mark.highWatermark(log, store.appliedOffset()),
             process.shards().nextOpening(),
             store.clock(),
             store.transactions());
     log(() -> "open " + start);
     machine =
         cluster.parts.machine(
-            new Machine.Setup(process.self(), held.number, process.options(), start));
+            new Machine.Setup(
+                process.self(), held.number, process.options(), start, process.budget().open()));
     checks =
         new ReplicaChecks(
             cluster.truth,
@@ -303,6 +306,7 @@ public final class RunningReplica implements Effect.Handler {
   private void stop(String why) {
     recovered = false;
     stopped = true;
+    machine.setup.account().close();
     checks.onOver(why);
   }
 

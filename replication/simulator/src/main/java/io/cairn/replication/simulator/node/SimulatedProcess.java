@@ -6,9 +6,11 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Registration;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.NodeBudget;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -28,6 +30,7 @@ public final class SimulatedProcess {
   private final NodeDisk disk;
   private final ProcessId self;
   private final ReplicaOptions options;
+  private final NodeBudget budget;
   private final MetadataAgent agent;
   private final Shards shards;
   private final Shutdown shutdown;
@@ -45,11 +48,23 @@ public final class SimulatedProcess {
             disk.storeId,
             cluster.parts.incarnation(cluster.nextIncarnation(), disk.starts));
     options = world.shape.optionsOf(node.id(), node.starts());
+    budget =
+        new NodeBudget(world.shape.has(Trait.SMALL_HEAPS) ? smallLimits() : NodeBudget.Limits.NONE);
     agent =
         new MetadataAgent(this, new Registration(self, disk.starts, world.shape.timeoutTicks()));
     disk.starts.add(self.incarnation());
     shards = new Shards(this);
     shutdown = new Shutdown(this);
+  }
+
+  private NodeBudget.Limits smallLimits() {
+    int pending = chance.between(1_000, 8_000);
+    return new NodeBudget.Limits(
+        pending, 2L * pending, chance.between(20, 400), chance.between(200, 20_000));
+  }
+
+  NodeBudget budget() {
+    return budget;
   }
 
   ProcessId self() {

@@ -6,6 +6,7 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.NodeBudget;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.ReadRule;
@@ -27,13 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 public class Machine {
   /** The arguments with which a node opens a replica. */
-  public record Setup(ProcessId self, int shard, ReplicaOptions options, Start start) {}
+  public record Setup(
+      ProcessId self, int shard, ReplicaOptions options, Start start, NodeBudget.Account account) {
+    /** For a replica that shares no memory with others. */
+    public Setup(ProcessId self, int shard, ReplicaOptions options, Start start) {
+      this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.NONE).open());
+    }
+  }
 
   public final Setup setup;
   public final Replica replica;
 
   public Machine(Setup setup) {
-    this(setup, new Replica(setup.self, setup.shard, setup.options, setup.start));
+    this(setup, new Replica(setup.self, setup.shard, setup.options, setup.start, setup.account));
   }
 
   public Machine(Setup setup, Replica replica) {

@@ -69,6 +69,11 @@ public enum Trait {
   OPERATOR_FAULTS(270),
   /** Files of replicas get damaged. Never drawn: these runs have a batch of their own. */
   BIT_ROT(0),
+  /**
+   * Replicas share a small budget, and start from commit marks. Never drawn: a batch of its own.
+   */
+  SMALL_HEAPS(0),
+
   /** Backups take cuts. Never drawn: these runs have a batch of their own. */
   BACKUPS(0),
   /** Disks hang or crawl. Never drawn: these runs have a batch of their own. */

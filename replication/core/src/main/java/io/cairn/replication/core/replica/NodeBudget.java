@@ -1,0 +1,155 @@
+package io.cairn.replication.core.replica;
+
+import io.cairn.replication.core.log.Shares;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory that all replicas of a node share, beside the {@link ReplicaOptions} of each. The
+ * rules are in docs/internals/replica-protocol.md. Any thread.
+ */
+public final class NodeBudget {
+  /** The most heap for a write in a retry window, with its entry in the kept records. */
+  public static final int WINDOW_ENTRY_BYTES = 80;
+
+  /** A retry window does not fall below this while there is memory. */
+  private static final int AMPLE_WINDOW = 10_000;
+
+  private static final long LEAST_IN_FLIGHT_BYTES = 1 << 20;
+
+  /** Within a step, a replica tells the others once it has taken this much more. */
+  private static final long UNTOLD_BYTES = 64 << 10;
+
+  /**
+   * @param pendingBytes heap of the writes that are not in a store; beyond it leaders refuse writes
+   * @param followerBytes the same heap; beyond it followers drop records. It is higher, or two full
+   *     nodes would each wait for the other to take its records.
+   * @param windowOperations the size of all retry windows
+   * @param windowLogBytes the log that is kept to rebuild them
+   */
+  public record Limits(
+      long pendingBytes, long followerBytes, long windowOperations, long windowLogBytes) {
+    public static final Limits NONE = new Limits(1L << 50, 1L << 50, 1L << 50, 1L << 50);
+  }
+
+  private final Limits limits;
+  private final Shares shares = new Shares();
+  private final AtomicLong usedBytes = new AtomicLong();
+
+  /** The part of {@link #usedBytes} that is freed only by appending it to a log again. */
+  private final AtomicLong allCutOffBytes = new AtomicLong();
+
+  public NodeBudget(Limits limits) {
+    this.limits = limits;
+  }
+
+  /** See {@link Shares#expect}. */
+  public void expect(int replicas) {
+    shares.expect(replicas);
+  }
+
+  /** Returns the heap of the writes that are not in a store yet. */
+  public long usedBytes() {
+    return usedBytes.get();
+  }
+
+  /** Opens the account of a new replica. */
+  public Account open() {
+    return new Account();
+  }
+
+  /** The part of one replica. Only for the thread that steps it. */
+  public final class Account implements AutoCloseable {
+    private final Shares.Share share = shares.join();
+    private long toldBytes;
+    private long cutOffBytes;
+    private boolean closed;
+
+    private Account() {}
+
+    /** Sets the heap that the replica's pending writes take. */
+    void use(long ownBytes) {
+      if (ownBytes != toldBytes && !closed) {
+        usedBytes.addAndGet(ownBytes - toldBytes);
+        toldBytes = ownBytes;
+      }
+    }
+
+    /** Sets the heap of its {@link CutOffWrites}. */
+    void useForCutOff(long bytes) {
+      if (bytes != cutOffBytes && !closed) {
+        usedBytes.addAndGet(bytes - cutOffBytes);
+        allCutOffBytes.addAndGet(bytes - cutOffBytes);
+        cutOffBytes = bytes;
+      }
+    }
+
+    private long nodeBytes(long ownBytes) {
+      if (ownBytes - toldBytes > UNTOLD_BYTES) {
+        use(ownBytes);
+      }
+      return usedBytes.get() - toldBytes + ownBytes;
+    }
+
+    /** True if a leader may accept a write. An idle one takes any size while anything is free. */
+    boolean mayAccept(long ownBytes, long bytes) {
+      long free = limits.pendingBytes - nodeBytes(ownBytes);
+      return ownBytes == 0 ? free > 0 : mayGrow(ownBytes, free - bytes, limits.pendingBytes / 4);
+    }
+
+    /**
+     * True if a follower may append a record, or a leader writes that no client waits for.
+     *
+     * @param waitsForStore true if it has committed records, so that it frees memory without help
+     */
+    boolean mayFollow(long ownBytes, boolean waitsForStore) {
+      long used = nodeBytes(ownBytes);
+      return waitsForStore
+          ? mayGrow(ownBytes, limits.pendingBytes - used, limits.pendingBytes / 8)
+          : used - allCutOffBytes.get() < limits.followerBytes;
+    }
+
+    /**
+     * A replica takes at most twice what it leaves free, so that a stuck one does not starve the
+     * others. The reserve is only for replicas that have less than an equal part of it.
+     */
+    private boolean mayGrow(long ownBytes, long freeBytes, long reserveBytes) {
+      return freeBytes >= 0
+          && (ownBytes <= 2 * (freeBytes - reserveBytes)
+              || shares.count() == 1
+              || ownBytes <= reserveBytes / shares.count());
+    }
+
+    /** True if the replica could not take as much again. */
+    boolean isTight(long ownBytes) {
+      long free = limits.pendingBytes - nodeBytes(ownBytes);
+      return !mayGrow(2 * ownBytes, free - ownBytes, limits.pendingBytes / 4);
+    }
+
+    void onTick(long newOperations) {
+      share.onTick(newOperations);
+    }
+
+    int windowOperations(int most) {
+      long wanted = Math.max(most, 2L * AMPLE_WINDOW * shares.count());
+      return (int) Math.max(1, Math.min(most, share.of(Math.min(wanted, limits.windowOperations))));
+    }
+
+    long windowLogBytes(long most) {
+      return Math.min(most, share.of(limits.windowLogBytes));
+    }
+
+    /** Returns its part of the bytes that may be on their way to another node. */
+    long inFlightBytes(long ofNode) {
+      return Math.min(ofNode, Math.max(LEAST_IN_FLIGHT_BYTES, share.of(ofNode)));
+    }
+
+    /** Gives everything back. Call it when the replica has stopped. */
+    @Override
+    public void close() {
+      use(0);
+      useForCutOff(0);
+      closed = true;
+      share.leave();
+    }
+  }
+}

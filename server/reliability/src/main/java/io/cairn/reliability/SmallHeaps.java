@@ -1,0 +1,252 @@
+package io.cairn.reliability;
+
+import com.google.protobuf.ByteString;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.client.CloseableIterator;
+import io.cairn.client.ScanOptions;
+import io.cairn.node.config.Address;
+import io.cairn.node.process.LocalNodes;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.Consistency;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.ShardDescription;
+import io.cairn.v1.SplitShard;
+import io.grpc.Status;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Three members with heaps of 256m and default limits grow from one shard to many under small
+ * writes. Two are killed, and the third takes EVENTUAL puts until it is overloaded. Then it is
+ * killed too. All start again, and must have every confirmed key. A node that runs out of heap
+ * ends, and fails the run.
+ */
+final class SmallHeaps implements AutoCloseable {
+  private static final int VALUE_BYTES = 100;
+  private static final int UNDER_WAY = 2_048;
+  private static final int LIMIT_SECONDS = 600;
+
+  /** They fit the write buffers. As pending writes they would take most of the heap. */
+  private static final int UNFLUSHED_WRITES = 400_000;
+
+  private final Experiment experiment;
+  private final List<Map<String, String>> settings;
+  private final List<RunningNode> nodes = new ArrayList<>();
+  private final CairnClient client;
+  private final NewKeys keys = new NewKeys(VALUE_BYTES, UNDER_WAY);
+  private final Set<String> eventualKeys = new HashSet<>();
+  private final long beganNanos = System.nanoTime();
+
+  private SmallHeaps(Experiment experiment) {
+    this.experiment = experiment;
+    settings = LocalNodes.cluster("heaps", 3, experiment.directory(), Map.of());
+    String endpoints =
+        settings.stream().map(node -> node.get("listen")).collect(Collectors.joining(","));
+    client = CairnClient.builder().endpoints(endpoints).deadline(Duration.ofSeconds(50)).build();
+  }
+
+  /** Returns true if no confirmed key is missing at the end. */
+  static boolean run(Experiment experiment, int shards) throws InterruptedException {
+    try (SmallHeaps run = new SmallHeaps(experiment)) {
+      return run.run(shards);
+    }
+  }
+
+  private boolean run(int shards) throws InterruptedException {
+    startAll();
+    await("one shard is in sync", () -> isInSync(1));
+    List<String> starts = List.of(NewKeys.splitKeys(shards).split(",", -1));
+    await(
+        shards + " shards",
+        () -> {
+          write(256);
+          return splitAt(starts);
+        });
+    int before = keys.confirmed();
+    await("the write buffers are filled", () -> write(20_000) >= before + UNFLUSHED_WRITES);
+    keys.awaitAnswers();
+    await("all are in sync", () -> isInSync(shards));
+
+    overloadOneNode();
+    nodes.remove(0).close();
+
+    startAll();
+    await("all are in sync again", () -> isInSync(shards));
+    int confirmed = keys.confirmed();
+    await("they take writes", () -> write(shards) >= confirmed + 2 * shards);
+    keys.awaitAnswers();
+    await("the EVENTUAL puts are there", this::hasEventualKeys); // some are offered to new leaders
+    int lost = keys.missing(client);
+    tell(
+        lost
+            + " of "
+            + keys.confirmed()
+            + " confirmed STRONG puts are missing; "
+            + keys.failed()
+            + " had failed");
+    return lost == 0;
+  }
+
+  private void startAll() {
+    for (Map<String, String> node : settings) {
+      Map<String, String> environment =
+          new HashMap<>(Map.of("CAIRN_HEAP", "256m", "CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
+      node.forEach(
+          (name, value) ->
+              environment.put(
+                  "CAIRN_" + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_"), value));
+      Path data = Path.of(Objects.requireNonNull(node.get("data-dir")));
+      int port = Address.parse(Objects.requireNonNull(node.get("listen"))).port();
+      nodes.add(
+          RunningNode.start(experiment.cairn(), data, Path.of(data + ".log"), environment, port));
+    }
+  }
+
+  /** Returns the number of all confirmed writes. */
+  private int write(int count) throws InterruptedException {
+    for (int i = 0; i < count; i++) {
+      keys.write(client);
+    }
+    return keys.confirmed();
+  }
+
+  /** Asks to halve some shards that contain such keys. Returns true if none is left. */
+  private boolean splitAt(List<String> starts) {
+    NavigableMap<String, ShardDescription> shards = shards();
+    Map<String, List<String>> inside =
+        starts.stream()
+            .filter(key -> !shards.containsKey(key))
+            .collect(Collectors.groupingBy(shards::floorKey));
+    for (List<String> within : inside.values().stream().limit(8).toList()) {
+      ByteString at = ByteString.copyFromUtf8(within.get(within.size() / 2));
+      client.change(
+          ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(at)).build());
+    }
+    return inside.isEmpty();
+  }
+
+  private NavigableMap<String, ShardDescription> shards() {
+    NavigableMap<String, ShardDescription> byStart = new TreeMap<>();
+    client
+        .describe()
+        .getShardsList()
+        .forEach(shard -> byStart.put(shard.getStart().toStringUtf8(), shard));
+    return byStart;
+  }
+
+  private boolean isInSync(int count) {
+    Collection<ShardDescription> shards = shards().values();
+    return shards.size() >= count
+        && shards.stream()
+            .allMatch(shard -> shard.getLeader() != 0 && shard.getInSyncReplicasCount() == 3);
+  }
+
+  /** Kills two nodes, and writes to the shards of the third until it takes nothing more. */
+  private void overloadOneNode() throws InterruptedException {
+    NavigableMap<String, ShardDescription> shards = shards();
+    int leader = shards.firstEntry().getValue().getLeader();
+    RunningNode survivor = nodes.remove(leader - 1);
+    nodes.forEach(RunningNode::close);
+    nodes.clear();
+    nodes.add(survivor);
+    Iterator<String> unused =
+        IntStream.range(1 << 30, Integer.MAX_VALUE) // beyond those of NewKeys
+            .mapToObj(number -> HexFormat.of().toHexDigits(Integer.reverse(number)))
+            .filter(key -> shards.floorEntry(key).getValue().getLeader() == leader)
+            .iterator();
+    await("the last node answers only OVERLOADED", () -> areAllOverloaded(survivor, unused));
+    tell("it has confirmed " + eventualKeys.size() + " EVENTUAL puts");
+  }
+
+  private boolean areAllOverloaded(RunningNode node, Iterator<String> unused)
+      throws InterruptedException {
+    KvGrpc.KvFutureStub stub =
+        KvGrpc.newFutureStub(node.channel()).withDeadlineAfter(1, TimeUnit.MINUTES);
+    PutRequest.Builder put =
+        PutRequest.newBuilder()
+            .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
+            .setConsistency(Consistency.CONSISTENCY_EVENTUAL);
+    Map<String, Future<?>> answers = new HashMap<>();
+    while (answers.size() < UNDER_WAY) {
+      String key = unused.next();
+      answers.put(key, stub.put(put.setKey(ByteString.copyFromUtf8(key)).build()));
+    }
+    int before = eventualKeys.size();
+    boolean isOverloaded = false;
+    for (Map.Entry<String, Future<?>> answer : answers.entrySet()) {
+      try {
+        answer.getValue().get();
+        eventualKeys.add(answer.getKey());
+      } catch (ExecutionException refused) {
+        isOverloaded |= Status.fromThrowable(refused).getCode() == Status.Code.RESOURCE_EXHAUSTED;
+      }
+    }
+    return isOverloaded && eventualKeys.size() == before;
+  }
+
+  private boolean hasEventualKeys() {
+    try (CloseableIterator<byte[]> found = client.keys(ScanOptions.all())) {
+      found.forEachRemaining(
+          key -> eventualKeys.remove(new String(key, StandardCharsets.US_ASCII)));
+    }
+    return eventualKeys.isEmpty();
+  }
+
+  private interface Step {
+    boolean isDone() throws InterruptedException;
+  }
+
+  /** Repeats the step until it is done. Fails if a node ends meanwhile. */
+  private void await(String what, Step step) throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+    CairnException last = null;
+    while (System.nanoTime() - deadline < 0) {
+      if (!nodes.stream().allMatch(node -> node.process().handle().isAlive())) {
+        throw new IllegalStateException("a node ended by itself, see its log; awaited: " + what);
+      }
+      try {
+        if (step.isDone()) {
+          tell(what);
+          return;
+        }
+      } catch (CairnException failed) {
+        last = failed;
+      }
+      RunningNode.pauseMillis(200);
+    }
+    throw new IllegalStateException("not within " + LIMIT_SECONDS + " s: " + what, last);
+  }
+
+  private void tell(String what) {
+    experiment
+        .out()
+        .println(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos) + " s: " + what);
+  }
+
+  @Override
+  public void close() {
+    nodes.forEach(RunningNode::close);
+    client.close();
+  }
+}
