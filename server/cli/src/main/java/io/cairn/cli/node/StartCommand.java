@@ -4,6 +4,7 @@ import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.LoadedConfig;
+import io.cairn.node.config.NodeConfig;
 import java.nio.file.Path;
 import java.security.Security;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,16 @@ public final class StartCommand extends BaseCommand {
     limitHttp("sun.net.httpserver.maxReqTime");
     limitHttp("sun.net.httpserver.maxRspTime");
     NodeLogging.on();
+    NodeConfig.Cluster cluster = loaded.config().cluster();
+    if (cluster != null) {
+      OwnNames.await(
+          loaded.config(),
+          cluster,
+          line -> {
+            shell().err().println("cairn: " + line);
+            shell().err().flush();
+          });
+    }
     CairnNode node = CairnNode.start(loaded.config());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "cairn-stop"));
     node.firstLines().forEach(shell().out()::println);
@@ -72,6 +83,7 @@ public final class StartCommand extends BaseCommand {
     if (System.getProperty(NAME_SECONDS) == null) {
       System.setProperty(NAME_SECONDS, "5");
       Security.setProperty(NAME_SECONDS, "5");
+      Security.setProperty("networkaddress.cache.negative.ttl", "1");
     }
   }
 
