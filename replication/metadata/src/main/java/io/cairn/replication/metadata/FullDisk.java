@@ -24,7 +24,8 @@ final class FullDisk {
       }
     }
     try {
-      return Files.getFileStore(directory).getUsableSpace() < needed || lacksInodes.getAsBoolean();
+      Path existing = Files.exists(directory) ? directory : directory.resolveSibling("");
+      return Files.getFileStore(existing).getUsableSpace() < needed || lacksInodes.getAsBoolean();
     } catch (IOException unknown) {
       return false;
     }

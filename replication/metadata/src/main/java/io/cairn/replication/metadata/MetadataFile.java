@@ -30,38 +30,35 @@ final class MetadataFile {
 
   /** Returns the encoded metadata, after checking it. */
   static byte[] content(Path file) throws IOException {
-    byte[] bytes = Files.readAllBytes(file);
-    if (bytes.length < HEADER_BYTES
-        || !Arrays.equals(MAGIC, 0, MAGIC.length, bytes, 0, MAGIC.length)) {
-      throw unreadable(file, "this version of Cairn does not know its header");
+    byte[] bytes;
+    try {
+      bytes = Files.readAllBytes(file);
+    } catch (IOException failed) {
+      throw new IOException(file + " cannot be read: " + failed, failed);
     }
-    byte[] content = Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length);
-    if (ByteBuffer.wrap(bytes).getInt(MAGIC.length) != crc(content)) {
-      throw unreadable(file, "it is damaged, its checksum does not match");
+    if (!isIntact(bytes)) {
+      throw new IOException(
+          file + " cannot be read: it is damaged, its header or checksum does not match");
     }
-    return content;
+    return Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length);
   }
 
-  private static IOException unreadable(Path file, String why) {
-    return new IOException(
-        file
-            + " cannot be read: "
-            + why
-            + "; keep the data directory, and start the node on another one");
-  }
-
-  /** Replaces the file. The new one is on disk when this returns. */
-  static void write(Path file, ClusterMetadata metadata) throws IOException {
-    replace(file, metadata);
-    forceName(file);
+  static boolean isIntact(byte[] bytes) {
+    return bytes.length >= HEADER_BYTES
+        && Arrays.equals(MAGIC, 0, MAGIC.length, bytes, 0, MAGIC.length)
+        && ByteBuffer.wrap(bytes).getInt(MAGIC.length)
+            == crc(Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length));
   }
 
   /** Replaces the file, which stays as it was if this throws. Call {@link #forceName} next. */
   static void replace(Path file, ClusterMetadata metadata) throws IOException {
+    DurableFiles.writeWithUnforcedName(file, ByteBuffer.wrap(bytes(metadata)));
+  }
+
+  static byte[] bytes(ClusterMetadata metadata) {
     byte[] content = MetadataCodec.encode(metadata);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + content.length);
-    bytes.put(MAGIC).putInt(crc(content)).put(content).flip();
-    DurableFiles.writeWithUnforcedName(file, bytes);
+    return bytes.put(MAGIC).putInt(crc(content)).put(content).array();
   }
 
   static void forceName(Path file) throws IOException {

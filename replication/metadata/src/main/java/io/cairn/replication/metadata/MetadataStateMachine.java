@@ -4,10 +4,13 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -24,7 +27,7 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.MD5FileUtil;
+import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +52,7 @@ final class MetadataStateMachine extends BaseStateMachine {
   }
 
   private final Owner owner;
+  private final Promises promises;
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
   private volatile ClusterMetadata metadata = ClusterMetadata.empty();
   private final Replies replies = new Replies(() -> metadata);
@@ -57,7 +61,8 @@ final class MetadataStateMachine extends BaseStateMachine {
   /** See {@link FirstRules#wereOverruled}. */
   private boolean firstRulesOverruled;
 
-  MetadataStateMachine(Owner owner) {
+  MetadataStateMachine(Owner owner, Promises promises) {
+    this.promises = promises;
     this.owner = owner;
   }
 
@@ -78,7 +83,8 @@ final class MetadataStateMachine extends BaseStateMachine {
                       && FirstRules.wereOverruled(
                           QuorumFiles.changes(
                               raftStorage.getStorageDir().getCurrentDir().toPath(),
-                              getLastAppliedTermIndex().getIndex()));
+                              getLastAppliedTermIndex().getIndex(),
+                              false));
             },
             IOException.class);
   }
@@ -100,6 +106,7 @@ final class MetadataStateMachine extends BaseStateMachine {
               if (snapshot != null) {
                 // Ratis does not force the snapshot that the leader sent, yet it discards the log.
                 MetadataFile.force(snapshot.getFile().getPath());
+                promises.noteSnapshot(snapshot.getIndex());
               }
               load(snapshot);
             },
@@ -168,16 +175,70 @@ final class MetadataStateMachine extends BaseStateMachine {
       return last.getIndex();
     }
     Path file = storage.getSnapshotFile(last.getTerm(), last.getIndex()).toPath();
-    MetadataFile.write(file, metadata);
-    MD5Hash digest = MD5FileUtil.computeAndSaveMd5ForFile(file.toFile());
+    MD5Hash digest = SnapshotFiles.write(file, MetadataFile.bytes(metadata));
     SingleFileSnapshotInfo snapshot = new SingleFileSnapshotInfo(new FileInfo(file, digest), last);
     storage.updateLatestSnapshot(snapshot);
     latestSnapshot = snapshot;
     return last.getIndex();
   }
 
+  /**
+   * Ratis calls this before it forces its log. It waits for the result after the force, and before
+   * it counts the entries as durable. That wait is the only hook between the two.
+   */
+  @Override
+  public CompletableFuture<Void> flush(long lastIndex) {
+    return new CompletableFuture<>() {
+      @Override
+      public @Nullable Void get() throws ExecutionException {
+        try {
+          promises.noteForced(lastIndex);
+          return null;
+        } catch (IOException e) {
+          throw new ExecutionException(e);
+        }
+      }
+    };
+  }
+
+  @Override
+  public CompletableFuture<Void> truncate(long firstIndex) {
+    noteOrStop(() -> promises.noteTruncation(firstIndex));
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+    LogEntryProto entry =
+        LogEntryProto.newBuilder()
+            .setTerm(term)
+            .setIndex(index)
+            .setConfigurationEntry(members)
+            .build();
+    noteOrStop(() -> promises.noteMembers(entry));
+  }
+
+  /** Called before Ratis sees a request of a leader or a candidate. */
+  void onTerm(long term) {
+    noteOrStop(() -> promises.noteTerm(term));
+  }
+
+  private void noteOrStop(CheckedRunnable<IOException> note) {
+    try {
+      note.run();
+    } catch (IOException e) {
+      owner.onStopped(e);
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** On a new leader, Ratis calls this before it sends anything. */
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId memberId, RaftPeerId leader) {
+    noteOrStop(
+        () ->
+            promises.noteTerm(
+                getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
     owner.onLeaderChanged();
   }
 

@@ -2,60 +2,135 @@ package io.cairn.replication.metadata;
 
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.file.Files;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Properties;
-import java.util.stream.Stream;
+import java.nio.file.StandardOpenOption;
+import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The term and the vote of a member, which it must not forget. Ratis replaces their file with a new
- * one. If the disk is full, the new one is empty.
+ * Checksummed notes of what a member must not forget. Ratis' own files cannot show that they are
+ * complete, and a full disk empties some of them. Each note is on disk before another member can
+ * rely on it. Any thread.
+ *
+ * <pre>
+ *   promises   the newest term, and the last index that may have been acknowledged
+ *   members    a copy of raft-meta.conf
+ * </pre>
  */
 final class Promises {
-  private Promises() {}
-
-  private static Path group(RatisOptions options) {
-    return options
-        .directory()
-        .resolve(RatisSettings.group(options).getGroupId().getUuid().toString());
-  }
-
-  /** True if the file exists but contains no term. */
-  static boolean areLost(RatisOptions options) throws IOException {
-    Path file = group(options).resolve("current").resolve("raft-meta");
-    if (Files.notExists(file)) {
-      return false;
-    }
-    Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
-    return properties.getProperty("term") == null;
-  }
+  static final String MARK = "promises";
+  static final String MEMBERS = "members";
 
   /**
-   * Hands the data of one Raft group to another, if the first has any. Ratis keeps a group's id
-   * only as the name of its folder.
+   * @param term this member has neither voted nor followed a leader in a later term
+   * @param lastIndex no later entry was acknowledged; -1 if none was
    */
-  static void move(RatisOptions from, RatisOptions to) throws IOException {
-    if (!from.cluster().equals(to.cluster()) && Files.exists(group(from))) {
-      DurableFiles.moveUnforced(group(from), group(to));
-      DurableFiles.forceDirectory(to.directory());
+  record Mark(long term, long lastIndex) {
+    static final Mark NONE = new Mark(0, -1);
+
+    static @Nullable Mark parseOrNull(byte[] bytes) {
+      ByteBuffer content = contentOrNull(bytes);
+      return content == null || content.remaining() != 2 * Long.BYTES
+          ? null
+          : new Mark(content.getLong(), content.getLong());
+    }
+
+    private ByteBuffer bytes() {
+      return checked(ByteBuffer.allocate(2 * Long.BYTES).putLong(term).putLong(lastIndex).array());
     }
   }
 
-  static void discard(RatisOptions options) throws IOException {
-    Path group = group(options);
-    if (!Files.exists(group)) {
-      return;
+  private final Path directory;
+  private volatile Mark mark = Mark.NONE;
+  private @Nullable LogEntryProto members; // guarded by this
+
+  Promises(Path directory) {
+    this.directory = directory;
+  }
+
+  /** Replaces both files, while Ratis does not run. */
+  synchronized void reset(Mark newMark, @Nullable LogEntryProto newMembers) throws IOException {
+    mark = newMark;
+    members = newMembers;
+    rewrite();
+  }
+
+  synchronized void rewrite() throws IOException {
+    if (members == null) {
+      DurableFiles.delete(directory.resolve(MEMBERS));
+    } else {
+      noteMembers(members);
     }
-    List<Path> all;
-    try (Stream<Path> found = Files.walk(group)) {
-      all = found.sorted(Comparator.reverseOrder()).toList();
+    DurableFiles.write(directory.resolve(MARK), mark.bytes());
+  }
+
+  synchronized void noteMembers(LogEntryProto configuration) throws IOException {
+    members = configuration;
+    DurableFiles.write(directory.resolve(MEMBERS), checked(configuration.toByteArray()));
+  }
+
+  void noteTerm(long term) throws IOException {
+    if (term > mark.term) { // a heartbeat must not wait for the lock
+      synchronized (this) {
+        note(new Mark(Math.max(term, mark.term), mark.lastIndex));
+      }
     }
-    for (Path path : all) {
-      DurableFiles.delete(path);
+  }
+
+  /** Call it after the entry is forced, and before it is acknowledged. */
+  synchronized void noteForced(long index) throws IOException {
+    note(new Mark(mark.term, index));
+  }
+
+  /** Call it after the leader's snapshot is forced. */
+  synchronized void noteSnapshot(long index) throws IOException {
+    noteForced(Math.max(mark.lastIndex, index));
+  }
+
+  /** Call it before the entries from this index on are removed. */
+  synchronized void noteTruncation(long index) throws IOException {
+    note(new Mark(mark.term, Math.min(mark.lastIndex, index - 1)));
+  }
+
+  /** Overwrites one sector, which is atomic and needs no free space. */
+  private void note(Mark newer) throws IOException {
+    try (FileChannel file =
+        DurableFiles.open(
+            directory.resolve(MARK), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      ByteBuffer bytes = newer.bytes();
+      while (bytes.hasRemaining()) {
+        file.write(bytes);
+      }
+      file.force(false);
     }
+    mark = newer;
+  }
+
+  /** Returns the content followed by its CRC32C. */
+  static ByteBuffer checked(byte[] content) {
+    return ByteBuffer.allocate(content.length + Integer.BYTES)
+        .put(content)
+        .putInt(crc(content, 0, content.length))
+        .flip();
+  }
+
+  /** Undoes {@link #checked}. Returns null for damaged bytes. */
+  static @Nullable ByteBuffer contentOrNull(byte[] bytes) {
+    int length = bytes.length - Integer.BYTES;
+    return length > 0 && isIntact(bytes, 0, length) ? ByteBuffer.wrap(bytes, 0, length) : null;
+  }
+
+  /** True if the range is followed by its CRC32C. */
+  static boolean isIntact(byte[] bytes, int start, int end) {
+    return ByteBuffer.wrap(bytes).getInt(end) == crc(bytes, start, end);
+  }
+
+  private static int crc(byte[] bytes, int start, int end) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, start, end - start);
+    return (int) crc.getValue();
   }
 }

@@ -11,21 +11,15 @@ import io.cairn.replication.metadata.v1.Metadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
-import org.apache.ratis.server.raftlog.segmented.LogSegment;
-import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
-import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
-import org.apache.ratis.util.SizeInBytes;
 
 /** Reads the files of a member of the metadata quorum that does not run. It changes nothing. */
 public final class QuorumFiles {
-  private static final SizeInBytes MAX_ENTRY_BYTES = SizeInBytes.valueOf("8MB");
+  /** The advice if no sound copy of the metadata is left. */
+  public static final String CURE =
+      "Keep this data directory: put the files back as they were, or read its keys with `cairn backup"
+          + " salvage` and restore them into an empty one";
 
   private QuorumFiles() {}
 
@@ -38,22 +32,35 @@ public final class QuorumFiles {
    * @throws IOException if a file is damaged; the message is for people
    */
   public static ClusterMetadata read(Path directory, boolean hashed) throws IOException {
+    return read(directory, hashed, false);
+  }
+
+  /** Like {@link #read}, but leaves out the changes that are not known to be agreed. */
+  public static ClusterMetadata readAgreed(Path directory) throws IOException {
+    return read(directory, false, true);
+  }
+
+  private static ClusterMetadata read(Path directory, boolean hashed, boolean onlyAgreed)
+      throws IOException {
     ClusterMetadata metadata = ClusterMetadata.empty();
-    Path group = list(directory).stream().filter(QuorumFiles::isGroup).findFirst().orElse(null);
+    Findings findings = new Findings();
+    Path group =
+        findings.list(directory).stream().filter(QuorumFiles::isGroup).findFirst().orElse(null);
     if (group == null) {
       return metadata;
     }
-    Path snapshot =
-        list(group.resolve("sm")).stream()
-            .filter(QuorumFiles::isSnapshot)
-            .max(Comparator.comparingLong(QuorumFiles::lastIndex))
-            .orElse(null);
+    SnapshotFiles snapshots = new SnapshotFiles(group, findings);
+    Path snapshot = snapshots.newestOrNull();
+    if (!findings.all().isEmpty()
+        && !new Inspection(new MemberFolder(directory, group)).isWhole()) {
+      throw new IOException(findings.all().get(0));
+    }
     try {
       if (snapshot != null) {
         metadata = hashed ? readHashed(snapshot) : MetadataFile.read(snapshot);
       }
       Iterable<MetadataChange> log =
-          changes(group.resolve("current"), snapshot == null ? -1 : lastIndex(snapshot));
+          changes(group.resolve("current"), snapshots.end().getIndex(), onlyAgreed);
       boolean overruled = FirstRules.wereOverruled(log);
       for (MetadataChange logged : log) {
         MetadataChange change = hashed && !overruled ? withRange(logged) : logged;
@@ -70,29 +77,16 @@ public final class QuorumFiles {
   }
 
   /** Returns the changes after an index of the log, up to its end or its first damaged entry. */
-  static Iterable<MetadataChange> changes(Path logDirectory, long afterIndex) throws IOException {
-    List<LogSegmentPath> segments =
-        list(logDirectory).stream()
-            .map(LogSegmentPath::matchLogSegment)
-            .filter(Objects::nonNull)
-            .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
-            .toList();
-    List<LogEntryProto> entries = new ArrayList<>();
-    for (LogSegmentPath segment : segments) {
-      LogSegment.readSegmentFile(
-          segment.getPath().toFile(),
-          segment.getStartEnd(),
-          MAX_ENTRY_BYTES,
-          CorruptionPolicy.WARN_AND_RETURN,
-          null,
-          entry -> {
-            if (entry.getIndex() == afterIndex + 1 + entries.size()) {
-              entries.add(entry);
-            }
-          });
-    }
+  static Iterable<MetadataChange> changes(Path logDirectory, long afterIndex, boolean onlyAgreed)
+      throws IOException {
+    List<LogEntryProto> entries = new LogFiles(logDirectory, new Findings()).after(afterIndex);
+    long agreed =
+        entries.stream()
+            .mapToLong(entry -> entry.getMetadataEntry().getCommitIndex())
+            .reduce(-1, Math::max);
     return () ->
         entries.stream()
+            .filter(entry -> !onlyAgreed || entry.getIndex() <= agreed)
             .filter(LogEntryProto::hasStateMachineLogEntry)
             .map(entry -> entry.getStateMachineLogEntry().getLogData().toByteArray())
             .map(MetadataCodec::decodeChange)
@@ -123,22 +117,5 @@ public final class QuorumFiles {
 
   private static boolean isGroup(Path folder) {
     return Files.isDirectory(folder.resolve("current"));
-  }
-
-  private static boolean isSnapshot(Path file) {
-    return SimpleStateMachineStorage.SNAPSHOT_REGEX.matcher(file.toFile().getName()).matches();
-  }
-
-  private static long lastIndex(Path snapshot) {
-    return SimpleStateMachineStorage.getTermIndexFromSnapshotFile(snapshot.toFile()).getIndex();
-  }
-
-  private static List<Path> list(Path directory) throws IOException {
-    if (Files.notExists(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> entries = Files.list(directory)) {
-      return entries.toList();
-    }
   }
 }

@@ -85,19 +85,19 @@ final class RatisMember implements AutoCloseable {
       ClientId clientId,
       AtomicLong callIds,
       BooleanSupplier standsAside,
-      MetadataStateMachine.Owner owner)
+      MetadataStateMachine machine)
       throws IOException {
     this.clientId = clientId;
     this.callIds = callIds;
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
-    Parameters parameters = RatisSettings.parameters(options, standsAside);
+    Parameters parameters = RatisSettings.parameters(options, standsAside, machine::onTerm);
     server =
         RaftServer.newBuilder()
             .setServerId(RatisSettings.peerId(options.self().nodeId()))
             .setGroup(group)
             .setOption(RaftStorage.StartupOption.RECOVER)
-            .setStateMachine(new MetadataStateMachine(owner))
+            .setStateMachine(machine)
             .setProperties(properties)
             .setParameters(parameters)
             .build();
@@ -115,14 +115,22 @@ final class RatisMember implements AutoCloseable {
     server.getServerRpc().addRaftPeers(RatisSettings.peers(List.copyOf(known)));
   }
 
-  void start(ScheduledExecutorService timer) throws IOException {
+  /**
+   * @param restart runs on the timer if Ratis will not campaign again
+   */
+  void start(ScheduledExecutorService timer, Runnable restart) throws IOException {
     server.start();
     reconnecting =
         timer.scheduleWithFixedDelay(
-            this::tick, RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
+            () -> tick(restart), RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void tick() {
+  private void tick(Runnable restart) {
+    if (succession.hasGivenUp()) {
+      LOG.warn("an election of the metadata quorum has failed on this node: restarting its part");
+      restart.run();
+      return;
+    }
     maybeHandOver();
     maybeReconnect();
   }

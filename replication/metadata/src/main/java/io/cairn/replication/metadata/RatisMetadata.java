@@ -98,13 +98,23 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
-   * Sets the listener for a lost vote: the disk has this member's quorum data, but no longer its
-   * term and vote. Ratis empties their file if the disk is full. The member then does not start,
-   * and the listener is called once the disk has free space. Such a member must not vote. It must
-   * be removed from the quorum, {@link #discard} its data and join again.
+   * Sets the listener for files that have lost a vote or an acknowledged change. The member then
+   * does not start, and the listener gets the findings once the disk has free space. Such a member
+   * must be removed from the quorum, {@link #discard} its data and join again. Without a listener
+   * its start fails.
    */
-  public void whenVoteIsLost(Runnable listener) {
-    supervisor.whenVoteIsLost(listener);
+  public void whenDamaged(Consumer<String> listener) {
+    supervisor.whenDamaged(listener);
+  }
+
+  /**
+   * Reads all files of the running member, and returns a sentence for each damaged one. After
+   * damage it writes them anew from memory, and restarts the member. Blocks.
+   *
+   * @throws IOException if they cannot be checked now
+   */
+  public List<String> check() throws IOException {
+    return supervisor.check();
   }
 
   /**
@@ -126,8 +136,8 @@ public final class RatisMetadata implements MetadataQuorum {
   }
 
   /**
-   * Deletes the quorum's data on a node that is certainly no longer a member. If the member runs,
-   * it is stopped first. It can {@link #join} afterwards.
+   * Sets the quorum's data aside on a node that is certainly no longer a member. If the member
+   * runs, it is stopped first. It can {@link #join} afterwards.
    */
   public void discard() throws IOException {
     supervisor.discard();

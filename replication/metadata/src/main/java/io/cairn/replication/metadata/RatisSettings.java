@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -96,6 +97,8 @@ final class RatisSettings {
         properties, SizeInBytes.valueOf(BUFFER_BYTES.getSize() + 1_024));
     RaftServerConfigKeys.Log.setPurgeGap(properties, Math.min(1_024, storage.snapshotEvery()));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
+    // Ratis then waits for MetadataStateMachine.flush after its force, not before.
+    RaftServerConfigKeys.Log.StateMachineData.setSync(properties, false);
     // Reconnects at once to a member that comes back, not after the default of up to 5 s.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "10ms,10, 100ms,1000000");
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
@@ -103,11 +106,12 @@ final class RatisSettings {
     RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 2);
   }
 
-  static Parameters parameters(RatisOptions options, BooleanSupplier standsAside) {
+  static Parameters parameters(
+      RatisOptions options, BooleanSupplier standsAside, LongConsumer onTerm) {
     Parameters parameters = new Parameters();
     RecipientCheck check =
         new RecipientCheck(
-            peerId(options.self().nodeId()), group(options).getGroupId(), standsAside);
+            peerId(options.self().nodeId()), group(options).getGroupId(), standsAside, onTerm);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters, (server, services) -> server.intercept(check));
     Tls tls = options.tls();

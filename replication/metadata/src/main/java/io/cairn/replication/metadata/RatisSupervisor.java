@@ -1,17 +1,16 @@
 package io.cairn.replication.metadata;
 
-import io.cairn.files.DurableFiles;
-import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.metadata.RatisOptions.Peer;
 import java.io.IOException;
 import java.nio.channels.OverlappingFileLockException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.util.ExitUtils;
@@ -42,6 +41,7 @@ final class RatisSupervisor implements AutoCloseable {
   private final Predicate<@Nullable Throwable> stoppedByFullDisk;
   private final AtomicLong callIds;
   private final MetadataStateMachine.Owner owner;
+  private final Promises promises;
   private final ClientId clientId = ClientId.randomId();
   private final ScheduledThreadPoolExecutor timer = timerThread();
 
@@ -54,7 +54,7 @@ final class RatisSupervisor implements AutoCloseable {
   /** Null before the start, and while a full disk keeps the member from running. */
   private volatile @Nullable RatisMember member;
 
-  private volatile Runnable voteLostListener = () -> {};
+  private volatile @Nullable Consumer<String> damageListener;
   private volatile @Nullable Runnable removedListener;
   private volatile boolean closing;
   private volatile boolean standsAside;
@@ -63,7 +63,7 @@ final class RatisSupervisor implements AutoCloseable {
   private volatile RatisOptions identified;
 
   private boolean joining; // guarded by this
-  private @Nullable Run run; // of the member; guarded by this
+  private volatile @Nullable MemberRun run; // of the member
 
   /**
    * @param stoppedByFullDisk decides from a failure whether only a full disk stopped the member
@@ -79,6 +79,7 @@ final class RatisSupervisor implements AutoCloseable {
     this.stoppedByFullDisk = stoppedByFullDisk;
     this.callIds = callIds;
     this.owner = owner;
+    promises = new Promises(options.directory());
     options.founders().forEach(founder -> places.put(founder.nodeId(), founder));
   }
 
@@ -92,12 +93,9 @@ final class RatisSupervisor implements AutoCloseable {
         });
   }
 
-  /**
-   * Sets the listener to call if the stored Raft term and vote are lost. The member does not start
-   * in that case.
-   */
-  void whenVoteIsLost(Runnable listener) {
-    voteLostListener = listener;
+  /** See {@link RatisMetadata#whenDamaged}. */
+  void whenDamaged(Consumer<String> listener) {
+    damageListener = listener;
   }
 
   /**
@@ -145,20 +143,14 @@ final class RatisSupervisor implements AutoCloseable {
     if (closing) {
       return;
     }
+    stop();
     joining = joins;
-    DurableFiles.createUnforcedDirectory(options.directory());
     RatisOptions used = identified;
-    Promises.move(options, used);
-    if (Promises.areLost(used)) {
-      if (isFullDisk(null)) {
-        later(this::restart, RESTART_MILLIS);
-      } else {
-        voteLostListener.run();
-      }
-      return;
-    }
     try {
-      Run begun = new Run(used.cluster());
+      if (!prepare(MemberFolder.of(used))) {
+        return;
+      }
+      MemberRun begun = new MemberRun(MemberFolder.of(used), promises, owner, this::onStopped);
       RatisMember started =
           new RatisMember(
               joining ? used.joining() : used.at(places),
@@ -166,9 +158,9 @@ final class RatisSupervisor implements AutoCloseable {
               clientId,
               callIds,
               this::standsAside,
-              begun);
+              begun.machine);
       try {
-        started.start(timer);
+        started.start(timer, () -> later(this::restart, 0));
       } catch (IOException | RuntimeException e) {
         begun.ended.set(true);
         started.close();
@@ -177,8 +169,38 @@ final class RatisSupervisor implements AutoCloseable {
       member = started;
       run = begun;
     } catch (IOException | RuntimeException e) {
-      throw new IOException(notStarted(e), e);
+      if (isOfThePort(e) || !isFullDisk(e)) {
+        throw new IOException(notStarted(e), e);
+      }
+      LOG.warn("{}; it waits for free space", notStarted(e));
+      later(this::restart, RESTART_MILLIS);
     }
+  }
+
+  /** Repairs the files. Returns false, and leaves them as they are, if that is impossible. */
+  private boolean prepare(MemberFolder folder) throws IOException {
+    folder.checkUnused();
+    folder.takeOver(MemberFolder.of(options));
+    Inspection files = new Inspection(folder);
+    if (!files.isWhole()) {
+      files = new Inspection(folder); // a read may fail only once
+    }
+    String damage = String.join("; ", files.findings());
+    Consumer<String> listener = damageListener;
+    if (files.isWhole()) {
+      files.prepare(options.self().nodeId(), promises);
+      if (files.hasPromises() && !damage.isEmpty()) {
+        LOG.warn(
+            "the metadata quorum's files are repaired, and no agreed change is lost: {}", damage);
+      }
+    } else if (listener == null) {
+      throw new IOException(damage + ". " + QuorumFiles.CURE);
+    } else if (isFullDisk(null)) {
+      later(this::restart, RESTART_MILLIS);
+    } else {
+      listener.accept(damage);
+    }
+    return files.isWhole();
   }
 
   private String notStarted(Throwable failure) {
@@ -212,12 +234,40 @@ final class RatisSupervisor implements AutoCloseable {
 
   // Starting again
 
-  private synchronized void restart() {
-    RatisMember ended = member;
-    member = null;
-    if (ended != null) {
-      ended.close();
+  /** See {@link RatisMetadata#check}. */
+  List<String> check() throws IOException {
+    MemberRun current = run;
+    if (member == null || current == null || closing) {
+      throw new IOException("its part in the metadata quorum does not run");
     }
+    List<String> findings = current.findings();
+
+    if (!findings.isEmpty()) {
+      rewrite(current);
+    }
+    return findings;
+  }
+
+  private synchronized void rewrite(MemberRun current) {
+    RatisMember running = member;
+    if (running != null && !current.ended.get()) {
+      boolean leadsAlone = running.isReadyLeader() && running.members().size() == 1;
+      stop();
+      try { // memory has what the files have lost
+        long lastIndex = current.machine.takeSnapshot();
+        if (leadsAlone) { // it has confirmed only what it has applied
+          promises.noteForced(lastIndex);
+        }
+        promises.rewrite();
+      } catch (IOException e) {
+        LOG.warn("the metadata in memory cannot be saved: {}", e.toString());
+      }
+      restart();
+    }
+  }
+
+  private synchronized void restart() {
+    stop();
     if (isFullDisk(null)) { // each failed start of Ratis would leave a thread behind
       later(this::restart, RESTART_MILLIS);
       return;
@@ -241,10 +291,9 @@ final class RatisSupervisor implements AutoCloseable {
   }
 
   private synchronized void maybeChangeGroup() {
-    Run current = run;
-    if (member != null && current != null && !current.cluster.equals(identified.cluster())) {
+    MemberRun current = run;
+    if (member != null && current != null && !current.folder.equals(MemberFolder.of(identified))) {
       LOG.info("the cluster has an id now: restarting this node's part in the metadata quorum");
-      current.ended.set(true);
       restart();
     }
   }
@@ -257,14 +306,13 @@ final class RatisSupervisor implements AutoCloseable {
   private synchronized void maybeRestart(Peer found) {
     places.put(found.nodeId(), found);
     RatisMember running = member;
-    Run current = run;
+    MemberRun current = run;
     if (running != null && current != null && !running.calls(found)) {
       LOG.info(
           "node {} of the metadata quorum is now at {}:{}: restarting this node's part in it",
           found.nodeId(),
           found.host(),
           found.port());
-      current.ended.set(true);
       restart();
     }
   }
@@ -318,17 +366,22 @@ final class RatisSupervisor implements AutoCloseable {
 
   // Stopping
 
-  /** Stops the member if it runs, and deletes its quorum data from the disk. */
+  /** Stops the member if it runs, and sets its quorum data aside. */
   synchronized void discard() throws IOException {
+    joining = true; // a restart that is due must not found a quorum
+    stop();
+    MemberFolder.of(identified).discard();
+    promises.reset(Promises.Mark.NONE, null);
+  }
+
+  private void stop() {
     RatisMember running = member;
-    Run current = run;
+    MemberRun current = run;
     if (running != null && current != null) {
       current.ended.set(true);
       member = null;
       running.close();
     }
-    Promises.discard(options);
-    Promises.discard(identified);
   }
 
   @Override
@@ -339,33 +392,6 @@ final class RatisSupervisor implements AutoCloseable {
       RatisMember running = member;
       if (running != null) {
         running.close();
-      }
-    }
-  }
-
-  /** Forwards the events of one {@link RatisMember}. Reports at most once that it has stopped. */
-  private final class Run implements MetadataStateMachine.Owner {
-    private final AtomicBoolean ended = new AtomicBoolean();
-    private final String cluster;
-
-    Run(String cluster) {
-      this.cluster = cluster;
-    }
-
-    @Override
-    public void onMetadata(ClusterMetadata metadata) {
-      owner.onMetadata(metadata);
-    }
-
-    @Override
-    public void onLeaderChanged() {
-      owner.onLeaderChanged();
-    }
-
-    @Override
-    public void onStopped(@Nullable Throwable cause) {
-      if (ended.compareAndSet(false, true)) {
-        RatisSupervisor.this.onStopped(cause);
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.cairn.replication.metadata;
 
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -27,7 +28,12 @@ final class RecipientCheck implements ServerInterceptor {
   private final RaftGroupId group;
   private final BooleanSupplier standsAside;
 
-  RecipientCheck(RaftPeerId self, RaftGroupId group, BooleanSupplier standsAside) {
+  /** Gets the term of each accepted request before Ratis does. */
+  private final LongConsumer onTerm;
+
+  RecipientCheck(
+      RaftPeerId self, RaftGroupId group, BooleanSupplier standsAside, LongConsumer onTerm) {
+    this.onTerm = onTerm;
     this.standsAside = standsAside;
     this.self = self;
     this.group = group;
@@ -47,6 +53,7 @@ final class RecipientCheck implements ServerInterceptor {
           problem = "node " + self + " stands aside, because its disk is sick.";
         }
         if (problem == null) {
+          onTerm.accept(termOf(message));
           super.onMessage(message);
         } else if (!refused) {
           refused = true;
@@ -76,6 +83,16 @@ final class RecipientCheck implements ServerInterceptor {
             + " is here, not node "
             + request.getReplyId().toStringUtf8()
             + ": correct the addresses in cluster.members.";
+  }
+
+  private static long termOf(Object message) {
+    if (message instanceof AppendEntriesRequestProto append) {
+      return append.getLeaderTerm();
+    }
+    if (message instanceof RequestVoteRequestProto vote) {
+      return vote.getPreVote() ? 0 : vote.getCandidateTerm();
+    }
+    return message instanceof InstallSnapshotRequestProto snapshot ? snapshot.getLeaderTerm() : 0;
   }
 
   /** Returns the request of one member to another; null for a client's request. */

@@ -33,7 +33,7 @@ public final class SoleMetadata implements MetadataQuorum {
   private final PendingProposals pending = new PendingProposals();
   private final ExecutorService thread;
 
-  /** The failure that stopped all writing. Only {@code thread} uses it. */
+  /** The failure that stopped all writing. Guarded by this. */
   private @Nullable Throwable failure;
 
   private SoleMetadata(int nodeId, Path file, ClusterMetadata metadata, ThreadFactory threads) {
@@ -73,7 +73,8 @@ public final class SoleMetadata implements MetadataQuorum {
     return result;
   }
 
-  private void carryOut(MetadataChange change, CompletableFuture<ChangeResult> result) {
+  private synchronized void carryOut(
+      MetadataChange change, CompletableFuture<ChangeResult> result) {
     try {
       if (failure != null) {
         throw new IOException("an earlier change could not be persisted", failure);
@@ -98,6 +99,23 @@ public final class SoleMetadata implements MetadataQuorum {
       result.completeExceptionally(e);
       throw e;
     }
+  }
+
+  /**
+   * Reads the file. If it is damaged, writes it anew from memory and returns a sentence. Blocks.
+   */
+  public synchronized List<String> check() throws IOException {
+    ClusterMetadata known = current();
+    if (known.version() == 0 || failure != null || thread.isShutdown()) {
+      return List.of();
+    }
+    byte[] bytes = new Findings().readOrNull(file);
+    if (bytes != null && MetadataFile.isIntact(bytes)) {
+      return List.of();
+    }
+    MetadataFile.replace(file, known);
+    MetadataFile.forceName(file);
+    return List.of(file + " is missing or damaged");
   }
 
   private void forceName() {

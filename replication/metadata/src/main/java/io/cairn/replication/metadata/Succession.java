@@ -2,6 +2,7 @@ package io.cairn.replication.metadata;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -116,6 +117,20 @@ final class Succession {
           .startLeaderElection(request(leader == null ? self : leader, self, lastEntry));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** True if Ratis has ended its election, as it does for good when it cannot write its vote. */
+  boolean hasGivenUp() {
+    if (!info.isCandidate()) {
+      return false;
+    }
+    synchronized (division) { // Ratis starts an election under this lock
+      Thread[] threads = new Thread[2 * division.getThreadGroup().activeCount() + 1];
+      return info.isCandidate()
+          && info.isAlive()
+          && Arrays.stream(threads, 0, division.getThreadGroup().enumerate(threads))
+              .noneMatch(thread -> thread.getName().contains("LeaderElection"));
     }
   }
 

@@ -282,7 +282,10 @@ class RatisFaultsTest {
         .toList();
   }
 
-  /** Ratis leaves an empty raft-meta file if the disk is full while it votes. */
+  /**
+   * Ratis leaves an empty raft-meta file if the disk is full while it votes. Earlier releases kept
+   * no copy.
+   */
   @Test
   void aMemberWhoseVoteIsLostDoesNotBeginAndCanJoinAnew() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {
@@ -292,9 +295,10 @@ class RatisFaultsTest {
       int lost = controller % 3 + 1;
       cluster.stop(lost);
       Files.write(cluster.log(lost).resolve("raft-meta"), new byte[0]);
+      Files.delete(cluster.options(lost).directory().resolve(Promises.MARK));
       AtomicBoolean forgotten = new AtomicBoolean();
       RatisMetadata again = cluster.waiting(lost);
-      again.whenVoteIsLost(() -> forgotten.set(true));
+      again.whenDamaged(damage -> forgotten.set(true));
       again.begin();
       assertThat(forgotten).isTrue();
       assertThat(again.members()).isEmpty();
@@ -317,13 +321,14 @@ class RatisFaultsTest {
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
       cluster.stop(3);
       Files.write(cluster.log(3).resolve("raft-meta"), new byte[0]);
+      Files.delete(cluster.options(3).directory().resolve(Promises.MARK));
       AtomicInteger looks = new AtomicInteger();
       AtomicBoolean full = new AtomicBoolean(true);
       AtomicBoolean forgotten = new AtomicBoolean();
       try (RatisMetadata again =
           RatisMetadata.waiting(
               cluster.options(3), cause -> looks.incrementAndGet() > 0 && full.get())) {
-        again.whenVoteIsLost(() -> forgotten.set(true));
+        again.whenDamaged(damage -> forgotten.set(true));
         again.begin();
         await().atMost(LIMIT).until(() -> looks.get() > 1);
         assertThat(forgotten).isFalse();

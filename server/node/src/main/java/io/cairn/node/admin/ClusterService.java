@@ -68,7 +68,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             "cairn.cut.pause",
             "Time for which the cut of a backup has asked this node to hold writes back");
     this.metrics = metrics;
-    digests = new Digests(shards, node.config().replication().snapshotBytesPerSecond());
+    digests = new Digests(shards, node);
     statusThread =
         new ThreadPoolExecutor(
             1,

@@ -19,6 +19,7 @@ import io.cairn.v1.DigestRequest;
 import io.cairn.v1.DigestResponse;
 import io.cairn.v1.DigestState;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -35,13 +36,15 @@ final class Digests implements AutoCloseable {
   private static final long STEP_BYTES = 1 << 20;
 
   private final Shards shards;
+  private final NodeView node;
   private final long bytesPerSecond;
   private final NodeThread thread;
   private volatile boolean closed;
 
-  Digests(Shards shards, long bytesPerSecond) {
+  Digests(Shards shards, NodeView node) {
     this.shards = shards;
-    this.bytesPerSecond = bytesPerSecond;
+    this.node = node;
+    bytesPerSecond = node.config().replication().snapshotBytesPerSecond();
     thread = new NodeThread("cairn-digest", shards.failStop());
   }
 
@@ -76,7 +79,7 @@ final class Digests implements AutoCloseable {
 
     void answer() {
       try {
-        answer.setState(read());
+        answer.setState(request.getMetadata() ? checkMetadata() : read());
       } catch (RuntimeException failed) {
         if (!Damage.isCauseOf(failed)) {
           caller.onError(Answers.of(failed).toException());
@@ -88,6 +91,18 @@ final class Digests implements AutoCloseable {
       }
       caller.onNext(answer.build());
       caller.onCompleted();
+    }
+
+    private DigestState checkMetadata() {
+      try {
+        answer.setDamage(String.join("; ", node.checkMetadata()));
+      } catch (IOException notNow) {
+        answer.setDamage(String.valueOf(notNow.getMessage()));
+        return DigestState.DIGEST_STATE_MISSED;
+      }
+      return answer.getDamage().isEmpty()
+          ? DigestState.DIGEST_STATE_DONE
+          : DigestState.DIGEST_STATE_DAMAGED;
     }
 
     private DigestState read() {

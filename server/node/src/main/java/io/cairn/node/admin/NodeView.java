@@ -5,6 +5,7 @@ import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -44,4 +45,9 @@ public interface NodeView {
 
   /** The metadata on which the cluster has agreed. */
   MetadataQuorum metadataQuorum();
+
+  /** Checks and repairs this node's files of the metadata, and names the damaged ones. Blocks. */
+  default List<String> checkMetadata() throws IOException {
+    throw new IOException("this node cannot check it");
+  }
 }

@@ -27,11 +27,8 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.SoleMetadata;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +46,11 @@ public final class ClusterNode implements AutoCloseable {
   private final DataDirectory directory;
   private final FailStop failStop;
   private final NodeThread timer;
+
+  /** Does the quorum's work that waits for the disk, which must not delay heartbeats. */
+  private final NodeThread quorumThread;
+
+  private final MetadataScrub scrub;
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
@@ -71,6 +73,7 @@ public final class ClusterNode implements AutoCloseable {
     this.directory = directory;
     this.failStop = failStop;
     timer = new NodeThread("cairn-cluster", failStop);
+    quorumThread = new NodeThread("cairn-quorum", failStop);
     hello = PeerCodec.hello(directory.identity().clusterId(), directory.process()).build();
     NodeConfig.Cluster cluster = config.cluster();
     try {
@@ -78,12 +81,10 @@ public final class ClusterNode implements AutoCloseable {
         network = null;
         member = null;
         client = null;
-        quorum =
-            withPlannedMoves(
-                SoleMetadata.open(
-                    directory.identity().nodeId(),
-                    directory.soleMetadata(),
-                    NodeThread.factory("cairn-metadata", failStop)));
+        SoleMetadata own =
+            StandaloneFile.open(directory, NodeThread.factory("cairn-metadata", failStop));
+        quorum = withPlannedMoves(own);
+        scrub = new MetadataScrub(own::check);
         return;
       }
       PeerNetwork peers =
@@ -98,17 +99,23 @@ public final class ClusterNode implements AutoCloseable {
       if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
         client = null;
         member =
-            QuorumMember.open(config, directory, tls, hello, peers::newChannel, timer, failStop);
+            QuorumMember.open(
+                config, directory, tls, hello, peers::newChannel, quorumThread, failStop);
         quorum = withPlannedMoves(member.metadata());
+        scrub = new MetadataScrub(member::check);
       } else {
         member = null;
         client =
             new MetadataClient(directory, cluster.members(), peers::newChannel, timer, failStop);
         quorum = withPlannedMoves(client.metadata());
+        scrub = new MetadataScrub(client::check);
       }
       router.attach(peers, member);
     } catch (IOException | RuntimeException failed) {
       timer.shutdownNow();
+      if (failed instanceof NodeStartException refused) {
+        throw refused;
+      }
       throw new NodeStartException(
           "The cluster's metadata cannot be opened: "
               + failed.getMessage()
@@ -181,6 +188,10 @@ public final class ClusterNode implements AutoCloseable {
    * @param commits takes part in transactions over several shards
    */
   public void start(Shards opened, String clientAddress, Commits commits) {
+    if (isAlone()) {
+      StandaloneFile.checkNotLost(
+          directory, opened.held().stream().anyMatch(shard -> shard.log().lastEpoch() > 0));
+    }
     shards = opened;
     router.attach(opened);
     router.attach(commits);
@@ -234,7 +245,7 @@ public final class ClusterNode implements AutoCloseable {
             config,
             directory,
             List.of(peerAddress, clientAddress),
-            firstStarts(),
+            StandaloneFile.firstStarts(config, directory),
             new Membership.Surroundings(quorum, peers, opened, failStop, timer, router));
     membership = started;
     router.attach(started);
@@ -246,30 +257,12 @@ public final class ClusterNode implements AutoCloseable {
     if (member != null) {
       member.start();
     }
+    scrub.start(quorumThread, config.storage().scrubEveryMillis());
   }
 
-  /** The start keys of the shards that this node proposes for a new cluster. */
-  private List<Key> firstStarts() {
-    if (!isAlone() && Files.exists(directory.soleMetadata())) {
-      // The node was standalone until now, so it proposes the shards that it already has.
-      try (SoleMetadata own =
-          SoleMetadata.open(directory.identity().nodeId(), directory.soleMetadata())) {
-        if (!directory.shardNumbers().containsAll(own.current().shards().keySet())) {
-          throw new NodeStartException(
-              "The node stopped while one of its shards was being divided: start it once standalone,"
-                  + " without cluster.members, before it joins others. Nothing was changed.");
-        }
-        return own.current().shards().values().stream().map(ShardMetadata::start).toList();
-      } catch (IOException unreadable) {
-        throw new NodeStartException(
-            "The file " + directory.soleMetadata() + " cannot be read: " + unreadable.getMessage(),
-            unreadable);
-      }
-    }
-    List<Key> starts = new ArrayList<>();
-    starts.add(Key.EMPTY);
-    config.splitKeys().forEach(key -> starts.add(Key.of(key.getBytes(StandardCharsets.UTF_8))));
-    return starts;
+  /** Checks and repairs this node's files of the metadata, and names the damaged ones. Blocks. */
+  public List<String> checkMetadata() throws IOException {
+    return scrub.check();
   }
 
   public MetadataQuorum quorum() {
@@ -329,7 +322,7 @@ public final class ClusterNode implements AutoCloseable {
 
   /** Like {@link #problems}, without those of {@link #unreachable}. */
   public List<String> ownProblems() {
-    List<String> problems = new ArrayList<>();
+    List<String> problems = new ArrayList<>(member == null ? List.of() : member.problems());
     Membership started = membership;
     if (!isAlone() && started != null && !started.isRegistered()) {
       problems.add(Membership.NOT_TAKEN_IN);
@@ -363,6 +356,9 @@ public final class ClusterNode implements AutoCloseable {
     List<String> problems =
         new ArrayList<>(
             Readiness.problems(directory.process(), isFounded, quorum.current(), members, absent));
+    if (member != null) {
+      problems.addAll(member.problems());
+    }
     if (!problems.isEmpty()) {
       problems.addAll(peers.unreachable().keySet());
     }
@@ -395,6 +391,7 @@ public final class ClusterNode implements AutoCloseable {
     }
     timer.shutdownNow();
     NodeThread.end(timer, 5);
+    NodeThread.end(quorumThread, 5);
     if (member != null) {
       member.disconnect();
     }

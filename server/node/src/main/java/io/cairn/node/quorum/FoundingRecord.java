@@ -1,10 +1,12 @@
 package io.cairn.node.quorum;
 
+import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
@@ -35,7 +37,7 @@ public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
       return null;
     }
     Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
+    properties.load(new StringReader(CheckedText.read(file)));
     String begun = properties.getProperty("begun");
     if (!"founded".equals(begun) && !"joined".equals(begun)) {
       throw new IOException(
@@ -56,6 +58,35 @@ public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
     return new FoundingRecord(begun.equals("joined"), stores);
   }
 
+  /** Returns null if the record is absent or damaged. */
+  static @Nullable FoundingRecord intactOrNull(Path directory) {
+    try {
+      return readOrNull(directory);
+    } catch (IOException | IllegalArgumentException damaged) {
+      return null;
+    }
+  }
+
+  /** True if Ratis has left data in the directory. */
+  static boolean hasQuorumData(Path directory) throws IOException {
+    return !Files.notExists(directory)
+        && DurableFiles.list(directory).stream().anyMatch(Files::isDirectory);
+  }
+
+  /** Writes the record if the disk no longer has it, and returns a sentence then. */
+  List<String> check(Path directory) {
+    if (equals(intactOrNull(directory))) {
+      return List.of();
+    }
+    String finding = directory.resolve(FILE) + " is missing or damaged";
+    try {
+      write(directory);
+      return List.of(finding);
+    } catch (IOException failed) {
+      return List.of(finding + ", and cannot be written (" + failed.getMessage() + ")");
+    }
+  }
+
   /** Writes the record. When this returns, it is on disk. */
   void write(Path directory) throws IOException {
     StringBuilder text = new StringBuilder("begun=").append(joined ? "joined" : "founded");
@@ -65,6 +96,6 @@ public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
                 text.append('\n').append(STORE).append(nodeId).append('=').append(store));
     text.append('\n');
     DurableFiles.createDirectory(directory);
-    DurableFiles.write(directory.resolve(FILE), text.toString());
+    CheckedText.write(directory.resolve(FILE), text.toString());
   }
 }

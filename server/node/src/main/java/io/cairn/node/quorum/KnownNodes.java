@@ -1,16 +1,13 @@
 package io.cairn.node.quorum;
 
-import io.cairn.files.DurableFiles;
+import io.cairn.node.config.Address;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import java.io.IOException;
-import java.nio.file.Files;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Addresses of nodes that may know the metadata: first the configured ones, later those in the
@@ -18,20 +15,28 @@ import org.slf4j.LoggerFactory;
  * when this node starts again.
  */
 final class KnownNodes {
-  private static final Logger LOG = LoggerFactory.getLogger(KnownNodes.class);
 
-  private final Path file;
+  private final KeptText file;
   private final AddressBook book;
   private volatile List<String> addresses;
 
-  KnownNodes(Path file, AddressBook book) throws IOException {
-    this.file = file;
+  KnownNodes(Path file, AddressBook book) {
+    this.file = new KeptText(file);
     this.book = book;
     Set<String> known = new LinkedHashSet<>(ofAll(ClusterMetadata.empty()));
-    if (Files.exists(file)) {
-      Files.readAllLines(file).stream().filter(line -> !line.isBlank()).forEach(known::add);
-    }
+    this.file.read().lines().filter(KnownNodes::isAddress).forEach(known::add);
     addresses = List.copyOf(known);
+  }
+
+  /** The file has no checksum, because a wrong address only costs one attempt. */
+  private static boolean isAddress(String line) {
+    try {
+      String plain = Address.parse(line).toString().replace('_', 'x'); // URI refuses underscores
+      URI parsed = URI.create("//" + plain);
+      return plain.equals(parsed.getHost() + ":" + parsed.getPort());
+    } catch (IllegalArgumentException damaged) {
+      return false;
+    }
   }
 
   List<String> addresses() {
@@ -45,14 +50,14 @@ final class KnownNodes {
   /** Called by one thread at a time. */
   void onMetadata(ClusterMetadata newer) {
     List<String> named = ofAll(newer);
-    if (newer.nodes().isEmpty() || named.isEmpty() || named.equals(addresses)) {
+    if (newer.nodes().isEmpty() || named.isEmpty()) {
       return;
     }
     addresses = named;
-    try {
-      DurableFiles.write(file, String.join("\n", named) + "\n");
-    } catch (IOException failed) {
-      LOG.warn("The addresses of the other nodes cannot be kept in {}", file, failed);
-    }
+    file.keep(String.join("\n", named) + "\n");
+  }
+
+  List<String> check() {
+    return file.check();
   }
 }

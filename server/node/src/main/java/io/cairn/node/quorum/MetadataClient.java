@@ -82,6 +82,11 @@ public final class MetadataClient implements AutoCloseable {
     return metadata;
   }
 
+  /** Rewrites the file of known nodes if it is damaged, and returns a sentence then. */
+  public List<String> check() {
+    return nodes.check();
+  }
+
   public void start() {
     watch();
   }

@@ -1,13 +1,14 @@
 package io.cairn.node.quorum;
 
-import io.cairn.files.DurableFiles;
+import com.google.common.hash.Hashing;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.metadata.QuorumFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -21,35 +22,75 @@ import org.slf4j.LoggerFactory;
 final class NewestStarts {
   private static final Logger LOG = LoggerFactory.getLogger(NewestStarts.class);
 
-  private final Path file;
+  /** Starts the line with the checksum of the others. Earlier releases read it as one more node. */
+  private static final String CHECKSUM = "0 " + new UUID(0, 0) + " ";
+
+  private final KeptText file;
+  private final boolean existed;
   private volatile List<ProcessId> processes;
 
   /**
-   * @param file may be absent
+   * @param quorum the quorum's directory, whose metadata replaces a missing or damaged file
    */
-  NewestStarts(Path file) throws IOException {
-    this.file = file;
-    List<ProcessId> known = new ArrayList<>();
-    if (Files.exists(file)) {
-      for (String line : Files.readAllLines(file)) {
-        String[] fields = line.split(" ", -1);
-        if (fields.length != 3) {
-          throw new IOException(file + " cannot be read: it has the line \"" + line + "\"");
-        }
-        known.add(
-            new ProcessId(
-                Integer.parseInt(fields[0]),
-                UUID.fromString(fields[1]),
-                Long.parseLong(fields[2])));
+  NewestStarts(Path file, Path quorum) {
+    this.file = new KeptText(file);
+    existed = Files.exists(file);
+    List<ProcessId> known = parse(this.file.read());
+    if (known.isEmpty()) {
+      if (existed) {
+        LOG.warn("{} is damaged, and is rebuilt from the metadata", file);
+      }
+      try {
+        known = processesOf(QuorumFiles.read(quorum, false));
+      } catch (IOException damaged) {
+        LOG.debug("The metadata is damaged too, so this member will not vote", damaged);
       }
     }
-    processes = List.copyOf(known);
+    processes = known;
+  }
+
+  /** Returns nothing if the text is damaged. */
+  private static List<ProcessId> parse(String text) {
+    String lines = text.startsWith(CHECKSUM) ? text.substring(text.indexOf('\n') + 1) : text;
+    if (text.startsWith(CHECKSUM) && !text.equals(withChecksum(lines))) {
+      return List.of();
+    }
+    try {
+      return lines
+          .lines()
+          .map(line -> line.split(" ", 3))
+          .map(
+              fields ->
+                  new ProcessId(
+                      Integer.parseInt(fields[0]),
+                      UUID.fromString(fields[1]),
+                      Long.parseLong(fields[2])))
+          .toList();
+    } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+      return List.of();
+    }
+  }
+
+  private static String withChecksum(String lines) {
+    return CHECKSUM
+        + Hashing.crc32c().hashString(lines, StandardCharsets.UTF_8).asInt()
+        + "\n"
+        + lines;
+  }
+
+  private static List<ProcessId> processesOf(ClusterMetadata metadata) {
+    return metadata.nodes().values().stream().map(NodeMetadata::process).toList();
+  }
+
+  /** True if an earlier process on this disk has taken part in the quorum. */
+  boolean existed() {
+    return existed;
   }
 
   /** Called by one thread at a time. */
   void onMetadata(ClusterMetadata newer) {
-    List<ProcessId> named = newer.nodes().values().stream().map(NodeMetadata::process).toList();
-    if (named.isEmpty() || named.equals(processes)) {
+    List<ProcessId> named = processesOf(newer);
+    if (named.isEmpty()) {
       return;
     }
     processes = named;
@@ -58,11 +99,11 @@ final class NewestStarts {
       text.append(each.nodeId()).append(' ').append(each.storeId());
       text.append(' ').append(each.incarnation()).append('\n');
     }
-    try {
-      DurableFiles.write(file, text.toString());
-    } catch (IOException failed) {
-      LOG.warn("The newest starts of the other nodes cannot be kept in {}", file, failed);
-    }
+    file.keep(withChecksum(text.toString()));
+  }
+
+  List<String> check() {
+    return file.check();
   }
 
   /** The incarnation of the newest known process of a node on that disk; 0 if there is none. */

@@ -10,10 +10,11 @@ import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.metadata.QuorumFiles;
 import io.cairn.replication.metadata.RatisMetadata;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * may be an old copy that has forgotten votes ({@link NewestStarts}). Together with this member,
  * those that answer must be a majority. Without a majority there is no quorum anyway.
  *
- * <p>Everything runs on the cluster's timer.
+ * <p>Everything runs on the quorum's thread.
  */
 final class QuorumFounding {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumFounding.class);
@@ -100,8 +100,10 @@ final class QuorumFounding {
    */
   private int roundsRemoved;
 
-  /** True if the quorum data on this disk is no longer valid and will be deleted. */
+  /** True if the quorum data on this disk is no longer valid and will be set aside. */
   private boolean beginsAnew;
+
+  private volatile @Nullable String damage;
 
   /**
    * @param earlierStarts incarnations of the earlier processes on this data directory
@@ -125,35 +127,33 @@ final class QuorumFounding {
     this.failStop = failStop;
     seat = new QuorumSeat(peers, metadata);
     taken = new TakenNodeId(peers.hello().getNodeId(), peers.failureTimeoutMillis(), failStop);
-    metadata.whenVoteIsLost(() -> peers.later(this::onVoteLost, 0));
+
     if (!peers.others().isEmpty()) {
+      metadata.whenDamaged(findings -> peers.later(() -> onDamaged(findings), 0));
       metadata.whenRemoved(() -> peers.later(() -> roundsRemoved = 1, 0));
     }
   }
 
   /** Reads the founding record. Starts the member at once if there are no other members to ask. */
   void beginIfKnown() throws IOException {
-    FoundingRecord known = FoundingRecord.readOrNull(directory);
-    if (known == null && (peers.others().isEmpty() || holdsAnOlderQuorum())) {
-      if (!holdsAnOlderQuorum()) {
-        peers.randomId().note(peers.randomId().ofFounders(List.of()));
+    FoundingRecord known = FoundingRecord.intactOrNull(directory);
+    if (FoundingRecord.hasQuorumData(directory)) {
+      // A member with data runs alike whether it has founded or joined.
+      known = known == null ? new FoundingRecord(!peers.others().isEmpty(), Map.of()) : known;
+    } else if (newestStarts.existed()) {
+      damage = directory + " is missing or has lost its data";
+      if (peers.others().isEmpty()) {
+        throw new IOException(damage + ". " + QuorumFiles.CURE);
       }
+      known = new FoundingRecord(true, Map.of()); // written once the old seat is vacated
+    } else if (known == null && peers.others().isEmpty()) {
+      peers.randomId().note(peers.randomId().ofFounders(List.of()));
       known = new FoundingRecord(false, Map.of());
       known.write(directory);
     }
     record = known;
     if (known != null && peers.others().isEmpty()) {
       run(known);
-    }
-  }
-
-  /** True if an older version of Cairn, which wrote no founding record, left quorum data here. */
-  private boolean holdsAnOlderQuorum() throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return false;
-    }
-    try (Stream<Path> entries = Files.list(directory)) {
-      return entries.anyMatch(Files::isDirectory);
     }
   }
 
@@ -165,6 +165,7 @@ final class QuorumFounding {
     } else {
       metadata.begin();
     }
+    check().forEach(finding -> LOG.warn("The node repairs damaged metadata: {}", finding));
   }
 
   /**
@@ -172,7 +173,10 @@ final class QuorumFounding {
    */
   void start() {
     FoundingRecord known = record;
-    if (known == null) {
+    String lost = damage;
+    if (lost != null) {
+      peers.later(() -> onDamaged(lost), 0);
+    } else if (known == null) {
       LOG.info("This disk has no part of the metadata quorum yet: asks the other members");
       peers.later(this::ask, 0);
     } else if (!begun) {
@@ -216,8 +220,12 @@ final class QuorumFounding {
       return;
     }
     if (known.joined()) {
-      seat.take();
+      peers.later(this::takeSeat, 0);
     }
+  }
+
+  private void takeSeat() {
+    seat.take(() -> !beginsAnew);
   }
 
   private boolean isOld(FoundingAnswer answer) {
@@ -259,6 +267,9 @@ final class QuorumFounding {
       LOG.warn("The cluster has forgotten this node: it joins again");
       roundsRemoved = 0;
       beginAnew();
+    } else if (roundsRemoved > 0 && answer.getNewestStart() != 0) {
+      // No other disk has its place: it was removed for a repair, which a crash has interrupted.
+      seat.maybeVacate(this::onVacated);
     }
   }
 
@@ -348,7 +359,8 @@ final class QuorumFounding {
     if (record != null || decided != null) {
       return;
     }
-    switch (answer.getFounding()) {
+    // A disk that has registered may have voted, even if it has lost all record of that.
+    switch (answer.getNewestStart() == 0 ? answer.getFounding() : Founding.FOUNDING_WITHOUT_ASKER) {
       case FOUNDING_WITHOUT_ASKER -> {
         isLate = true;
         taken.onAnswer(answer.getTakenAt());
@@ -372,25 +384,30 @@ final class QuorumFounding {
   }
 
   private void onVacated(String randomId) {
-    if ((record == null && decided == null) || beginsAnew) {
+    if ((record == null && decided == null) || beginsAnew || roundsRemoved > 0) {
       beginsAnew = false;
+      roundsRemoved = 0;
       LOG.info("The metadata quorum is older than this disk: this node joins it");
       decide(new FoundingRecord(true, Map.of()), randomId);
     }
   }
 
-  private void onVoteLost() {
-    if (peers.others().isEmpty()) {
-      failStop.fail(
-          "The cluster's metadata cannot be opened",
-          new IOException(
-              "the term and the vote in " + directory + " are lost, and there is no other member"));
-    } else {
-      LOG.warn(
-          "The disk has lost the term and the vote of this member of the metadata quorum, which a full"
-              + " disk may do: it joins again");
-      beginAnew();
-    }
+  private void onDamaged(String findings) {
+    damage = findings;
+    LOG.warn("This member of the metadata quorum joins it anew, because {}", findings);
+    beginAnew();
+  }
+
+  /** Returns the damage that keeps this member from voting, or null. Any thread. */
+  @Nullable String damageOrNull() {
+    return damage;
+  }
+
+  /** Rewrites the damaged ones of its files, and names them. Any thread, while the member runs. */
+  synchronized List<String> check() {
+    List<String> findings = new ArrayList<>(newestStarts.check());
+    findings.addAll(Objects.requireNonNull(record).check(directory));
+    return findings;
   }
 
   /**
@@ -403,13 +420,19 @@ final class QuorumFounding {
   }
 
   private void vacateUntilDone() {
-    if (beginsAnew) {
-      seat.maybeVacate(this::onVacated);
+    if (beginsAnew && !failStop.hasFailed()) {
+      ask(
+          (other, answer) -> {
+            if (beginsAnew
+                && !failStop.hasFailed()) { // an old copy must not unseat the real member
+              seat.maybeVacate(this::onVacated);
+            }
+          });
       peers.later(this::vacateUntilDone, AGAIN_MILLIS);
     }
   }
 
-  private void decide(FoundingRecord how, String randomId) {
+  private synchronized void decide(FoundingRecord how, String randomId) {
     decided = how;
     try {
       peers.randomId().note(randomId);
@@ -428,9 +451,10 @@ final class QuorumFounding {
       }
       return;
     }
+    damage = null;
     decided = null;
     if (how.joined()) {
-      seat.take();
+      takeSeat();
     } else {
       peers.close();
     }

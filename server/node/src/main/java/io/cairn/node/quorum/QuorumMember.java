@@ -14,6 +14,7 @@ import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -73,7 +74,7 @@ public final class QuorumMember {
             options(cluster, directory, tls),
             () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
-    NewestStarts starts = new NewestStarts(directory.newestStarts());
+    NewestStarts starts = new NewestStarts(directory.newestStarts(), directory.clusterMetadata());
     metadata.listen(starts::onMetadata);
     RandomId randomId = new RandomId(directory, metadata);
     long timeoutMillis = config.replication().failureTimeoutMillis();
@@ -86,7 +87,12 @@ public final class QuorumMember {
             metadata,
             metadata::isFullDisk,
             failStop);
-    founding.beginIfKnown();
+    try {
+      founding.beginIfKnown();
+    } catch (IOException | RuntimeException refused) {
+      metadata.close();
+      throw refused;
+    }
     return new QuorumMember(metadata, founding, randomId, timer, failStop);
   }
 
@@ -139,6 +145,31 @@ public final class QuorumMember {
 
   public QuorumAnswers answers() {
     return answers;
+  }
+
+  /**
+   * Reads this member's files, repairs them, and returns a sentence for each damaged one. Blocks.
+   */
+  public List<String> check() throws IOException {
+    String damage = founding.damageOrNull();
+    if (damage != null) {
+      return List.of(damage);
+    }
+    List<String> findings = new ArrayList<>(metadata.check());
+    findings.addAll(founding.check());
+    return findings;
+  }
+
+  /** Returns a sentence while damage keeps this member from voting. */
+  public List<String> problems() {
+    String damage = founding.damageOrNull();
+    return damage == null
+        ? List.of()
+        : List.of(
+            "This node's part of the metadata quorum is damaged: "
+                + damage
+                + ". It is copied anew once a majority of the members runs without this node. If that"
+                + " cannot be, keep the data directories: `cairn backup salvage` reads them.");
   }
 
   /** True if this disk is part of the quorum. */

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls the other members of the metadata quorum. The answers are handled on the cluster's timer.
+ * Calls the other members of the metadata quorum. The answers are handled on the quorum's thread.
  */
 final class QuorumPeers {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumPeers.class);
@@ -73,6 +73,7 @@ final class QuorumPeers {
     ManagedChannel channel =
         channels.computeIfAbsent(
             other.nodeId(), nodeId -> newChannel.apply(other.peer().toString()));
+    channel.resetConnectBackoff(); // it grows to two minutes while a name does not resolve
     return PeerGrpc.newStub(channel).withDeadlineAfter(deadlineSeconds, TimeUnit.SECONDS);
   }
 

@@ -4,6 +4,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.peer.v1.SeatAnswer;
 import io.cairn.peer.v1.SeatRequest;
 import io.cairn.replication.metadata.RatisMetadata;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Raft state, such as its votes. The controller, which is one of the other members, removes this
  * member from the metadata quorum and adds it again.
  *
- * <p>Everything runs on the cluster's timer.
+ * <p>Everything runs on the quorum's thread.
  */
 final class QuorumSeat {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumSeat.class);
@@ -64,8 +65,11 @@ final class QuorumSeat {
     }
   }
 
-  /** Asks the others to add this node, again and again until it is a member. */
-  void take() {
+  /** Asks the others to add this node, again and again until it is a member or must not be. */
+  void take(BooleanSupplier isWanted) {
+    if (!isWanted.getAsBoolean()) {
+      return;
+    }
     NodeConfig.Member self = peers.self();
     if (metadata.members().stream().anyMatch(member -> member.nodeId() == self.nodeId())) {
       LOG.info("This node is a member of the metadata quorum");
@@ -83,6 +87,6 @@ final class QuorumSeat {
                   .build(),
               peers.<SeatAnswer>answer(taken -> {}, () -> {}));
     }
-    peers.later(this::take, AGAIN_MILLIS);
+    peers.later(() -> take(isWanted), AGAIN_MILLIS);
   }
 }

@@ -51,7 +51,7 @@ final class QuorumSeats {
     if (!members.removeIf(member -> member.nodeId() == nodeId)) {
       return CompletableFuture.completedFuture(null);
     }
-    LOG.info("Node {} has lost its disk and is removed from the metadata quorum", nodeId);
+    LOG.info("Node {} has lost its part of the metadata quorum, and is removed from it", nodeId);
     return change(members);
   }
 

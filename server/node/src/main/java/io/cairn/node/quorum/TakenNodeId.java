@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * Stops a member with an empty disk if another process runs with its node id. It waits first,
  * because a node that has lost its disk hears the same until its previous process counts as failed.
  *
- * <p>Used only by the cluster's timer.
+ * <p>Used only by the quorum's thread.
  */
 final class TakenNodeId {
   private static final Logger LOG = LoggerFactory.getLogger(TakenNodeId.class);

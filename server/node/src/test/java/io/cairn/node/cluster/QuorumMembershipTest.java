@@ -9,6 +9,7 @@ import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,6 +90,7 @@ class QuorumMembershipTest {
       int lost = cluster.leader();
       cluster.stop(lost);
       cluster.loseVote(lost);
+      Files.delete(cluster.dataDirectory(lost).resolve("metadata-quorum/promises"));
       cluster.start(lost);
       cluster.awaitInSync(3);
       await().atMost(PATIENCE).until(() -> cluster.founding(lost).joined());

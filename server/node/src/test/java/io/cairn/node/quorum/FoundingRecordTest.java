@@ -37,7 +37,8 @@ class FoundingRecordTest {
       Files.writeString(directory.resolve("founding.properties"), damaged);
       assertThatThrownBy(() -> FoundingRecord.readOrNull(directory))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("founding.properties cannot be read");
+          .hasMessageContaining(
+              "founding.properties " + (damaged.isEmpty() ? "is damaged" : "cannot be read"));
     }
   }
 }

@@ -10,7 +10,9 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.Release;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -39,7 +41,10 @@ class KnownNodesTest {
                             Release.UNKNOWN)))
             .metadata());
     assertThat(before.addresses()).containsExactly("configured:7401", "new:7401");
+    Files.write(file, new byte[] {-1, ':', '1', '\n', '#', '\n'}, StandardOpenOption.APPEND);
     assertThat(new KnownNodes(file, book).addresses())
         .containsExactly("configured:7401", "new:7401");
+    assertThat(before.check()).hasSize(1);
+    assertThat(before.check()).isEmpty();
   }
 }

@@ -1,17 +1,23 @@
 package io.cairn.node.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.Release;
+import io.cairn.replication.metadata.RatisMetadata;
+import io.cairn.replication.metadata.RatisOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,16 +35,35 @@ class NewestStartsTest {
           new NodeChange.Register(
               3, DISK, start, List.of("a"), metadata.version(), Release.UNKNOWN);
       metadata = ((ChangeResult.Applied) metadata.apply(register)).metadata();
-      new NewestStarts(file).onMetadata(metadata);
-      assertThat(new NewestStarts(file).of(3, DISK)).isEqualTo(start);
+      new NewestStarts(file, directory).onMetadata(metadata);
+      assertThat(new NewestStarts(file, directory).of(3, DISK)).isEqualTo(start);
     }
-    assertThat(new NewestStarts(file).of(3, new UUID(0, 0))).isZero();
-    assertThat(new NewestStarts(file).of(4, DISK)).isZero();
+    assertThat(new NewestStarts(file, directory).of(3, new UUID(0, 0))).isZero();
+    assertThat(new NewestStarts(file, directory).of(4, DISK)).isZero();
   }
 
+  /** A wrong start would make a sound member count as an old copy, and none would let one vote. */
   @Test
-  void aDamagedFileIsNamed() throws IOException {
-    Path file = Files.writeString(directory.resolve("newest-starts"), "3 what\n");
-    assertThatThrownBy(() -> new NewestStarts(file)).hasMessageContaining(file.toString());
+  @Tag("cluster")
+  void aDamagedFileIsReplacedByTheMetadata() throws Exception {
+    Path file = directory.resolve("newest-starts");
+    RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
+    try (RatisMetadata quorum =
+        RatisMetadata.start(RatisOptions.of(self, List.of(self), "test", directory))) {
+      quorum.listen(new NewestStarts(file, directory)::onMetadata);
+      await().atMost(Duration.ofSeconds(60)).until(quorum::isController);
+      quorum
+          .propose(new NodeChange.Register(3, DISK, 17, List.of("a"), 0, new Release("test", 1, 1)))
+          .get();
+    }
+    byte[] sound = Files.readAllBytes(file);
+    for (int at = 0; at < sound.length; at++) {
+      byte[] flipped = sound.clone();
+      flipped[at] ^= 1;
+      for (byte[] damaged : List.of(flipped, Arrays.copyOf(sound, at))) {
+        Files.write(file, damaged);
+        assertThat(new NewestStarts(file, directory).of(3, DISK)).as("byte %s", at).isEqualTo(17);
+      }
+    }
   }
 }

@@ -107,7 +107,7 @@ class QuorumFoundingTest {
           new QuorumFounding(
               quorum,
               Set.of(),
-              new NewestStarts(directory.resolve("newest-starts")),
+              new NewestStarts(directory.resolve("newest-starts"), quorum),
               new QuorumPeers(
                   hello,
                   new RandomId(data, metadata),
@@ -152,7 +152,7 @@ class QuorumFoundingTest {
           new QuorumFounding(
               quorum,
               earlierStarts,
-              new NewestStarts(directory.resolve("newest-starts")),
+              new NewestStarts(directory.resolve("newest-starts"), quorum),
               new QuorumPeers(
                   hello,
                   new RandomId(data, metadata),

@@ -1,0 +1,55 @@
+package io.cairn.replication.metadata;
+
+import io.cairn.files.DurableFiles;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads files, and collects a sentence for each that is damaged. */
+final class Findings {
+  private final List<String> sentences = new ArrayList<>();
+
+  List<String> all() {
+    return List.copyOf(sentences);
+  }
+
+  void add(Path file, String finding) {
+    sentences.add(file + " " + finding);
+  }
+
+  /** Returns null if the file is absent, which is no finding, or if the disk cannot read it. */
+  byte @Nullable [] readOrNull(Path file) throws IOException {
+    try {
+      return Files.readAllBytes(file);
+    } catch (IOException failed) {
+      onUnreadable(file, failed);
+      return null;
+    }
+  }
+
+  List<Path> list(Path folder) throws IOException {
+    try {
+      return DurableFiles.list(folder);
+    } catch (IOException failed) {
+      onUnreadable(folder, failed);
+      return List.of();
+    }
+  }
+
+  private void onUnreadable(Path path, IOException failed) throws IOException {
+    if (failed instanceof NoSuchFileException) {
+      return;
+    }
+    // Missing rights and too many open files are no damage.
+    if (failed instanceof FileSystemException open
+        && !"Input/output error".equals(open.getReason())) {
+      throw failed;
+    }
+    add(path, "cannot be read (" + failed.getMessage() + ")");
+  }
+}

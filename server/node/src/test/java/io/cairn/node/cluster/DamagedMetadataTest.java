@@ -1,0 +1,112 @@
+package io.cairn.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.node.CairnNode;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nodes whose files of the cluster metadata are damaged or lost. */
+@Tag("cluster")
+@Timeout(180)
+class DamagedMetadataTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @TempDir Path directory;
+
+  @Test
+  void aMemberWaitsForAMajorityWithoutItAndThenHeals() throws IOException {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      TestCalls.put(cluster, "before", "all");
+      cluster.stopAll();
+      DurableFiles.delete(cluster.dataDirectory(3).resolve("metadata-quorum"));
+      Files.writeString(cluster.dataDirectory(1).resolve("newest-starts"), "rot");
+      Files.writeString(
+          cluster.dataDirectory(1).resolve("metadata-quorum/founding.properties"), "rot");
+      cluster.start(1);
+      assertThat(cluster.start(3).problems())
+          .anyMatch(problem -> problem.contains("has lost its data"));
+      cluster.start(2);
+      awaitHealed(cluster, 3);
+      assertThat(cluster.node(1).cluster().checkMetadata()).isEmpty();
+
+      cluster.stop(2);
+      Path quorum = cluster.dataDirectory(2).resolve("metadata-quorum");
+      try (Stream<Path> files = Files.walk(quorum)) {
+        for (Path file :
+            files.filter(f -> f.toFile().getName().matches("(log_|snapshot).*")).toList()) {
+          Files.writeString(file, "rot");
+        }
+      }
+      cluster.start(2);
+      awaitHealed(cluster, 2);
+      assertThat(quorum.resolve("set-aside")).isNotEmptyDirectory();
+      cluster.stop(1);
+      cluster.awaitInSync(2);
+    }
+  }
+
+  private static void awaitHealed(TestCluster cluster, int nodeId) throws IOException {
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> cluster.node(nodeId).problems().isEmpty() && cluster.quorum(nodeId).size() == 3);
+    cluster.awaitInSync(3);
+    assertThat(cluster.founding(nodeId).joined()).isTrue();
+    assertThat(cluster.node(nodeId).cluster().checkMetadata()).isEmpty();
+  }
+
+  @Test
+  void theOnlyMemberDoesNotFoundASecondQuorum() throws IOException {
+    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
+      cluster.startAll();
+      cluster.awaitInSync(1);
+      cluster.stopAll();
+      Path quorum = cluster.dataDirectory(1).resolve("metadata-quorum");
+      DurableFiles.delete(quorum);
+      assertThatThrownBy(cluster::startAll)
+          .hasMessageContainingAll(quorum + " is missing", "salvage");
+      assertThat(quorum).doesNotExist();
+    }
+  }
+
+  @Test
+  void aStandaloneNodeRewritesItsFileWhileItRunsAndDoesNotStartWithoutIt() throws IOException {
+    Map<String, String> flags =
+        Map.of(
+            "data-dir",
+            directory.toString(),
+            "listen",
+            "127.0.0.1:0",
+            "metrics-listen",
+            "off",
+            "storage.scrub-every",
+            "1s");
+    NodeConfig config = NodeConfigLoader.load(flags, Map.of(), null).config();
+    Path file = directory.resolve("metadata");
+    try (CairnNode node = CairnNode.start(config)) {
+      Files.delete(file);
+      await().atMost(PATIENCE).until(() -> Files.exists(file));
+      assertThat(node.cluster().checkMetadata()).isEmpty();
+    }
+    Files.delete(file);
+    assertThatThrownBy(() -> CairnNode.start(config))
+        .hasMessageContainingAll(file + " is missing", "salvage");
+    assertThat(file).doesNotExist();
+  }
+}
