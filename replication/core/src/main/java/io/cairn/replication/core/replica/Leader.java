@@ -13,6 +13,7 @@ import io.cairn.replication.core.metadata.PendingMembership;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -39,6 +40,7 @@ final class Leader {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
+  /** Without shards, once it is applied: each leader of a node may keep another version. */
   private ClusterMetadata metadata;
 
   Leader(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {
@@ -147,6 +149,14 @@ final class Leader {
     reshaping.onMetadata(metadata, shard);
     reads.onLease(metadata.readLease());
     reads.onMaximalIsr();
+    metadata =
+        new ClusterMetadata(
+            metadata.version(),
+            metadata.level(),
+            metadata.settings(),
+            metadata.nodes(),
+            Collections.emptySortedMap(),
+            metadata.forgotten());
   }
 
   /**
