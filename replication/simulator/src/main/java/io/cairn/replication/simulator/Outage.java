@@ -95,14 +95,14 @@ final class Outage {
     for (ShardMetadata shard : metadata.shards().values()) {
       long running =
           shard.replicas().stream().filter(id -> cluster.node(id).processOrNull() != null).count();
-      if (running >= ShardMetadata.majority(shard.replicas().size()) && !serves(shard)) {
+      if (running >= ShardMetadata.majority(shard.replicas().size()) && !serves(cluster, shard)) {
         return "most replicas run, but shard " + shard.shard() + " takes no STRONG writes";
       }
     }
     return null;
   }
 
-  private boolean serves(ShardMetadata shard) {
+  static boolean serves(Cluster cluster, ShardMetadata shard) {
     SimulatedProcess process =
         shard.hasLeader() ? cluster.node(shard.leader()).processOrNull() : null;
     RunningReplica leader = process == null ? null : process.shards().replicaOrNull(shard.shard());

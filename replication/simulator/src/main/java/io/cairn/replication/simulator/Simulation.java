@@ -79,6 +79,10 @@ public final class Simulation {
     cluster.machines().forEach(SimulatedNode::endFaults);
     operator.endFaults();
     world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
+    if (world.shape.has(Trait.SICK_DISKS)) {
+      new Sickness(cluster, this::handleOne).run(this::addClient);
+      world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
+    }
     // A forced leader would hide that a shard has no other.
     if (world.shape.replicas() > 1
         && !world.shape.has(Trait.FORCED_LEADERS)
@@ -88,9 +92,12 @@ public final class Simulation {
     finalChecks.check();
   }
 
+  private void addClient() {
+    clients.add(new SimulatedClient(cluster, 300 + clients.size(), 40));
+  }
+
   private void runOutage() {
-    Runnable newClient = () -> clients.add(new SimulatedClient(cluster, 300 + clients.size(), 40));
-    new Outage(cluster, this::handleOne).run(newClient);
+    new Outage(cluster, this::handleOne).run(this::addClient);
     world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
   }
 

@@ -41,6 +41,9 @@ public final class Nemesis {
     if (world.shape.has(Trait.BIT_ROT)) {
       world.repeat(1_000_000, this::rot);
     }
+    if (world.shape.has(Trait.SICK_DISKS)) {
+      world.repeat(4_000_000, this::sicken);
+    }
     if (world.shape.has(Trait.WALL_CLOCK_JUMPS)) {
       world.repeat(2_000_000, this::setWallClocks);
     }
@@ -80,6 +83,13 @@ public final class Nemesis {
       world.count(Event.BIT_ROT);
       node.disk().rot(shard, chance.perMille(300));
     }
+  }
+
+  private void sicken() {
+    SimulatedNode node = chance.coin() ? leader() : anyNode();
+    world.log(() -> "nemesis: sick disk of node " + node.id());
+    node.disk().delay.begin(world);
+    world.schedule(chance.between(500_000, 8_000_000), node.disk().delay::end);
   }
 
   private void setWallClocks() {
