@@ -346,6 +346,9 @@ final class Membership {
    */
   private boolean hasNotedLevel(ClusterMetadata newer) {
     try {
+      if (newer.level() > directory.identity().level() && shards.disk().hangs()) {
+        throw new IOException("the disk hangs, and heartbeats must not wait for it");
+      }
       directory.raiseLevel(newer.level());
       return true;
     } catch (IOException failed) {

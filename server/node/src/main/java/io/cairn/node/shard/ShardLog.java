@@ -57,6 +57,7 @@ final class ShardLog implements Effect.LogHandler {
   private final List<Effect.ForLog> effects = new ArrayList<>();
 
   private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile CountDownLatch kept = new CountDownLatch(0);
   private volatile boolean isStopping;
   private volatile boolean isUpkeepDue;
   private volatile LogSpace reportedSpace = LogSpace.AVAILABLE;
@@ -152,6 +153,7 @@ final class ShardLog implements Effect.LogHandler {
     isStopping = true;
     begin();
     Uninterruptibles.awaitUninterruptibly(closed);
+    Uninterruptibles.awaitUninterruptibly(kept);
   }
 
   /**
@@ -421,9 +423,24 @@ final class ShardLog implements Effect.LogHandler {
     cuts++;
   }
 
-  /** See {@link LostRecords#keepBeforeDeletion}. Called by the thread that steps the replica. */
+  /**
+   * See {@link LostRecords#keepBeforeDeletion}. Called once at most, by the thread that steps the
+   * replica. That may be an event loop, so the pool does the work, and {@link #stop} waits for it.
+   */
   void keepLost(List<LogRecord> records) {
-    lost.keepBeforeDeletion(records);
+    CountDownLatch done = new CountDownLatch(1);
+    kept = done;
+    writer.inPool(
+        () -> {
+          try {
+            lost.keepBeforeDeletion(records);
+          } catch (Throwable failure) {
+            fail(failure);
+          } finally {
+            done.countDown();
+          }
+        },
+        0);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -61,6 +62,14 @@ class DiskReadsTest {
 
     assertThat(readers).isEmpty();
     assertThat(done).containsExactly("read a", "flush a", "read b", "flush b");
+  }
+
+  @Test
+  void aReadCountsAsWaitingWhileItLasts() {
+    DiskReads reads = new DiskReads(readers::add, 2, 10);
+    reads.add(new Read("a", () -> await().until(() -> reads.waitMillis() > 0)));
+    readers.remove().run();
+    assertThat(reads.waitMillis()).isZero();
   }
 
   @Test
