@@ -483,6 +483,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   @Override
+  public List<String> checkMetadata() throws IOException {
+    return cluster().checkMetadata();
+  }
+
+  @Override
   public MetadataQuorum metadataQuorum() {
     return cluster().quorum();
   }
