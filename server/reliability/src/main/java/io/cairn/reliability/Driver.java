@@ -33,6 +33,7 @@ public final class Driver {
     System.out.printf("%s, %d runs, seed %d, in %s%n", args[2], runs, seed, directory);
     switch (args[2]) {
       case "growth" -> System.exit(Growth.run(experiment) ? 0 : 1);
+      case "small-heaps" -> System.exit(SmallHeaps.run(experiment, runs) ? 0 : 1);
       case "machines" -> System.exit(SixMachines.run(experiment) ? 0 : 1);
       case "scaling" -> System.exit(Scaling.run(experiment) ? 0 : 1);
       case "relief" -> System.exit(Relief.run(experiment) ? 0 : 1);
