@@ -406,19 +406,24 @@ class StoreCorruptionTest {
     }
   }
 
-  /** Linux answers a read of a process's address 0 with EIO. */
   @Test
   @Tag("system")
   void anUnreadableManifestIsDamage() throws IOException {
     try (KeyValueStore store = open()) {
-      Path manifest = manifest();
-      Files.delete(manifest);
-      Files.createSymbolicLink(manifest, Path.of("/proc/self/mem"));
+      spoilManifest();
       assertThatThrownBy(store::verifyManifest)
           .isSameAs(store.damageOrNull())
           .hasMessageContaining("While reading");
     }
+    spoilManifest(); // closing has written a new one
     assertThat(reported(this::readAll)).isTrue();
+  }
+
+  /** Linux answers a read of a process's address 0 with EIO. */
+  private void spoilManifest() throws IOException {
+    Path manifest = manifest();
+    Files.delete(manifest);
+    Files.createSymbolicLink(manifest, Path.of("/proc/self/mem"));
   }
 
   /** Returns the manifest, and deletes an older one that RocksDB has yet to delete. */
