@@ -76,7 +76,6 @@ public final class ChronicleLog implements ReplicaLog {
     this.directory = directory;
     this.options = options;
     this.disk = disk;
-    recent = new RecentRecords(options.recentBytes());
     failure = new LogFailure(directory);
     SegmentList segments = SegmentList.of(directory, manifest);
     contents = new LogContents(LogContents.RESET, segments);
@@ -88,6 +87,7 @@ public final class ChronicleLog implements ReplicaLog {
         shared == null ? new Housekeeping(directory, options.retentionBytes(), disk) : shared;
     durableMark = DurableMark.create(directory, disk);
     housekeeper = new Housekeeper(directory, options, disk, housekeeping, failure);
+    recent = housekeeper.recent();
   }
 
   /**
