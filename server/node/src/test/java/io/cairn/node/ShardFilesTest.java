@@ -1,0 +1,122 @@
+package io.cairn.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.node.data.NodeStartException;
+import io.cairn.node.shard.Damage;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.journal.ChronicleLog;
+import io.cairn.replication.journal.JournalOptions;
+import io.cairn.v1.KvGrpc;
+import io.grpc.ManagedChannel;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A standalone node starts on a damaged log or store. */
+@Timeout(120)
+class ShardFilesTest {
+  @TempDir Path directory;
+
+  private Path file(String name) {
+    return directory.resolve("shards/0").resolve(name);
+  }
+
+  /** Starts the node, checks that it has exactly these of the keys a to d, and puts one more. */
+  private void run(String present, String next) throws Exception {
+    try (CairnNode node = TestNodes.start(directory)) {
+      ManagedChannel channel = TestNodes.channel(node);
+      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
+      for (String key : List.of("a", "b", "c", "d")) {
+        assertThat(TestNodes.get(kv, key))
+            .isEqualTo(present.contains(key) ? "value " + key : "(absent)");
+      }
+      kv.put(TestNodes.put(next, "value " + next));
+      TestNodes.close(channel);
+    }
+  }
+
+  private List<Path> files(String part) throws IOException {
+    try (Stream<Path> all = Files.walk(file(""))) {
+      return all.filter(path -> path.toString().contains(part)).sorted().toList();
+    }
+  }
+
+  private void damageRecord(String key) throws IOException {
+    for (Path segment : files("H.cq4")) {
+      String text = Files.readString(segment, StandardCharsets.ISO_8859_1);
+      Files.writeString(
+          segment, text.replace("value " + key, "valud " + key), StandardCharsets.ISO_8859_1);
+    }
+  }
+
+  private void assertRefused(String... words) {
+    assertThatThrownBy(() -> TestNodes.start(directory).close())
+        .isInstanceOf(NodeStartException.class)
+        .hasMessageContainingAll(words)
+        .matches(Damage::isCauseOf);
+  }
+
+  @Test
+  void afterACleanStopNoFileOfTheLogIsNeeded() throws Exception {
+    run("", "a");
+    damageRecord("a");
+    run("a", "b");
+    Files.delete(files("H.cq4").get(0));
+    run("ab", "c");
+    Files.writeString(file("log/manifest"), "cairn");
+    run("abc", "d");
+  }
+
+  @Test
+  void aWriteThatOnlyTheLogHadIsGivenUpOnlyByTheOperator() throws Exception {
+    run("", "a");
+    run("a", "b");
+    run("ab", "c");
+    DurableFiles.delete(file("store"));
+    damageRecord("b");
+    assertRefused("is damaged at position", file("accept-loss").toString());
+    Files.createFile(file("accept-loss"));
+    run("a", "d");
+    assertThat(file("accept-loss")).doesNotExist();
+  }
+
+  @Test
+  void aStoreWithoutALogGetsNoEmptyOne() throws Exception {
+    run("", "a");
+    run("a", "b");
+    DurableFiles.delete(file("log"));
+    assertRefused(file("log") + " is missing");
+    assertThat(file("log")).doesNotExist();
+    Files.createFile(file("accept-loss"));
+    run("ab", "c");
+    run("abc", "d");
+  }
+
+  @Test
+  void aManifestThatIsCutShortCostsNoTable() throws Exception {
+    run("", "a");
+    try (ReplicaLog log =
+        ChronicleLog.open(
+            file("log"), new JournalOptions(8 << 20, 8 << 20, 0, 16 << 20, 4 << 20, 0), null)) {
+      log.reset(log.endOffset(), log.lastRecordCrc(), log.lastEpoch());
+    }
+    Path manifest = files("MANIFEST-").get(0);
+    byte[] sound = Files.readAllBytes(manifest);
+    Files.write(manifest, Arrays.copyOf(sound, sound.length - 100));
+    List<Path> before = files("");
+    assertRefused("MANIFEST");
+    assertThat(files("")).isEqualTo(before);
+    Files.write(manifest, sound);
+    run("a", "b");
+  }
+}
