@@ -62,6 +62,9 @@ final class LogReader implements ReplicaLog.Reader {
         begun = true;
         nextOffset = record.endOffset();
         lastCrc = record.crc();
+        if (window != null && nextOffset == contents.endOffset()) {
+          close(); // a reader may wait here for long, and each shard may have one
+        }
         return record;
       }
     }
