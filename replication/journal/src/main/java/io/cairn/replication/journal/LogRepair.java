@@ -111,7 +111,8 @@ public final class LogRepair {
    *
    * @param storedOffset the store has all operations below it in its files
    * @param acceptsLoss true to end the log before any later damage, which may lose confirmed writes
-   * @return null if nothing was changed, because a confirmed write could be lost
+   * @return null if nothing was changed, because no damage was found or a confirmed write could be
+   *     lost
    */
   public @Nullable Result repairOrNull(long storedOffset, boolean acceptsLoss) throws IOException {
     Manifest old;
@@ -145,7 +146,9 @@ public final class LogRepair {
         }
       }
     }
-    if (start.offset() > storedOffset || (end < needed && !acceptsLoss)) {
+    boolean isSound =
+        kept.size() == old.segments().size() && kept.stream().allMatch(Chain::isSound);
+    if (start.offset() > storedOffset || (!acceptsLoss && (isSound || end < needed))) {
       return null;
     }
     if (end < storedOffset) {

@@ -409,6 +409,9 @@ final class DamageTest {
   void aRepairDropsOnlyWhatTheStoreHas(boolean isSealed) throws IOException {
     if (isSealed) {
       new LogRecovery(killed, TestLogs.UNSAFE).recover();
+      assertThat(new LogRepair(killed, null, TestLogs.UNSAFE).repairOrNull(30, false))
+          .as("sound")
+          .isNull();
     }
     for (int bad : new int[] {0, 12, 29, 30, 38}) {
       Path copy = copyWith(file -> file[(int) (positions.get(bad) + 90)] ^= 1);
