@@ -136,6 +136,21 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
     return result;                                                                                     \
   }
 
+// RocksDB reads its MANIFEST through a stream, whose own reads cannot be replaced.
+#define FREAD(call) size_t call(void *to, size_t size, size_t n, FILE *from) {                         \
+    REAL(call);                                                                                        \
+    char path[TEXT];                                                                                   \
+    if (!concerns(fileno(from), 0, path)) return real(to, size, n, from);                              \
+    int error = begin(#call, READS, path, fileno(from), ftell(from), size * n);                        \
+    pthread_rwlock_unlock(&moment);                                                                    \
+    if (!error) return real(to, size, n, from);                                                        \
+    from->_flags |= _IO_ERR_SEEN;                                                                      \
+    errno = error;                                                                                     \
+    return 0;                                                                                          \
+  }
+
+FREAD(fread)
+FREAD(fread_unlocked)
 OPEN(open)
 OPEN(open64)
 FREE_SPACE(statvfs)

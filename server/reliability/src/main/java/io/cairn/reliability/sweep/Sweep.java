@@ -43,7 +43,7 @@ public final class Sweep {
   /** Cases mostly wait, for elections and retries. */
   private static final int WORKERS =
       Integer.getInteger(
-          "cairn.sweep.workers", Math.min(32, 3 * Runtime.getRuntime().availableProcessors()));
+          "cairn.sweep.workers", Math.min(32, 6 * Runtime.getRuntime().availableProcessors()));
 
   private final Path folder;
   private final long seed;
@@ -128,7 +128,7 @@ public final class Sweep {
       Process process = start(level);
       try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);
           Writer orders = process.outputWriter(StandardCharsets.UTF_8)) {
-        for (int cases = 0; part != null && cases < 200 && process.isAlive(); part = left.poll()) {
+        for (int cases = 0; part != null && cases < 600 && process.isAlive(); part = left.poll()) {
           orders.append(part).append('\n').flush();
           cases += count(part, lines, process);
         }
