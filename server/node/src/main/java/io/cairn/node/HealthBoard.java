@@ -6,6 +6,7 @@ import io.grpc.BindableService;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The status that grpc.health.v1 reports for the whole node (the empty name) and for each service.
@@ -18,6 +19,7 @@ final class HealthBoard {
           ClusterGrpc.SERVICE_NAME);
 
   private final HealthStatusManager manager = new HealthStatusManager();
+  private final AtomicBoolean isOver = new AtomicBoolean();
 
   BindableService service() {
     return manager.getHealthService();
@@ -30,6 +32,8 @@ final class HealthBoard {
 
   /** Reports NOT_SERVING permanently: later calls of {@link #serving} have no effect. */
   void notServing() {
-    manager.enterTerminalState();
+    if (!isOver.getAndSet(true)) { // gRPC logs a stack trace for a second call
+      manager.enterTerminalState();
+    }
   }
 }

@@ -1,5 +1,7 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,12 +74,19 @@ public final class ChronicleSetup {
   /**
    * Opens the queue of one segment. Its clock is fixed at 0, so it never rolls to a second file.
    */
-  static SingleChronicleQueue queue(Path directory, JournalOptions options) {
-    return SingleChronicleQueueBuilder.binary(directory)
-        .blockSize(options.blockBytes())
-        .rollCycle(RollCycles.HALF_HOURLY)
-        .timeProvider(() -> 0L)
-        .build();
+  static SingleChronicleQueue queue(Path directory, JournalOptions options) throws IOException {
+    SingleChronicleQueue queue =
+        SingleChronicleQueueBuilder.binary(directory)
+            .blockSize(options.blockBytes())
+            .rollCycle(RollCycles.HALF_HOURLY)
+            .timeProvider(() -> 0L)
+            .build();
+    if (queue.metaStore().readOnly()) { // the library has hidden an error; opening again shows it
+      queue.close();
+      DurableFiles.force(directory.resolve(Segment.METADATA_FILE));
+      throw new IOException(directory + " could not be opened for writing");
+    }
+    return queue;
   }
 
   static void add(Failable log) {

@@ -34,7 +34,7 @@ public final class Inodes {
       }
       return false;
     } catch (IOException refused) {
-      return true;
+      return !String.valueOf(refused.getMessage()).contains("Input/output error");
     } finally {
       for (int i = 0; i < made; i++) {
         directory.resolve(PROBE + i).toFile().delete();

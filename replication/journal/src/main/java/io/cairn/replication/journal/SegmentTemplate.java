@@ -101,7 +101,7 @@ final class SegmentTemplate {
   /**
    * @return the file position after the entry that holds {@link #MAGIC}
    */
-  private static int letLibraryMake(Path directory, JournalOptions options) {
+  private static int letLibraryMake(Path directory, JournalOptions options) throws IOException {
     try (SingleChronicleQueue queue = ChronicleSetup.queue(directory, options);
         ExcerptAppender appender = queue.createAppender();
         DocumentContext entry = appender.writingDocument(true)) {

@@ -105,7 +105,7 @@ final class ActiveSegmentTest {
     }
   }
 
-  private List<byte[]> readByLibrary() {
+  private List<byte[]> readByLibrary() throws IOException {
     List<byte[]> read = new ArrayList<>();
     try (SingleChronicleQueue queue = ChronicleSetup.queue(directory, TestLogs.SMALL);
         ExcerptTailer tailer = queue.createTailer()) {

@@ -109,7 +109,7 @@ final class JournalUseTest {
   }
 
   @Test
-  void theLibraryReadsTheJournal() {
+  void theLibraryReadsTheJournal() throws Exception {
     write(100, 100);
     write(100, 100, 100);
     int groups = 0;

@@ -18,10 +18,15 @@ final class FullDisk {
    */
   static boolean stopped(
       @Nullable Throwable cause, Path directory, long needed, BooleanSupplier lacksInodes) {
+    boolean wasFull = false;
     for (Throwable each = cause; each != null; each = each.getCause()) {
       if (failedToForce(each)) {
         return false;
       }
+      wasFull |= String.valueOf(each.getMessage()).contains("No space left");
+    }
+    if (wasFull) {
+      return true; // space may have been freed since. In another language, the disk decides.
     }
     try {
       Path existing = Files.exists(directory) ? directory : directory.resolveSibling("");

@@ -17,11 +17,18 @@ class FullDiskTest {
 
   @Test
   void isOneWithoutRoom() {
-    IOException failure = new IOException("No space left on device");
+    IOException failure = new IOException("Kein Speicherplatz");
     assertThat(FullDisk.stopped(failure, directory, MORE_THAN_THERE_IS, () -> false)).isTrue();
     assertThat(FullDisk.stopped(null, directory, MORE_THAN_THERE_IS, () -> false)).isTrue();
     assertThat(FullDisk.stopped(failure, directory, 1, () -> false)).isFalse();
     assertThat(FullDisk.stopped(failure, directory, 1, () -> true)).as("no inodes").isTrue();
+  }
+
+  @Test
+  void isOneThatHasRoomAgainByNow() {
+    assertThat(
+            FullDisk.stopped(new IOException("No space left on device"), directory, 1, () -> false))
+        .isTrue();
   }
 
   @Test

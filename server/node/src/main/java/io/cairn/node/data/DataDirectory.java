@@ -141,10 +141,7 @@ public final class DataDirectory implements AutoCloseable {
       }
     }
     for (int shard : folders.numbers()) {
-      folders.refuseForeign(shard);
-      if (isAlone) {
-        folders.refuseMissing(shard);
-      }
+      folders.inspect(shard, isAlone);
     }
     return folders;
   }

@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import io.cairn.api.Printable;
 import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.replica.FolderCheck;
@@ -81,7 +82,9 @@ public final class ShardFolders {
         if (name.endsWith(DELETED) && Files.notExists(folder(shard))) {
           ends.remove(shard);
         }
-      } else if (folder.equals(folder(shard)) && (!ends.wasRead() || isOurs(ownerText(shard)))) {
+      } else if (folder.equals(folder(shard))
+          && !ends.shards().contains(shard)
+          && (!ends.wasRead() || isOurs(ownerText(shard)))) {
         numbers.add(shard);
       }
     }
@@ -121,9 +124,7 @@ public final class ShardFolders {
    */
   synchronized void check(int shard) throws IOException {
     finishDeletion(shard);
-    refuseForeign(shard);
-    refuseMissing(shard);
-    if (!ownerText(shard).equals(storeId)) {
+    if (!inspect(shard, true).equals(storeId)) {
       DurableFiles.createDirectory(folder(shard));
       DurableFiles.write(folder(shard).resolve(OWNER), storeId + "\n");
     }
@@ -133,16 +134,16 @@ public final class ShardFolders {
     }
   }
 
-  /** Returns an empty text if the file cannot be read. */
+  /** Returns the owner, or a few words in its place if the file cannot be read. */
   private String ownerText(int shard) throws FileSystemException {
     try {
       return Files.readString(folder(shard).resolve(OWNER), StandardCharsets.ISO_8859_1).trim();
     } catch (NoSuchFileException absent) {
-      return "";
+      return "no such file";
     } catch (FileSystemException notOpened) { // says nothing about its content
       throw notOpened;
     } catch (IOException unreadable) {
-      return "";
+      return String.valueOf(unreadable.getMessage());
     }
   }
 
@@ -157,31 +158,35 @@ public final class ShardFolders {
     return 4 * same >= 3L * storeId.length();
   }
 
-  private FolderCheck judge(int shard) throws IOException {
+  /**
+   * Refuses a folder that is not this directory's. No copy may replace it, because it could have
+   * the last replica of another cluster. Changes nothing, and returns the {@link #ownerText}.
+   */
+  synchronized String inspect(int shard, boolean refusesMissing) throws IOException {
     String text = ownerText(shard);
     String owner = isOurs(text) ? storeId : text.matches("[0-9a-f]{32}") ? text : null;
-    return FolderCheck.of(owner, storeId, ends.shards().contains(shard));
-  }
-
-  /** No copy may replace such a folder: it could have the last replica of another cluster. */
-  synchronized void refuseForeign(int shard) throws IOException {
-    if (judge(shard) == FolderCheck.FOREIGN) {
+    FolderCheck found = FolderCheck.of(owner, storeId, ends.shards().contains(shard));
+    if (found == FolderCheck.FOREIGN) {
       throw new NodeStartException(
           "The folder "
               + folder(shard)
               + " belongs to another data directory: put back the one that was here. Nothing was"
               + " changed.");
     }
-  }
 
-  synchronized void refuseMissing(int shard) throws IOException {
     Path folder = folder(shard);
-    if (judge(shard) != FolderCheck.MISSING || Files.exists(folder.resolve("snapshot/complete"))) {
-      return;
+    if (!refusesMissing
+        || found != FolderCheck.MISSING
+        || Files.exists(folder.resolve("snapshot/complete"))) {
+      return text;
     }
     throw Files.exists(log(shard))
         ? damage(
-            "The file " + folder.resolve(OWNER) + " is missing or damaged",
+            "The file "
+                + folder.resolve(OWNER)
+                + " is missing or damaged ("
+                + Printable.lines(text.substring(0, Math.min(40, text.length())))
+                + ")",
             ". If the folder is this node's, write " + storeId + " into that file.")
         : damage(
             "The folder " + folder + " is missing or empty, and this node has kept data in it",
@@ -218,7 +223,7 @@ public final class ShardFolders {
   public void create(int shard, Content content) throws IOException {
     Path draft = folder(shard).resolveSibling(shard + NEW);
     synchronized (this) {
-      refuseForeign(shard);
+      inspect(shard, false);
       deleted.remove(draft);
       doomed.add(shard);
       finishDeletion(shard);
