@@ -21,7 +21,6 @@
   </scm>
 
   <modules>
-    <module>test-defaults</module>
     <module>storage-engine</module>
     <module>replication</module>
     <module>server</module>

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.cairn</groupId>
-    <artifactId>cairn-parent</artifactId>
+    <artifactId>cairn-server</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>cairn-test-defaults</artifactId>
