@@ -39,7 +39,8 @@ import picocli.CommandLine.Mixin;
       "Check that all replicas of each shard are sound and equal. The cluster keeps serving.",
       "Each replica reads all its files, at most at replication.snapshot-rate. A damaged one is then"
           + " copied anew by its node.",
-      "Exit code 3 if a replica is damaged or differs; else 1 if one could not be verified."
+      "Without --shards, each node also checks and repairs its files of the cluster's metadata.",
+      "Exit code 3 if a file or a replica is damaged or differs; else 1 if one could not be verified."
     },
     footer = {"  cairn cluster verify", "  cairn cluster verify --shards 0,4"})
 final class ClusterVerifyCommand extends ClientCommand {
@@ -62,6 +63,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     shards.of(cluster).forEach(shard -> left.add(shard.getShard()));
     Set<Integer> planned = new HashSet<>(left);
     int verified = 0;
+    int ofMetadata;
     try {
       while (!left.isEmpty()) {
         int shard = left.remove();
@@ -74,12 +76,13 @@ final class ClusterVerifyCommand extends ClientCommand {
               .forEach(left::add);
         }
       }
+      ofMetadata = shards.isEmpty() ? verifyMetadata(client.describe()) : ExitCode.OK;
     } finally {
       channels.values().forEach(ManagedChannel::shutdownNow);
     }
     if (faulty + incomplete == 0) {
       say("All replicas are sound and equal.");
-      return ExitCode.OK;
+      return ofMetadata;
     }
     say(
         "Shards with a fault: "
@@ -89,7 +92,43 @@ final class ClusterVerifyCommand extends ClientCommand {
             + ". Sound and equal: "
             + (verified - faulty - incomplete)
             + ".");
-    return faulty > 0 ? ExitCode.UNHEALTHY : ExitCode.FAILED;
+    return faulty > 0 || ofMetadata == ExitCode.UNHEALTHY ? ExitCode.UNHEALTHY : ExitCode.FAILED;
+  }
+
+  /** Asks one node at a time, because a member that repairs its files does not vote meanwhile. */
+  private int verifyMetadata(DescribeResponse cluster) throws InterruptedException {
+    List<Integer> sound = new ArrayList<>();
+    List<String> parts = new ArrayList<>();
+    boolean isDamaged = false;
+    boolean isComplete = true;
+    for (NodeDescription node : cluster.getNodesList()) {
+      String name = "node " + node.getNodeId();
+      ManagedChannel channel = channels.computeIfAbsent(node.getClientAddress(), this::channelTo);
+      try (ReplicaDigest call = ReplicaDigest.askMetadata(node.getNodeId(), channel)) {
+        await(List.of(call), "Metadata");
+        if (call.is(DIGEST_STATE_DONE)) {
+          sound.add(node.getNodeId());
+        } else if (call.is(DIGEST_STATE_DAMAGED)) {
+          isDamaged = true;
+          parts.add(name + " is DAMAGED, and repairs it (" + call.answer().getDamage() + ")");
+        } else if (call.lacksShard()) {
+          parts.add(name + " runs an older release, which does not check it");
+        } else {
+          isComplete &= !node.getAlive();
+          parts.add(
+              name
+                  + " "
+                  + (call.is(DIGEST_STATE_MISSED)
+                      ? "cannot verify it now (" + call.answer().getDamage() + ")"
+                      : call.obstacle()));
+        }
+      }
+    }
+    if (!sound.isEmpty()) {
+      parts.add(0, "sound on " + nodes(sound));
+    }
+    say("Metadata: " + String.join("; ", parts) + ".");
+    return isDamaged ? ExitCode.UNHEALTHY : isComplete ? ExitCode.OK : ExitCode.FAILED;
   }
 
   /**

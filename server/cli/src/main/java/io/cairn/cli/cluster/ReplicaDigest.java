@@ -28,10 +28,29 @@ final class ReplicaDigest implements StreamObserver<DigestResponse>, AutoCloseab
   }
 
   static ReplicaDigest ask(int nodeId, Channel channel, int shard, long offset) {
+    return ask(
+        nodeId, channel, DigestRequest.newBuilder().setShard(shard).setOffset(offset).build());
+  }
+
+  private static ReplicaDigest ask(int nodeId, Channel channel, DigestRequest request) {
     ReplicaDigest call = new ReplicaDigest(nodeId);
-    DigestRequest request = DigestRequest.newBuilder().setShard(shard).setOffset(offset).build();
     call.context.run(() -> ClusterGrpc.newStub(channel).digest(request, call));
     return call;
+  }
+
+  /** Names a shard that does not exist, so that an earlier release refuses the request. */
+  static ReplicaDigest askMetadata(int nodeId, Channel channel) {
+    return ask(
+        nodeId,
+        channel,
+        DigestRequest.newBuilder().setMetadata(true).setShard(Integer.MAX_VALUE).build());
+  }
+
+  /** True for the words with which release 0e0b1910 refuses a shard that it does not have. */
+  boolean lacksShard() {
+    Status status = failure;
+    return status != null
+        && String.valueOf(status.getDescription()).contains("The shard is being closed");
   }
 
   @Override

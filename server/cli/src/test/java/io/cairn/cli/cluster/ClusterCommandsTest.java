@@ -13,6 +13,7 @@ import io.cairn.node.CairnNode;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreBatch;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -93,6 +94,16 @@ class ClusterCommandsTest {
     String one = members.shell().run("status").out();
     assertThat(one).containsPattern("shard +role +leader +in sync +epoch");
     assertThat(one).containsAnyOf("LEADER", "FOLLOWER");
+  }
+
+  @Test
+  void verifyReportsDamagedMetadataWhichThenHeals() throws IOException {
+    awaitHealthy();
+    Path file = Files.writeString(members.node(1).dataDirectory().resolve("newest-starts"), "rot");
+    Result damaged = run("verify");
+    assertThat(damaged.out()).contains("node 1 is DAMAGED", file.toString());
+    assertThat(damaged.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
+    assertThat(ok("verify")).contains("Metadata: sound on nodes 1");
   }
 
   @Test

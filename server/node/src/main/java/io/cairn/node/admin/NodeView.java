@@ -47,7 +47,5 @@ public interface NodeView {
   MetadataQuorum metadataQuorum();
 
   /** Checks and repairs this node's files of the metadata, and names the damaged ones. Blocks. */
-  default List<String> checkMetadata() throws IOException {
-    throw new IOException("this node cannot check it");
-  }
+  List<String> checkMetadata() throws IOException;
 }
