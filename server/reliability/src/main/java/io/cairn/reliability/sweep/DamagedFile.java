@@ -96,8 +96,10 @@ final class DamagedFile {
       patient.stop();
       if (Files.isDirectory(sound.resolve(path))) {
         DurableFiles.delete(patient.data().resolve(path));
+        Patient.copy(sound.resolve(path), patient.data().resolve(path));
+      } else { // in place, because two shards may share the file
+        Files.write(patient.data().resolve(path), Files.readAllBytes(sound.resolve(path)));
       }
-      Patient.copy(sound.resolve(path), patient.data().resolve(path));
       return;
     }
     patient.poll(
