@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class Patient implements AutoCloseable {
   static final int ID = 1;
 
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   final FaultyDisk disk;
   final ConfirmedWrites writes = new ConfirmedWrites();

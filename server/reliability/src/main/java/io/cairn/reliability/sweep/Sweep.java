@@ -40,10 +40,10 @@ public final class Sweep {
 
   private static final List<String> ROLES = List.of("standalone", MEMBER);
 
-  /** Cases mostly wait, for elections and retries. */
+  /** Cases wait much, for elections and retries. But more clusters than this starve each other. */
   private static final int WORKERS =
       Integer.getInteger(
-          "cairn.sweep.workers", Math.min(32, 6 * Runtime.getRuntime().availableProcessors()));
+          "cairn.sweep.workers", Math.min(32, 2 * Runtime.getRuntime().availableProcessors()));
 
   private final Path folder;
   private final long seed;
