@@ -79,7 +79,7 @@ class SickDiskIT {
         status = status(address);
       }
       assertThat(status).contains(data + " is sick");
-      assertThat(node.process().stop()).isEqualTo(1);
+      assertThat(node.process().stop()).isIn(1, 137); // 137 if a flush has begun
     }
   }
 

@@ -5,6 +5,7 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.LoadedConfig;
 import io.cairn.node.config.NodeConfig;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Security;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +107,21 @@ public final class StartCommand extends BaseCommand {
     if (node.failureOrNull() == null) {
       node.close();
     }
+    if (node.failureOrNull() != null) {
+      killUnlessEndedSoon();
+    }
     Runtime.getRuntime().halt(node.failureOrNull() == null ? ExitCode.OK : ExitCode.FAILED);
+  }
+
+  /**
+   * Even a halt waits for RocksDB's threads, which may wait for the disk. Java cannot kill its own
+   * process, so a shell does, unless the end of its input shows that the process has ended.
+   */
+  private static void killUnlessEndedSoon() {
+    try {
+      new ProcessBuilder("sh", "-c", "(sleep 5; kill -9 $PPID) & read ended; kill $!").start();
+    } catch (IOException noShell) {
+      // The process then ends when the disk answers.
+    }
   }
 }
