@@ -60,9 +60,10 @@ class BadSectorTest {
         CairnClient client = client(node)) {
       client.put(KEY, VALUE);
     }
+    List<Path> files = List.of(largest(data, ".sst"), largest(data, "seg-1-"));
     try (CairnNode node = start(data)) {
-      for (String kind : List.of(".sst", "seg-1-")) {
-        Path file = spoil(disk, data, kind);
+      for (Path file : files) {
+        spoil(disk, file);
         awaitUntil(() -> node.problems().toString().contains(file.toString()));
         disk.mend();
         awaitUntil(() -> !node.problems().toString().contains("is damaged"));
@@ -72,7 +73,7 @@ class BadSectorTest {
       }
     }
     for (String kind : List.of("seg-2-", "CURRENT", "IDENTITY", "OPTIONS-", "log/durable")) {
-      spoil(disk, data, kind);
+      spoil(disk, largest(data, kind));
       try (CairnNode node = start(data);
           CairnClient client = client(node)) {
         assertThat(client.get(KEY)).as(kind).isNotNull();
@@ -101,15 +102,16 @@ class BadSectorTest {
         .build();
   }
 
-  /** Spoils the middle of the largest file of a kind. */
-  private static Path spoil(FaultyDisk disk, Path data, String kind) throws IOException {
+  private static void spoil(FaultyDisk disk, Path file) throws IOException {
+    disk.spoilSector(file, Files.size(file) / 2);
+  }
+
+  /** The node must be stopped, or files vanish during the walk. */
+  private static Path largest(Path data, String kind) throws IOException {
     try (Stream<Path> all = Files.walk(data.resolve("shards"))) {
-      Path file =
-          all.filter(path -> path.toString().contains(kind))
-              .max(Comparator.comparingLong(path -> path.toFile().length()))
-              .orElseThrow();
-      disk.spoilSector(file, Files.size(file) / 2);
-      return file;
+      return all.filter(path -> path.toString().contains(kind))
+          .max(Comparator.comparingLong(path -> path.toFile().length()))
+          .orElseThrow();
     }
   }
 
