@@ -108,6 +108,8 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-backup</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-test-defaults</artifactId><version>${project.version}</version></dependency>

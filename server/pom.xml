@@ -18,7 +18,9 @@
     <module>spring-boot-starter</module>
     <module>client</module>
     <module>node</module>
+    <module>rig</module>
     <module>test</module>
+    <module>backup</module>
     <module>cli</module>
     <module>reliability</module>
   </modules>

@@ -25,6 +25,8 @@
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-backup</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId></dependency>
