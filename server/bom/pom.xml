@@ -28,6 +28,7 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
     </dependencies>

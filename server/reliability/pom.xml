@@ -19,6 +19,7 @@
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-journal</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-simulator</artifactId></dependency>

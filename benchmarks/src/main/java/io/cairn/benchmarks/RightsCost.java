@@ -3,7 +3,7 @@ package io.cairn.benchmarks;
 import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
-import io.cairn.node.process.NodeProcess;
+import io.cairn.rig.NodeProcess;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

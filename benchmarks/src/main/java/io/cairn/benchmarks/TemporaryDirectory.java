@@ -1,6 +1,6 @@
 package io.cairn.benchmarks;
 
-import io.cairn.node.process.LocalNodes;
+import io.cairn.rig.LocalNodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

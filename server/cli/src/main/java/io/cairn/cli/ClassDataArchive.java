@@ -1,6 +1,6 @@
 package io.cairn.cli;
 
-import io.cairn.node.process.LocalNodes;
+import io.cairn.rig.LocalNodes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;

@@ -6,7 +6,7 @@ import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Shell;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.node.process.LocalNodes;
+import io.cairn.rig.LocalNodes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

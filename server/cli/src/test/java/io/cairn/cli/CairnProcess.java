@@ -1,6 +1,6 @@
 package io.cairn.cli;
 
-import io.cairn.node.process.NodeProcess;
+import io.cairn.rig.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -85,8 +85,6 @@ class LibraryWallsTest {
         .that()
         .resideInAnyPackage("io.cairn.storage..", "io.cairn.replication..", "io.cairn.node..")
         .and()
-        .resideOutsideOfPackage("io.cairn.node.process")
-        .and()
         .doNotHaveSimpleName("NativeLibrary")
         .should()
         .callCodeUnitWhere(

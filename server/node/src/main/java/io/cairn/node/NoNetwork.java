@@ -1,7 +1,7 @@
 package io.cairn.node;
 
 import io.cairn.node.request.Lanes;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.grpc.BindableService;
 import java.util.List;
 

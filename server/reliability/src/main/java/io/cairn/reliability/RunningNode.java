@@ -1,8 +1,8 @@
 package io.cairn.reliability;
 
 import io.cairn.api.Forwarding;
-import io.cairn.node.process.LocalNodes;
-import io.cairn.node.process.NodeProcess;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.NodeProcess;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.KvGrpc;

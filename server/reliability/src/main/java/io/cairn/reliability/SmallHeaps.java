@@ -6,7 +6,7 @@ import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ScanOptions;
 import io.cairn.node.config.Address;
-import io.cairn.node.process.LocalNodes;
+import io.cairn.rig.LocalNodes;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.KvGrpc;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.node.process.NodeProcess;
+import io.cairn.rig.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.cairn.test;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
-import io.cairn.node.process.LocalNodes;
+import io.cairn.rig.LocalNodes;
 import io.cairn.v1.ShardDescription;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.cairn.test;
 
-import io.cairn.node.process.NodeProcess;
+import io.cairn.rig.NodeProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.cairn.cli.demo;
 
 import io.cairn.cli.shell.CliException;
 import io.cairn.client.CairnClient;
-import io.cairn.node.process.LocalNodes;
-import io.cairn.node.process.NodeProcess;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.NodeProcess;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import java.io.IOException;

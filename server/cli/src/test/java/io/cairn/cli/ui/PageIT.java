@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.cli.Programs;
 import io.cairn.cli.TestShell;
 import io.cairn.client.CairnException;
-import io.cairn.node.process.LocalNodes;
+import io.cairn.rig.LocalNodes;
 import io.cairn.test.CairnCluster;
 import io.cairn.test.TestNode;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.cairn.node.cluster;
 
-import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FailureDetector;

@@ -1,8 +1,8 @@
 package io.cairn.node.cluster;
 
-import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.concurrent.TimeUnit;

@@ -2,9 +2,9 @@ package io.cairn.node.cluster;
 
 import com.google.protobuf.ByteString;
 import io.cairn.node.peer.PeerNetwork;
-import io.cairn.node.shard.FailStop;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;

@@ -1,6 +1,6 @@
 package io.cairn.node.cluster;
 
-import io.cairn.node.shard.NodeThread;
+import io.cairn.node.thread.NodeThread;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;

@@ -1,9 +1,9 @@
 package io.cairn.node.cluster;
 
 import io.cairn.node.peer.PeerNetwork;
-import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.MoveAnswer;
 import io.cairn.peer.v1.MoveRequest;
 import io.cairn.peer.v1.PeerGrpc;

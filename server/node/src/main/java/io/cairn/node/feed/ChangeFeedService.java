@@ -10,7 +10,7 @@ import io.cairn.node.request.Call;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Gate;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;

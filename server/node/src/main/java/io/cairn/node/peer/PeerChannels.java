@@ -1,8 +1,8 @@
 package io.cairn.node.peer;
 
 import io.cairn.api.GrpcProviders;
-import io.cairn.node.shard.EventLoops;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.EventLoops;
+import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;

@@ -2,7 +2,7 @@ package io.cairn.node.peer;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;

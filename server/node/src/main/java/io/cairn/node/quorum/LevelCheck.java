@@ -1,7 +1,7 @@
 package io.cairn.node.quorum;
 
 import io.cairn.node.config.CairnVersion;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.metadata.Release;
 
 /** Checks that this version of Cairn knows the cluster's feature level. */

@@ -5,7 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.StrangerCheck;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.MetadataVersion;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.ProposeRequest;

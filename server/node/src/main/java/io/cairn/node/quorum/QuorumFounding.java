@@ -4,7 +4,7 @@ import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.OldCopyException;
 import io.cairn.node.peer.PeerCodec;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;

@@ -3,7 +3,7 @@ package io.cairn.node.quorum;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.metadata.IsrMember;

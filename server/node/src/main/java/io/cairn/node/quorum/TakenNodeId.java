@@ -1,6 +1,6 @@
 package io.cairn.node.quorum;
 
-import io.cairn.node.shard.FailStop;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import java.util.UUID;

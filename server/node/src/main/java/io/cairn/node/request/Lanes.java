@@ -1,8 +1,8 @@
 package io.cairn.node.request;
 
-import io.cairn.node.shard.FailStop;
-import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.log.ReplicaLog;

@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;

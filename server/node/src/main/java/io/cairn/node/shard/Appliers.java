@@ -1,5 +1,7 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.replica.CommitMark;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;

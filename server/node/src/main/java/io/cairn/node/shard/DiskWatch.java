@@ -2,6 +2,8 @@ package io.cairn.node.shard;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;

@@ -1,5 +1,8 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Worker;
 import io.cairn.replication.core.log.ReplicaLog;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +57,7 @@ final class LogWriter extends Worker<ShardLog> {
   }
 
   @Override
-  void work(List<ShardLog> due) {
+  protected void work(List<ShardLog> due) {
     for (int i = 0; i < due.size(); i++) {
       if (due.get(i).appendInGroup()) {
         appended.add(due.get(i));
@@ -80,7 +83,7 @@ final class LogWriter extends Worker<ShardLog> {
 
   /** After a failure of the node, the logs must still be able to close. */
   @Override
-  void end(List<ShardLog> undone) {
+  protected void end(List<ShardLog> undone) {
     undone.forEach(log -> inPool(log::workAlone, 0));
   }
 }

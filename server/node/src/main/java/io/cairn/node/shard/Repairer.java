@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.RepairHost;

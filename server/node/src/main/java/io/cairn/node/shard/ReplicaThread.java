@@ -1,6 +1,8 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.Worker;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
@@ -93,7 +95,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   @Override
-  void work(List<Object> items) {
+  protected void work(List<Object> items) {
     long began = System.nanoTime();
     for (int i = 0; i < items.size(); i++) {
       Object item = items.get(i);
@@ -189,7 +191,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
    * is told that its result is unknown.
    */
   @Override
-  void end(List<Object> undone) {
+  protected void end(List<Object> undone) {
     FailStop.Failure failure = failStop.failureOrNull();
     if (failure != null || !undone.isEmpty()) {
       if (replica.status().role() != Role.HALTED) {

@@ -2,6 +2,9 @@ package io.cairn.node.shard;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Worker;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;

@@ -4,6 +4,8 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.ShardFolders;
 import io.cairn.node.shard.FileCheck.Place;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Pace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;

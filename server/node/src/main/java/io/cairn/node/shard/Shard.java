@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;

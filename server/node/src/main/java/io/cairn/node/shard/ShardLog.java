@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;

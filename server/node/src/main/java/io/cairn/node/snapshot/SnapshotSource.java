@@ -2,13 +2,13 @@ package io.cairn.node.snapshot;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Damage;
-import io.cairn.node.shard.FailStop;
-import io.cairn.node.shard.NodeThread;
-import io.cairn.node.shard.Pace;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Pace;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;

@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;

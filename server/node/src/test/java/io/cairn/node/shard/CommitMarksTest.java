@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.process.LocalNodes;
+import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -74,7 +74,16 @@ class CommitMarksTest {
                 LogRecord.Type.DATA, 1, offset, log.lastRecordCrc(), 0, List.of(Operation.noOp())));
       }
     }
-    Map<String, String> member = LocalNodes.cluster("marks", 3, directory, Map.of()).get(0);
+    Map<String, String> member =
+        Map.of(
+            "data-dir",
+            directory.toString(),
+            "node-id",
+            "1",
+            "cluster.name",
+            "marks",
+            "cluster.members",
+            "1=127.0.0.1:1/2,2=127.0.0.1:3/4,3=127.0.0.1:5/6");
 
     Shards shards =
         Shards.open(

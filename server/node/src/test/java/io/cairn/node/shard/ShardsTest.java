@@ -11,6 +11,8 @@ import ch.qos.logback.core.read.ListAppender;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.LogSpace;

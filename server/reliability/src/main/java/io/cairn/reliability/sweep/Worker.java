@@ -1,9 +1,9 @@
 package io.cairn.reliability.sweep;
 
-import io.cairn.node.process.LocalNodes;
 import io.cairn.reliability.FaultyDisk;
 import io.cairn.reliability.FaultyDisk.Fault;
 import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.rig.LocalNodes;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -2,9 +2,9 @@ package io.cairn.node.kv.expiry;
 
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Lanes;
-import io.cairn.node.shard.NodeThread;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import java.util.Map;

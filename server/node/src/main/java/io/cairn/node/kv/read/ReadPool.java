@@ -1,8 +1,8 @@
 package io.cairn.node.kv.read;
 
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.shard.FailStop;
-import io.cairn.node.shard.NodeThread;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;

@@ -1,4 +1,4 @@
-package io.cairn.node.process;
+package io.cairn.rig;
 
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfig;

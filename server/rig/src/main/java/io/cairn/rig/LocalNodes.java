@@ -1,4 +1,4 @@
-package io.cairn.node.process;
+package io.cairn.rig;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;

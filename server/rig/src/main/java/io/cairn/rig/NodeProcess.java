@@ -1,4 +1,4 @@
-package io.cairn.node.process;
+package io.cairn.rig;
 
 import java.io.File;
 import java.io.IOException;

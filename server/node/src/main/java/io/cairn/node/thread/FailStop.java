@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.thread;
 
 import io.cairn.replication.core.Invariant;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.thread;
 
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.common.util.concurrent.Uninterruptibles;

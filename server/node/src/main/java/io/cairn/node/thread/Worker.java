@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.thread;
 
 import io.cairn.replication.journal.OnDemandThread;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Any exception stops the node: a worker never continues after a failure. Nothing interrupts the
  * thread, because an interrupt would close the file channel during a sync.
  */
-abstract class Worker<T> {
+public abstract class Worker<T> {
   private static final long TURN_NANOS = 100_000L;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -51,11 +51,11 @@ abstract class Worker<T> {
   private volatile boolean stopping;
   private volatile boolean ended;
 
-  Worker(String name, FailStop failStop) {
+  protected Worker(String name, FailStop failStop) {
     this(name, failStop, null, PATIENCE_NANOS);
   }
 
-  Worker(String name, FailStop failStop, Executor helpers) {
+  protected Worker(String name, FailStop failStop, Executor helpers) {
     this(name, failStop, helpers, PATIENCE_NANOS);
   }
 
@@ -63,7 +63,7 @@ abstract class Worker<T> {
    * @param helpers threads that many workers share, or null
    * @param patienceNanos the idle time after which the thread ends
    */
-  Worker(String name, FailStop failStop, @Nullable Executor helpers, long patienceNanos) {
+  protected Worker(String name, FailStop failStop, @Nullable Executor helpers, long patienceNanos) {
     this.helpers = helpers;
     this.name = name;
     this.failStop = failStop;
@@ -77,7 +77,7 @@ abstract class Worker<T> {
    * Processes the items in their order. Called by any thread, but by one at a time. The list is
    * reused.
    */
-  abstract void work(List<T> items);
+  protected abstract void work(List<T> items);
 
   /**
    * Called when the thread ends, unless this worker's own work failed. Called again for items that
@@ -86,9 +86,9 @@ abstract class Worker<T> {
    * @param undone items that nobody will process; at the end of the thread there are none unless
    *     the node has failed
    */
-  void end(List<T> undone) {}
+  protected void end(List<T> undone) {}
 
-  final void start() {
+  public final void start() {
     started = true;
     thread.start();
     if (isNeeded()) {
@@ -96,17 +96,17 @@ abstract class Worker<T> {
     }
   }
 
-  final boolean isStopping() {
+  public final boolean isStopping() {
     return stopping;
   }
 
   /** Adds an item. Any thread may do so, and calls {@link #wake} after the last one. */
-  final void put(T item) {
+  public final void put(T item) {
     queue.add(item);
   }
 
   /** Wakes the thread if there is something to do. */
-  final void wake() {
+  public final void wake() {
     if (ended) {
       endAgain();
     } else if (helpers != null && thread.isAway() && started && !failStop.hasFailed()) {
@@ -128,7 +128,7 @@ abstract class Worker<T> {
    * Processes the queue on the calling thread. If another thread is already doing so, that one also
    * processes the new items. The caller must hold no lock, and must have time for the work.
    */
-  final void workOrWake() {
+  public final void workOrWake() {
     for (int i = 0; i < TURNS && takesTurn(); i++) {
       try {
         workOnce();
@@ -172,7 +172,7 @@ abstract class Worker<T> {
   }
 
   /** Lets the thread end when its queue is empty. Does not wait for it. */
-  final void stop() {
+  public final void stop() {
     stopping = true;
     thread.wake();
   }
@@ -181,7 +181,7 @@ abstract class Worker<T> {
    * Waits for the thread to end. Returns at once if called by the thread itself, which happens when
    * it reports a failure.
    */
-  final void join() {
+  public final void join() {
     thread.join();
   }
 

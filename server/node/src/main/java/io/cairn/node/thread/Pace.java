@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.thread;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;

@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.thread;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -47,7 +47,7 @@ class WorkerTest {
     }
 
     @Override
-    void work(List<Integer> items) {
+    protected void work(List<Integer> items) {
       assertThat(inside.incrementAndGet()).isEqualTo(1);
       done.addAll(items);
       doneCount = done.size();
@@ -199,12 +199,12 @@ class WorkerTest {
     Worker<Integer> worker =
         new Worker<>("failing", failStop) {
           @Override
-          void work(List<Integer> items) {
+          protected void work(List<Integer> items) {
             throw new IllegalStateException("planted");
           }
 
           @Override
-          void end(List<Integer> undone) {
+          protected void end(List<Integer> undone) {
             ends.incrementAndGet();
           }
         };
@@ -224,10 +224,10 @@ class WorkerTest {
     Worker<Integer> worker =
         new Worker<>("ending", failStop) {
           @Override
-          void work(List<Integer> items) {}
+          protected void work(List<Integer> items) {}
 
           @Override
-          void end(List<Integer> undone) {
+          protected void end(List<Integer> undone) {
             late.addAll(undone);
           }
         };

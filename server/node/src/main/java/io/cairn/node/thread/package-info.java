@@ -1,0 +1,5 @@
+/** The threads of a node, and how a failure stops them. Internal. */
+@NullMarked
+package io.cairn.node.thread;
+
+import org.jspecify.annotations.NullMarked;

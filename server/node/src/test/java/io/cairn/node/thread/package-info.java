@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.thread;
+
+import org.jspecify.annotations.NullMarked;
