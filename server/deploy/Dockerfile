@@ -13,7 +13,7 @@ FROM ${BASE}
 # Java's package needs the folder of manual pages, which slim images lack.
 RUN mkdir -p /usr/share/man/man1 \
  && apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless tini \
  && apt-get clean && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 10001 cairn \
  && useradd --uid 10001 --gid cairn --home-dir /var/lib/cairn --shell /usr/sbin/nologin cairn \
@@ -28,5 +28,6 @@ USER 10001:10001
 WORKDIR /var/lib/cairn
 VOLUME /var/lib/cairn
 EXPOSE 7400 7401 7402 7480
-ENTRYPOINT ["cairn"]
+# A node with a hung disk kills itself, which process 1 cannot do.
+ENTRYPOINT ["tini", "--", "cairn"]
 CMD ["start"]

@@ -56,7 +56,7 @@ final class ShardFiles {
       }
       long stored = StoreCopies.appliedOffset(store);
       if (isAlone && Files.exists(consent)) {
-        acceptLoss(stored);
+        acceptLoss();
       }
       long start = log.check(stored);
       if (start > stored) {
@@ -75,8 +75,13 @@ final class ShardFiles {
     }
   }
 
-  private void acceptLoss(long stored) throws IOException {
-    LogRepair.Result kept = log.repairOrNull(stored, true);
+  /** A repair drops the records below this offset. With a damaged store they are the last copy. */
+  private long verifiedOffset() throws IOException {
+    return StoreCopies.appliedOffset(store) == 0 ? 0 : StoreCopies.verify(store);
+  }
+
+  private void acceptLoss() throws IOException {
+    LogRepair.Result kept = log.repairOrNull(verifiedOffset(), true);
     if (kept != null) {
       folders.note(shard, kept.endOffset());
       LOG.warn(
@@ -100,7 +105,7 @@ final class ShardFiles {
       if (!(refused.getCause() instanceof ReplicaLog.LogCorruptedException)) {
         throw refused;
       }
-      kept = log.repairOrNull(StoreCopies.appliedOffset(store), false);
+      kept = log.repairOrNull(verifiedOffset(), false);
     } catch (IOException | StoreException | ReplicaLog.LogFailedException failed) {
       throw withCure(
           refused,

@@ -91,6 +91,31 @@ class ShardFilesTest {
   }
 
   @Test
+  void anEmptyFolderIsNoticedWithoutTheListOfShards() throws Exception {
+    run("", "a");
+    DurableFiles.delete(file(""));
+    Files.createDirectory(file(""));
+    Files.delete(directory.resolve("shards.properties"));
+
+    assertRefused("is missing or empty");
+  }
+
+  @Test
+  void aLogKeepsItsRecordsIfTheStoreIsDamagedToo() throws Exception {
+    run("", "a");
+    run("a", "b");
+    damageRecord("b");
+    for (Path table : files(".sst")) {
+      String text = Files.readString(table, StandardCharsets.ISO_8859_1);
+      Files.writeString(table, text.replace("value a", "valud a"), StandardCharsets.ISO_8859_1);
+    }
+    List<Path> segments = files("H.cq4");
+
+    assertRefused(".sst");
+    assertThat(files("H.cq4")).containsAll(segments);
+  }
+
+  @Test
   void aStoreWithoutALogGetsNoEmptyOne() throws Exception {
     run("", "a");
     run("a", "b");

@@ -127,7 +127,7 @@ public final class SharedJournal implements AutoCloseable {
   }
 
   /** Returns the empty file that exists while logs depend on a journal, and so reveals its loss. */
-  static Path useMark(Path directory) {
+  public static Path useMark(Path directory) {
     return directory.resolveSibling(directory.getFileName() + ".used");
   }
 

@@ -23,6 +23,11 @@ public final class QuorumFiles {
 
   private QuorumFiles() {}
 
+  /** Returns the file that says how far the log in a member's directory must reach. */
+  public static Path promises(Path directory) {
+    return directory.resolve(Promises.MARK);
+  }
+
   /**
    * Returns the newest metadata that the member knew. Its last changes may not have been agreed.
    *

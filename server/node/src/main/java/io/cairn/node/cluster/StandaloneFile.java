@@ -59,11 +59,7 @@ final class StandaloneFile {
         && !hasJoined(directory)) {
       // The node was standalone until now, so it proposes the shards that it already has.
       try (SoleMetadata own = open(directory, Executors.defaultThreadFactory())) {
-        if (!directory.shardNumbers().containsAll(own.current().shards().keySet())) {
-          throw new NodeStartException(
-              "The node stopped while one of its shards was being divided: start it once standalone,"
-                  + " without cluster.members, before it joins others. Nothing was changed.");
-        }
+
         return own.current().shards().values().stream().map(ShardMetadata::start).toList();
       }
     }

@@ -3,6 +3,8 @@ package io.cairn.node.data;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.journal.SharedJournal;
+import io.cairn.replication.metadata.QuorumFiles;
 import io.cairn.replication.metadata.SoleMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -117,17 +119,35 @@ public final class DataDirectory implements AutoCloseable {
       lockChannel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       lockChannel.truncate(pid.length());
       NodeIdentity identity = readOrCreate(path, config);
+      Starts starts = Starts.next(path);
+      ShardFolders folders = findFolders(path, identity);
+      if (Starts.lastWasOfEarlierRelease(path)) {
+        dropStaleNotes(path);
+      }
       return new DataDirectory(
-          path,
-          realPath,
-          lockChannel,
-          identity,
-          Starts.next(path),
-          findFolders(path, identity),
-          config.splitKeys().size() + 1);
+          path, realPath, lockChannel, identity, starts, folders, config.splitKeys().size() + 1);
     } catch (IOException | RuntimeException refused) {
       closeQuietly(lockChannel, refused);
       throw refused;
+    }
+  }
+
+  /** An earlier release changes the journal and the quorum's log, but not the notes about them. */
+  private static void dropStaleNotes(Path path) throws IOException {
+    for (Path note :
+        List.of(
+            SharedJournal.useMark(path.resolve(JOURNAL)),
+            QuorumFiles.promises(path.resolve(CLUSTER_METADATA)))) {
+      if (DurableFiles.delete(note)) {
+        DurableFiles.forceDirectory(note.resolveSibling(""));
+      }
+    }
+  }
+
+  private static Set<Integer> standaloneShards(Path path, NodeIdentity identity)
+      throws IOException {
+    try (SoleMetadata sole = SoleMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
+      return sole.current().shards().keySet();
     }
   }
 
@@ -136,9 +156,7 @@ public final class DataDirectory implements AutoCloseable {
     ShardFolders folders = new ShardFolders(path, identity.storeId());
     boolean isAlone = identity.clusterName().isEmpty();
     if (isAlone && !folders.hadList()) {
-      try (SoleMetadata sole = SoleMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
-        sole.current().shards().keySet().forEach(folders::expect);
-      }
+      standaloneShards(path, identity).forEach(folders::expect);
     }
     for (int shard : folders.numbers()) {
       folders.inspect(shard, isAlone);
@@ -264,6 +282,11 @@ public final class DataDirectory implements AutoCloseable {
                   : "\" and not to \""
                       + name
                       + "\": correct cluster.name, or choose another --data-dir."));
+    }
+    if (!findFolders(path, identity).numbers().containsAll(standaloneShards(path, identity))) {
+      throw new NodeStartException(
+          "The node stopped while one of its shards was being divided: start it once standalone,"
+              + " without cluster.members, before it joins others. Nothing was changed.");
     }
     NodeIdentity joined = identity.inCluster(name);
     IdentityFile.write(path, joined.toText());

@@ -98,7 +98,9 @@ public final class ShardFolders {
 
   /** Insists on a shard's folder, although the list of shards is lost. */
   synchronized void expect(int shard) {
-    if (numbers.add(shard)) {
+    // A folder of release 149962e has data, but no owner.
+    if (numbers.add(shard)
+        || (Files.notExists(log(shard)) && Files.notExists(folder(shard).resolve("store")))) {
       ends.put(shard, 0);
     }
   }

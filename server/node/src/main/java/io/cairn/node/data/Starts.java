@@ -62,6 +62,18 @@ record Starts(long current, Set<Long> earlier) {
         new SecureRandom().nextLong() >>> 1 | 1, Collections.unmodifiableSet(earlier));
   }
 
+  /** True if the last start was by a release that keeps no copy of the starts. */
+  static boolean lastWasOfEarlierRelease(Path directory) {
+    try {
+      String copy = textOf(directory.resolve(COPY));
+      String all = textOf(directory.resolve(FILE));
+      return IdentityFile.isOfEarlierRelease(directory)
+          || (copy.endsWith("\n") && all.length() > copy.length() && all.startsWith(copy));
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
   private static String textOf(Path file) throws IOException {
     return Files.notExists(file) ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
   }

@@ -148,7 +148,7 @@ final class ShardOpener {
             around.account());
     long from = replica.recoverFromOffset();
     if (from < log.endOffset()) {
-      replay(number, replica, store, log, from);
+      replay(around, replica, store, log, from);
       LOG.info(
           "Shard {} recovered its log from offset {} to {}, of which {} were not in the store",
           number,
@@ -167,18 +167,33 @@ final class ShardOpener {
   }
 
   private static void replay(
-      int number, Replica replica, KeyValueStore store, ReplicaLog log, long from) {
+      RunningReplica.Surroundings around,
+      Replica replica,
+      KeyValueStore store,
+      ReplicaLog log,
+      long from) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
     try (ReplicaLog.Reader reader = log.read(from);
-        StoreWriter writer = new StoreWriter(number, store)) {
+        StoreWriter writer = new StoreWriter(around.shard(), store)) {
       // Recovery has no other effects.
       Consumer<Effect> addToStore = effect -> writer.add(((Effect.Apply) effect).record());
       for (LogRecord record = reader.nextOrNull(); record != null; record = reader.nextOrNull()) {
         replica.step(new Input.Recovered(record), addToStore);
+        checkHeap(around.account().usedByNodeBytes(), heapBytes);
         if (writer.isFull()) {
           apply(replica, writer);
         }
       }
       apply(replica, writer);
+    }
+  }
+
+  /** Without {@link CommitMarks}, all that the stores lack must wait in the heap for a leader. */
+  private static void checkHeap(long usedBytes, long heapBytes) {
+    if (usedBytes > heapBytes * 2 / 3) {
+      throw new NodeStartException(
+          "The logs have more recent writes than this heap can replay, because an earlier release or"
+              + " a node with a larger heap was killed here. Nothing is lost: start once with a larger CAIRN_HEAP.");
     }
   }
 

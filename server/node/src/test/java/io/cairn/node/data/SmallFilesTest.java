@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,21 @@ class SmallFilesTest {
     try (DataDirectory directory = open()) {
       assertThat(directory.earlierStarts()).hasSize(1);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"journal.used", "metadata-quorum/promises"})
+  void aNoteIsDroppedOnlyIfAnEarlierReleaseHasRunSince(String name) throws IOException {
+    open().close();
+    Files.createDirectory(data.resolve("metadata-quorum"));
+    Path note = Files.createFile(data.resolve(name));
+    open().close();
+    assertThat(note).exists();
+
+    Files.writeString(data.resolve("starts"), "0123456789abcdef\n", StandardOpenOption.APPEND);
+    open().close();
+
+    assertThat(note).doesNotExist();
   }
 
   @Test

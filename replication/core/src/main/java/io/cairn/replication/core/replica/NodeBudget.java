@@ -143,6 +143,11 @@ public final class NodeBudget {
       return Math.min(ofNode, Math.max(LEAST_IN_FLIGHT_BYTES, share.of(ofNode)));
     }
 
+    /** Returns {@link NodeBudget#usedBytes}. */
+    public long usedByNodeBytes() {
+      return usedBytes();
+    }
+
     /** Gives everything back. Call it when the replica has stopped. */
     @Override
     public void close() {
