@@ -1,0 +1,49 @@
+package io.cairn.rig;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The command that runs a node. Namespaces, faulty disks and other releases plug in here. */
+@FunctionalInterface
+public interface Program {
+  /** Returns a new command for each start. The node's settings are appended to it as flags. */
+  ProcessBuilder command();
+
+  /** Runs the {@code bin/cairn} of a distribution. Its nodes may outlive this process. */
+  static Program cairn(Path launcher) {
+    return () -> new ProcessBuilder(launcher.toString(), "start");
+  }
+
+  /**
+   * Runs the classes of this process. Its nodes end with this process.
+   *
+   * @param folder for temporary files. A node deletes it if this process ends first.
+   */
+  static Program java(List<String> jvmOptions, Path folder) {
+    String classPath =
+        Stream.of("java.class.path", "jdk.module.path")
+            .map(name -> System.getProperty(name, ""))
+            .filter(path -> !path.isEmpty())
+            .collect(Collectors.joining(File.pathSeparator));
+    List<String> words = new ArrayList<>();
+    words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    words.addAll(jvmOptions);
+    words.addAll(List.of("-Djava.io.tmpdir=" + folder, "-cp", classPath));
+    words.addAll(List.of(NodeMain.class.getName(), folder.toString()));
+    return () -> new ProcessBuilder(new ArrayList<>(words));
+  }
+
+  /** Adds variables to the environment. The map is read at each start. */
+  default Program with(Map<String, String> environment) {
+    return () -> {
+      ProcessBuilder command = command();
+      command.environment().putAll(environment);
+      return command;
+    };
+  }
+}
