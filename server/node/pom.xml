@@ -52,6 +52,16 @@
       <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
     </resources>
     <plugins>
+      <plugin>
+        <!-- Test nodes and clusters for server/backup. The jar is published, so it gets no keys and no recordings. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>test-jar</goal></goals>
+            <configuration><excludes><exclude>tls/**</exclude><exclude>releases/**</exclude></excludes></configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
     </plugins>
   </build>

@@ -1,5 +1,6 @@
 package io.cairn.cli.backup;
 
+import io.cairn.backup.migration.Migration;
 import io.cairn.cli.data.RangeOptions;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
@@ -9,7 +10,6 @@ import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
-import io.cairn.node.migration.Migration;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.Limits;

@@ -1,12 +1,12 @@
 package io.cairn.cli.backup;
 
+import io.cairn.backup.stopped.Salvage;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
-import io.cairn.node.stopped.Salvage;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;

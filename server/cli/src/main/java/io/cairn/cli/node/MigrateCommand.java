@@ -1,10 +1,10 @@
 package io.cairn.cli.node;
 
+import io.cairn.backup.migration.Migration;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
-import io.cairn.node.migration.Migration;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import java.io.IOException;
 import java.nio.file.Path;

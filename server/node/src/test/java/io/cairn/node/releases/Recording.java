@@ -32,7 +32,9 @@ import java.util.zip.ZipInputStream;
  * never changes: if a test fails with one, users' data would fail too.
  */
 public record Recording(Path folder) {
-  private static final Path RELEASES = Path.of("src/test/resources/releases");
+  /** Also valid in the modules beside this one. */
+  private static final Path RELEASES = Path.of("../node/src/test/resources/releases");
+
   private static final byte[] ZEROS = new byte[64 << 10];
   private static final Pattern ROW =
       Pattern.compile(

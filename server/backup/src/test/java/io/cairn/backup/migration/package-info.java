@@ -1,4 +1,4 @@
 @NullMarked
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
 import org.jspecify.annotations.NullMarked;

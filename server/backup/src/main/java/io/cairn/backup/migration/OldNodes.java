@@ -1,8 +1,8 @@
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
+import io.cairn.backup.stopped.StoppedNode;
+import io.cairn.backup.stopped.StoppedReplica;
 import io.cairn.node.data.NodeIdentity;
-import io.cairn.node.stopped.StoppedNode;
-import io.cairn.node.stopped.StoppedReplica;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;

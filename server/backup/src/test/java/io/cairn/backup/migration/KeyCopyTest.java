@@ -1,4 +1,4 @@
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

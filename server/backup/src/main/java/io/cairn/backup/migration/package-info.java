@@ -1,5 +1,5 @@
 /** Internal: copies data that a node cannot open as it is into a new data directory. */
 @NullMarked
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.cairn.node.stopped;
+package io.cairn.backup.stopped;
 
 import com.google.common.io.Closer;
 import io.cairn.files.DurableFiles;

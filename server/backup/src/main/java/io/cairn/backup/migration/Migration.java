@@ -1,11 +1,11 @@
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
 import com.google.common.io.Closer;
+import io.cairn.backup.stopped.StoppedNode;
+import io.cairn.backup.stopped.StoppedReplica;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.stopped.StoppedNode;
-import io.cairn.node.stopped.StoppedReplica;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeResult;

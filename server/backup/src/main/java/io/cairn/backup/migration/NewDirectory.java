@@ -1,4 +1,4 @@
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;

@@ -1,4 +1,4 @@
-package io.cairn.node.stopped;
+package io.cairn.backup.stopped;
 
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;

@@ -1,15 +1,15 @@
-package io.cairn.node.releases;
+package io.cairn.backup.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.backup.stopped.StoppedNode;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.cluster.TestCluster;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.migration.Migration;
-import io.cairn.node.stopped.StoppedNode;
+import io.cairn.node.releases.Recording;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

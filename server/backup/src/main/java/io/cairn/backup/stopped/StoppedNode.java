@@ -1,4 +1,4 @@
-package io.cairn.node.stopped;
+package io.cairn.backup.stopped;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;

@@ -1,4 +1,4 @@
-package io.cairn.node.migration;
+package io.cairn.backup.migration;
 
 import com.google.common.hash.Hashing;
 import io.cairn.storage.KeyValueStore;

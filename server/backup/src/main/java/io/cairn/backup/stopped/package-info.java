@@ -1,5 +1,5 @@
 /** Internal: reads the data directories of stopped nodes, and changes nothing in them. */
 @NullMarked
-package io.cairn.node.stopped;
+package io.cairn.backup.stopped;
 
 import org.jspecify.annotations.NullMarked;
