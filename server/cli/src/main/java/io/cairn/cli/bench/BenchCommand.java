@@ -7,6 +7,7 @@ import io.cairn.cli.shell.Interruption;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.LoopClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,7 +130,8 @@ public final class BenchCommand extends ClientCommand {
       new BenchLoad(shell(), keys, data).run(client, consistency.level);
     }
     try (ClientTarget target = new ClientTarget(clients, keys, data.scanLength)) {
-      BenchRun run = BenchRun.ofThisThread(pace.plan(), data.workload(consistency.level), target);
+      BenchRun run =
+          new BenchRun(pace.plan(), data.workload(consistency.level), target, LoopClock.real());
       Interruption interruption = new Interruption(run::stop, patience());
       try {
         BenchResult result = measure(run);

@@ -4,6 +4,7 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.OptionRange;
 import io.cairn.cli.shell.Units;
+import io.cairn.rig.load.Schedule;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -3,6 +3,7 @@ package io.cairn.cli.bench;
 import io.cairn.cli.bench.Chart.Line;
 import io.cairn.cli.bench.SvgCanvas.Anchor;
 import io.cairn.cli.bench.SvgCanvas.Point;
+import io.cairn.rig.load.Latencies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

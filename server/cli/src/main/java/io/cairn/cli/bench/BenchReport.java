@@ -5,6 +5,7 @@ import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
+import io.cairn.rig.load.Latencies;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;

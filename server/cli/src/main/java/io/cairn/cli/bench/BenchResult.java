@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import io.cairn.rig.load.Latencies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

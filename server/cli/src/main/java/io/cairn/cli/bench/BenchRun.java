@@ -1,14 +1,13 @@
 package io.cairn.cli.bench;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.cairn.rig.load.Latencies;
+import io.cairn.rig.load.LoopClock;
+import io.cairn.rig.load.PacedLoop;
+import io.cairn.rig.load.Schedule;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Sends the operations of a workload from one thread when they are due, and counts the answers,
- * which arrive on other threads. The number of operations in flight is limited. An operation beyond
- * the limit waits, but is never left out.
- */
-final class BenchRun {
+/** Sends the operations of a workload through a {@link PacedLoop}, and counts the answers. */
+final class BenchRun implements PacedLoop.Sender {
 
   /**
    * The pace and the duration of a run.
@@ -22,104 +21,56 @@ final class BenchRun {
   private final Plan plan;
   private final Workload workload;
   private final Target target;
-  private final BenchClock clock;
+  private final LoopClock clock;
   private final long startNanos;
   private final Recording recording;
   private final Latencies sendDelays = new Latencies();
-  private final AtomicInteger underWay = new AtomicInteger();
   private final AtomicInteger scansUnderWay = new AtomicInteger();
-
-  /** True while the sending thread waits for an answer. Otherwise answers need not wake it. */
-  private final AtomicBoolean waiting = new AtomicBoolean();
-
-  private volatile boolean stopped;
+  private final PacedLoop loop;
+  private Request next;
 
   /** Creates a run that begins now. */
-  BenchRun(Plan plan, Workload workload, Target target, BenchClock clock) {
+  BenchRun(Plan plan, Workload workload, Target target, LoopClock clock) {
     this.plan = plan;
     this.workload = workload;
     this.target = target;
     this.clock = clock;
+    this.loop = new PacedLoop(plan.schedule(), plan.inFlight(), clock);
+    this.next = workload.next();
     this.startNanos = clock.nanoTime();
     this.recording =
         new Recording(workload.mix(), startNanos + plan.warmUpNanos(), plan.windowNanos());
   }
 
-  /** Creates a run that begins now. The calling thread must run it. */
-  static BenchRun ofThisThread(Plan plan, Workload workload, ClientTarget target) {
-    return new BenchRun(plan, workload, target, BenchClock.ofThisThread());
-  }
-
   /** Sends until the end or {@link #stop}, then waits for all answers. */
   BenchResult run() {
     long endNanos = startNanos + plan.warmUpNanos() + plan.windowNanos();
-    long sent = 0;
-    Request request = workload.next();
-    while (awaitRoom(request, endNanos)) {
-      long due = plan.schedule().dueNanos(sent, startNanos, clock.nanoTime());
-      if (due - endNanos >= 0 || !awaitTime(due)) {
-        break;
-      }
-      send(request, due);
-      sent++;
-      request = workload.next();
-    }
-    if (!awaitTime(endNanos)) {
+    long sent = loop.send(startNanos, endNanos, this);
+    if (loop.isStopped()) {
       recording.endWindow(clock.nanoTime());
     }
     long ranNanos = Math.min(clock.nanoTime(), endNanos) - startNanos;
     long unsent = Math.max(0, plan.schedule().dueWithin(ranNanos) - sent);
-    awaitAnswers();
+    loop.awaitAnswers();
     return new BenchResult(
         Math.max(0, ranNanos - plan.warmUpNanos()),
         recording.tallies(),
         sendDelays,
         unsent,
-        stopped);
+        loop.isStopped());
   }
 
-  private boolean hasRoom(Request request) {
-    return underWay.get() < plan.inFlight()
-        && (request.share().kind() != OperationKind.SCAN
-            || scansUnderWay.get() < ClientTarget.MAX_SCANS);
+  @Override
+  public boolean isReady() {
+    return next.share().kind() != OperationKind.SCAN
+        || scansUnderWay.get() < ClientTarget.MAX_SCANS;
   }
 
-  /** Waits until the request may be sent; false if the run ends first. */
-  private boolean awaitRoom(Request request, long endNanos) {
-    while (!stopped && endNanos - clock.nanoTime() > 0) {
-      if (hasRoom(request)) {
-        return true;
-      }
-      waiting.set(true);
-      if (!hasRoom(request)) { // an answer may have come before the flag was set
-        clock.parkUntil(endNanos);
-      }
-      waiting.set(false);
-    }
-    return false;
-  }
-
-  /** Waits until this time; false if the run is stopped first. */
-  private boolean awaitTime(long nanos) {
-    while (!stopped && nanos - clock.nanoTime() > 0) {
-      clock.parkUntil(nanos);
-    }
-    return !stopped;
-  }
-
-  private void awaitAnswers() {
-    while (underWay.get() > 0) {
-      waiting.set(true);
-      if (underWay.get() > 0) {
-        clock.parkUntil(clock.nanoTime() + plan.windowNanos());
-      }
-      waiting.set(false);
-    }
-  }
-
-  private void send(Request request, long dueNanos) {
-    underWay.incrementAndGet();
-    if (request.share().kind() == OperationKind.SCAN) {
+  @Override
+  public void send(long number, long dueNanos, Runnable onEnd) {
+    Request request = next;
+    boolean isScan = request.share().kind() == OperationKind.SCAN;
+    if (isScan) {
       scansUnderWay.incrementAndGet();
     }
     long sentNanos = clock.nanoTime();
@@ -134,24 +85,17 @@ final class BenchRun {
                 (answer, failure) -> {
                   recording.onAnswer(
                       request, dueNanos, sentNanos, clock.nanoTime(), answer, failure);
-                  makeRoom(request);
+                  if (isScan) {
+                    scansUnderWay.decrementAndGet();
+                  }
+                  onEnd.run();
                 });
-  }
-
-  private void makeRoom(Request request) {
-    if (request.share().kind() == OperationKind.SCAN) {
-      scansUnderWay.decrementAndGet();
-    }
-    underWay.decrementAndGet();
-    if (waiting.get() && waiting.compareAndSet(true, false)) {
-      clock.wake();
-    }
+    next = workload.next();
   }
 
   /** Ends the run early. Any thread. */
   void stop() {
-    stopped = true;
-    clock.wake();
+    loop.stop();
   }
 
   /** Returns how many operations were answered, warm-up included. Any thread. */

@@ -1,17 +1,18 @@
 package io.cairn.cli.bench;
 
+import io.cairn.rig.load.Latencies;
+import io.cairn.rig.load.Timeline;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /** The results of the operations of one {@link Mix.Share}. Not thread-safe. */
 final class Tally {
 
   private final Mix.Share share;
-  private final Latencies latencies = new Latencies();
-  private final long[] answersBySecond;
+  private final Timeline answers = new Timeline(0);
   private final Map<String, Long> failures = new TreeMap<>();
   private final Map<String, Long> unknownOutcomes = new TreeMap<>();
-  private long answersInWindow;
   private long missing;
 
   /**
@@ -19,7 +20,7 @@ final class Tally {
    */
   Tally(Mix.Share share, int seconds) {
     this.share = share;
-    this.answersBySecond = new long[seconds];
+    answers.end(TimeUnit.SECONDS.toNanos(seconds));
   }
 
   /**
@@ -27,13 +28,9 @@ final class Tally {
    *     second if it came after the window
    */
   void onAnswer(long latencyNanos, long second, boolean found) {
-    latencies.record(latencyNanos);
+    answers.onAnswer(TimeUnit.SECONDS.toNanos(second), latencyNanos);
     if (!found) {
       missing++;
-    }
-    if (second < answersBySecond.length) {
-      answersBySecond[(int) second]++;
-      answersInWindow++;
     }
   }
 
@@ -47,17 +44,17 @@ final class Tally {
 
   /** Returns the latencies of answered operations. Failed operations are not included. */
   Latencies latencies() {
-    return latencies;
+    return answers.latencies();
   }
 
   /** Returns the number of answers in one second of the measured window. */
   long answersInSecond(int second) {
-    return answersBySecond[second];
+    return answers.second(second).answered();
   }
 
   /** Returns the number of answers, without those that came after the measured window. */
   long answersInWindow() {
-    return answersInWindow;
+    return answers.answered();
   }
 
   /** Returns how many gets found no key. They count as answered. */

@@ -3,13 +3,19 @@ package io.cairn.cli.demo;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.BelowLevelException;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.rig.load.ConfirmedKeys;
+import io.cairn.rig.load.LoopClock;
+import io.cairn.rig.load.PacedLoop;
+import io.cairn.rig.load.Schedule;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Locale;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,95 +30,40 @@ final class DemoLoad {
   private final AsyncCairnClient client;
   private final ConsistencyLevel level;
   private final int valueBytes;
-  private final int putsPerTick;
-  private final Thread thread;
-  private volatile boolean stopping;
-
-  // Guarded by this
-  private final BitSet confirmed = new BitSet();
-  private int sent;
-  private int underWay;
-  private int belowLevel;
-  private int failed;
-  private @Nullable Throwable firstFailure;
-  private long lastConfirmedNanos;
-  private long longestGapNanos;
+  private final PacedLoop loop;
+  private final ConfirmedKeys keys = new ConfirmedKeys();
+  private final AtomicInteger belowLevel = new AtomicInteger();
+  private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
 
   DemoLoad(AsyncCairnClient client, ConsistencyLevel level, int valueBytes, int putsPerSecond) {
     this.client = client;
     this.level = level;
     this.valueBytes = valueBytes;
-    this.putsPerTick =
-        Math.max(1, (int) (putsPerSecond * TICK_NANOS / TimeUnit.SECONDS.toNanos(1)));
-    this.thread = new Thread(this::run, "cairn-demo-" + level);
-    thread.setDaemon(true);
+    int putsPerTick = Math.max(1, (int) (putsPerSecond * TICK_NANOS / TimeUnit.SECONDS.toNanos(1)));
+    this.loop =
+        new PacedLoop(new Schedule.Ticks(putsPerTick, TICK_NANOS), MAX_UNDER_WAY, LoopClock.real());
   }
 
   void start() {
-    thread.start();
+    loop.start("cairn-demo-" + level, keys.puts(this::put));
   }
 
   /** Stops sending, and waits for all answers. */
   void stop() throws InterruptedException {
-    stopping = true;
-    thread.join();
-    synchronized (this) {
-      while (underWay > 0) {
-        wait();
-      }
-    }
+    loop.finish();
   }
 
-  private void run() {
-    long nextNanos = System.nanoTime();
-    while (!stopping) {
-      for (int i = 0; i < putsPerTick; i++) {
-        put();
-      }
-      nextNanos += TICK_NANOS;
-      long pauseNanos = nextNanos - System.nanoTime();
-      if (pauseNanos > 0) {
-        LockSupport.parkNanos(pauseNanos);
-      } else {
-        nextNanos = System.nanoTime(); // missed puts are not sent later
-      }
-    }
-  }
-
-  private void put() {
-    int number;
-    synchronized (this) {
-      if (underWay >= MAX_UNDER_WAY) {
-        return;
-      }
-      number = sent++;
-      underWay++;
-    }
-    // The returned stage is not needed, because onAnswer does not throw.
-    var unused =
-        client
-            .put(key(number), value(number), level)
-            .whenComplete((version, failure) -> onAnswer(number, failure));
-  }
-
-  private synchronized void onAnswer(int number, @Nullable Throwable failure) {
-    underWay--;
-    if (failure == null) {
-      long now = System.nanoTime();
-      if (lastConfirmedNanos != 0) {
-        longestGapNanos = Math.max(longestGapNanos, now - lastConfirmedNanos);
-      }
-      lastConfirmedNanos = now;
-      confirmed.set(number);
-    } else if (failure instanceof BelowLevelException) {
-      belowLevel++;
-    } else {
-      failed++;
-      if (firstFailure == null) {
-        firstFailure = failure;
-      }
-    }
-    notifyAll();
+  private CompletionStage<?> put(int number) {
+    return client
+        .put(key(number), value(number), level)
+        .whenComplete(
+            (version, failure) -> {
+              if (failure instanceof BelowLevelException) {
+                belowLevel.incrementAndGet();
+              } else if (failure != null) {
+                firstFailure.compareAndSet(null, failure);
+              }
+            });
   }
 
   private String prefix() {
@@ -138,37 +89,37 @@ final class DemoLoad {
     return Arrays.equals(key, key(number)) && Arrays.equals(value, value(number)) ? number : -1;
   }
 
-  synchronized int confirmedCount() {
-    return confirmed.cardinality();
+  int confirmedCount() {
+    return keys.count();
   }
 
   /** The numbers of the puts that were confirmed. */
-  synchronized BitSet confirmed() {
-    return (BitSet) confirmed.clone();
+  BitSet confirmed() {
+    return keys.numbers();
   }
 
   /** Resets the longest measured time without a confirmed put to 0. */
-  synchronized void forgetGaps() {
-    longestGapNanos = 0;
+  void forgetGaps() {
+    keys.forgetGaps();
   }
 
-  synchronized long longestGapNanos() {
-    return longestGapNanos;
+  long longestGapNanos() {
+    return keys.longestGapNanos();
   }
 
   /** Puts that were applied on fewer replicas than asked for. */
-  synchronized int belowLevelCount() {
-    return belowLevel;
+  int belowLevelCount() {
+    return belowLevel.get();
   }
 
   /** Puts that ended with an error although the client had tried for all of its deadline. */
-  synchronized int failedCount() {
-    return failed;
+  int failedCount() {
+    return keys.failed() - belowLevel.get();
   }
 
   /** Returns the message of the first failure; "" if none failed. */
-  synchronized String firstFailure() {
-    Throwable failure = firstFailure;
+  String firstFailure() {
+    Throwable failure = firstFailure.get();
     return failure == null ? "" : String.valueOf(failure.getMessage());
   }
 }

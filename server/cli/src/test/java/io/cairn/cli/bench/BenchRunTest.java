@@ -3,6 +3,8 @@ package io.cairn.cli.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.rig.load.Latencies;
+import io.cairn.rig.load.Schedule;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

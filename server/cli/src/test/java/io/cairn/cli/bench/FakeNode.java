@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import io.cairn.rig.load.LoopClock;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -8,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongUnaryOperator;
 
 /** A fake node with its own clock. Time passes only while the sender waits. */
-final class FakeNode implements Target, BenchClock {
+final class FakeNode implements Target, LoopClock {
 
   private record Answer(long nanos, CompletableFuture<Object> future) {}
 

@@ -1,6 +1,7 @@
 package io.cairn.cli.bench;
 
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.rig.load.Latencies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,4 +1,4 @@
-package io.cairn.cli.bench;
+package io.cairn.rig.load;
 
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
@@ -7,27 +7,32 @@ import org.HdrHistogram.Histogram;
  * Latency histogram from 1 us to 2 days with 3 significant digits. Always uses about 250 KB. Not
  * thread-safe.
  */
-final class Latencies {
+public final class Latencies {
 
   private static final long SMALLEST_NANOS = 1_000;
   private static final long LARGEST_NANOS = TimeUnit.DAYS.toNanos(2);
 
   private final Histogram histogram = new Histogram(SMALLEST_NANOS, LARGEST_NANOS, 3);
 
-  void record(long nanos) {
+  public void record(long nanos) {
     histogram.recordValue(Math.max(0, Math.min(nanos, LARGEST_NANOS)));
   }
 
-  void add(Latencies others) {
+  public void add(Latencies others) {
     histogram.add(others.histogram);
   }
 
-  long count() {
+  public long count() {
     return histogram.getTotalCount();
   }
 
+  /** Returns the number of latencies that are longer than this. */
+  public long countAbove(long nanos) {
+    return count() - histogram.getCountBetweenValues(0, nanos);
+  }
+
   /** Returns the mean; 0 if nothing was recorded. */
-  long meanNanos() {
+  public long meanNanos() {
     return count() == 0 ? 0 : Math.round(histogram.getMean());
   }
 
@@ -36,12 +41,12 @@ final class Latencies {
    *
    * @param percent from 0 to 100
    */
-  long percentileNanos(double percent) {
+  public long percentileNanos(double percent) {
     return count() == 0 ? 0 : histogram.getValueAtPercentile(percent);
   }
 
   /** Returns the maximum; 0 if nothing was recorded. */
-  long maxNanos() {
+  public long maxNanos() {
     return count() == 0 ? 0 : histogram.getMaxValue();
   }
 }

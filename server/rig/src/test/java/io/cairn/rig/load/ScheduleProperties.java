@@ -1,4 +1,4 @@
-package io.cairn.cli.bench;
+package io.cairn.rig.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,9 +1,9 @@
-package io.cairn.cli.bench;
+package io.cairn.rig.load;
 
 import java.util.concurrent.TimeUnit;
 
 /** Computes when the operations of a run are due. Immutable. */
-sealed interface Schedule {
+public sealed interface Schedule {
 
   /**
    * Returns when an operation is due. Its latency is measured from that time.
@@ -54,6 +54,24 @@ sealed interface Schedule {
       // Operation i is due at floor(i * SECOND / perSecond): this many are due before nanos.
       long rest = nanos % SECOND;
       return nanos / SECOND * perSecond + (rest * perSecond + SECOND - 1) / SECOND;
+    }
+  }
+
+  /**
+   * A few operations are due at each tick. Ticks that were missed are left out, so no flood follows
+   * a stall.
+   */
+  record Ticks(int perTick, long tickNanos) implements Schedule {
+    @Override
+    public long dueNanos(long index, long startNanos, long nowNanos) {
+      return index % perTick == 0
+          ? nowNanos + tickNanos - (nowNanos - startNanos) % tickNanos
+          : nowNanos;
+    }
+
+    @Override
+    public long dueWithin(long nanos) {
+      return 0;
     }
   }
 }

@@ -1,0 +1,47 @@
+package io.cairn.rig.load;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * One measurement of one side in {@link Turns}.
+ *
+ * @param answered the operations that succeeded
+ */
+public record Turn(
+    long answered, long failed, long nanos, ProcessorTime.Used nodes, ProcessorTime.Used client) {
+  /** A load that returns after its last answer. */
+  public interface Load {
+    Timeline run() throws IOException, InterruptedException;
+  }
+
+  /** Measures a load whose client is this process. */
+  public static Turn measure(List<ProcessHandle> nodes, Load load)
+      throws IOException, InterruptedException {
+    ProcessorTime ofNodes = new ProcessorTime(nodes);
+    ProcessorTime ofClient = new ProcessorTime(List.of(ProcessHandle.current()));
+    Timeline result = load.run();
+    ProcessorTime.Used client = ofClient.usedSince(); // first, because reading the nodes takes time
+    return new Turn(
+        result.answered(), result.failed(), result.nanos(), ofNodes.usedSince(), client);
+  }
+
+  public double perSecond() {
+    return answered * 1e9 / nanos;
+  }
+
+  /** Returns the processor time of all nodes for one operation. */
+  public double nodesMicros() {
+    return nodes.workNanos() / 1e3 / answered;
+  }
+
+  /** Returns the processor time of the client for one operation. */
+  public double clientMicros() {
+    return client.workNanos() / 1e3 / answered;
+  }
+
+  /** Returns how many processors the compilers used. Warm processes stay below 0.05. */
+  public double compilers() {
+    return (double) (nodes.compilerNanos() + client.compilerNanos()) / nanos;
+  }
+}
