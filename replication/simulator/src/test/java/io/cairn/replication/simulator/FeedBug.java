@@ -46,7 +46,7 @@ final class FeedBug {
             }
           });
 
-  /** Trap 28: a feed whose position was trimmed silently skips to the start of the log. */
+  /** Trap 30: a feed whose position was trimmed silently skips to the start of the log. */
   static final PlantedBug TRIMMED_CHANGES_SKIPPED =
       new PlantedBug(
           "the copy of feed",
