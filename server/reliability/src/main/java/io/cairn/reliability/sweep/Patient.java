@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,12 +38,16 @@ final class Patient implements AutoCloseable {
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+  /** Even a refused change costs three nodes an entry, which each later start replays. */
+  private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   final FaultyDisk disk;
   final ConfirmedWrites writes = new ConfirmedWrites();
 
   private final Path folder;
   private final List<Map<String, String>> settings;
   private final List<CairnNode> peers = new ArrayList<>();
+  private final Map<MetadataChange, Long> proposedNanos = new HashMap<>();
   private @Nullable CairnNode node;
   private @Nullable CairnClient client;
   private Path data;
@@ -171,7 +176,11 @@ final class Patient implements AutoCloseable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // callers repeat it until the metadata shows it
   void propose(MetadataChange change) {
-    (peers.isEmpty() ? node() : peers.get(0)).metadataQuorum().propose(change);
+    Long last = proposedNanos.get(change);
+    if (last == null || System.nanoTime() - last > REPEAT_NANOS) {
+      proposedNanos.put(change, System.nanoTime());
+      (peers.isEmpty() ? node() : peers.get(0)).metadataQuorum().propose(change);
+    }
   }
 
   /** True if the node has no problem, runs just its shards, and all replicas are in sync. */
