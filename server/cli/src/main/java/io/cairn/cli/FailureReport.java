@@ -1,5 +1,6 @@
 package io.cairn.cli;
 
+import io.cairn.backup.BackupException;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
@@ -25,8 +26,8 @@ record FailureReport(int exitCode, String sentence, boolean unexpected) {
     if (e instanceof CairnException cairn) {
       return new FailureReport(ExitCode.FAILED, ClientCommand.explain(cairn), false);
     }
-    if (e instanceof NodeStartException refused) {
-      return new FailureReport(ExitCode.FAILED, String.valueOf(refused.getMessage()), false);
+    if (e instanceof NodeStartException || e instanceof BackupException) {
+      return new FailureReport(ExitCode.FAILED, String.valueOf(e.getMessage()), false);
     }
     if (e instanceof IOException io) {
       return new FailureReport(ExitCode.FAILED, describe(io), false);

@@ -68,7 +68,13 @@ public final class Salvage {
       KeySelection missing,
       KeySelection inDoubt,
       Set<Integer> behind,
-      boolean hasAllNodes) {}
+      boolean hasAllNodes) {
+
+    /** True if keys or writes are known to be lacking. */
+    public boolean hasGaps() {
+      return !missing.isEmpty() || !inDoubt.isEmpty() || !behind.isEmpty();
+    }
+  }
 
   private final SalvageSources sources;
   private final Sink sink;

@@ -1,22 +1,16 @@
 package io.cairn.cli.backup;
 
+import io.cairn.backup.BackupDirectory;
+import io.cairn.backup.ContinuousBackup;
+import io.cairn.backup.Cutter;
 import io.cairn.cli.shell.DurationConverter;
-import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
-import io.cairn.client.CairnException;
-import io.cairn.client.UnavailableException;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * {@code cairn backup follow}. It records up to two runs: the current one gets cuts until the next
- * one has copied all keys and has a cut of its own.
- */
+/** {@code cairn backup follow}. */
 @Command(
     name = "follow",
     description = {
@@ -28,8 +22,6 @@ import picocli.CommandLine.Option;
       "  cairn backup follow s3://bucket/cairn --cut-every 10s --copy-every 7d --keep 30d"
     })
 final class FollowCommand extends RecordingCommand {
-
-  private static final Duration WAIT = Duration.ofMillis(50);
 
   @Option(
       names = "--cut-every",
@@ -50,130 +42,14 @@ final class FollowCommand extends RecordingCommand {
           "Begin a new run this often. A restore reads one run from its beginning. Default: 24h.")
   Duration copyEvery;
 
-  /** The run that has the newest cut. */
-  private @Nullable Recorder current;
-
-  /** The run that has no cut yet. */
-  private @Nullable Recorder next;
-
-  /** The last trouble that was printed; each is printed once. */
-  private @Nullable String trouble;
-
   @Override
-  void record(CairnClient client, Cutter cutter, Target target)
+  void record(BackupDirectory backups, CairnClient client, Cutter cutter)
       throws IOException, InterruptedException {
-    Recorder.Source source = new Recorder.Source(client, cutter, cutEvery);
-    deleteOldRuns(target); // a full disk may have ended the last process
-    try {
-      resume(source, target);
+    ContinuousBackup.Schedule schedule = new ContinuousBackup.Schedule(cutEvery, copyEvery, keep);
+    try (ContinuousBackup backup = new ContinuousBackup(backups, client, cutter, schedule)) {
       while (!Thread.interrupted()) {
-        if (next == null && (current == null || isOld(current))) {
-          RunWriter run = RunWriter.begin(target, System.currentTimeMillis());
-          next = new Recorder(source, run, RunWriter.NO_CURSOR);
-          say("Copying all keys into the new run " + run.name() + ".");
-        }
-        if (current != null) {
-          step(current, next == null ? WAIT : Duration.ZERO);
-        }
-        if (next != null && step(next, WAIT)) {
-          close(current);
-          current = next;
-          next = null;
-          deleteOldRuns(target);
-        }
-      }
-    } finally {
-      close(current);
-      close(next);
-    }
-  }
-
-  private boolean isOld(Recorder recorder) {
-    long startMillis = Run.startMillis(recorder.run().name());
-    return System.currentTimeMillis() - startMillis >= copyEvery.toMillis();
-  }
-
-  /** Continues the newest run of {@code follow} that has a cut, and a newer one that has none. */
-  private void resume(Recorder.Source source, Target target) throws IOException {
-    List<Run> runs = Run.list(target);
-    for (int i = runs.size() - 1; i >= 0 && current == null; i--) {
-      Run run = runs.get(i);
-      boolean hasCut = !run.cuts().isEmpty();
-      if (run.lastPart() == 0 || (!hasCut && next != null)) {
-        continue;
-      }
-      try {
-        RunReader reader = new RunReader(target, run);
-        reader.checkPresent(run.lastPart());
-        RunReader.Part last = reader.part(run.lastPart());
-        if (last.cursor().length > 0) {
-          Recorder recorder =
-              new Recorder(source, RunWriter.after(target, run, last), last.cursor());
-          current = hasCut ? recorder : null;
-          next = hasCut ? next : recorder;
-          say("Continuing the run " + run.name() + ".");
-        }
-      } catch (BadFileException bad) {
-        say("The run cannot be continued: " + bad.getMessage() + ".");
-        return;
+        backup.step();
       }
     }
-  }
-
-  /** Returns true if the step has stored a cut. */
-  private boolean step(Recorder recorder, Duration wait) throws IOException, InterruptedException {
-    try {
-      StoredCut cut = recorder.step(wait);
-      if (cut != null) {
-        trouble = null;
-        say(
-            "Cut %s in run %s, after %s keys and changes."
-                .formatted(
-                    Times.text(cut.timeMillis()),
-                    recorder.run().name(),
-                    Units.count(recorder.changes())));
-      } else if (recorder.obstacleOrNull() != null) {
-        sayOnce("No cut yet. " + recorder.obstacleOrNull());
-      }
-      return cut != null;
-    } catch (CairnException failed) {
-      if (Recorder.endsRun(failed)) {
-        say("The run " + recorder.run().name() + " ends here. " + failed.getMessage());
-        drop(recorder);
-      } else if (failed instanceof UnavailableException) {
-        sayOnce("Waiting for the cluster. " + failed.getMessage());
-      } else {
-        throw failed;
-      }
-      TimeUnit.SECONDS.sleep(1);
-      return false;
-    }
-  }
-
-  private void drop(Recorder recorder) {
-    recorder.close();
-    if (recorder == current) {
-      current = null;
-    } else {
-      next = null;
-      recorder.run().discard();
-    }
-  }
-
-  private static void close(@Nullable Recorder recorder) {
-    if (recorder != null) {
-      recorder.close();
-    }
-  }
-
-  private void sayOnce(String sentence) {
-    if (!sentence.equals(trouble)) {
-      trouble = sentence;
-      say(sentence);
-    }
-  }
-
-  private void say(String sentence) {
-    shell().err().println(sentence);
   }
 }

@@ -1,17 +1,18 @@
 package io.cairn.cli.backup;
 
-import io.cairn.cli.backup.Run.CutFile;
+import io.cairn.backup.BackupDirectory;
+import io.cairn.backup.Times;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.Run.CutFile;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,8 +51,8 @@ final class ListCommand extends BaseCommand {
 
   @Override
   public Integer call() throws IOException {
-    try (Target target = directory.open(shell())) {
-      List<Run> runs = Run.list(target);
+    try (BackupDirectory backups = directory.open(shell())) {
+      List<Run> runs = backups.runs();
       List<CutFile> cuts = Run.cutsOf(runs);
       if (all) {
         cuts.forEach(
@@ -60,14 +61,11 @@ final class ListCommand extends BaseCommand {
         printRuns(runs);
       }
       shell().out().flush();
-      List<String> problems = badFiles(target, runs);
-      if (cuts.isEmpty()) {
-        problems.add(target.place("") + " has no backup");
-      } else {
-        long ageMillis = System.currentTimeMillis() - cuts.get(cuts.size() - 1).timeMillis();
-        if (maxAge != null && ageMillis > maxAge.toMillis()) {
-          problems.add("The newest cut is " + Units.millis(ageMillis) + " old");
-        }
+      List<String> problems = new ArrayList<>(backups.problems(runs, verify));
+      if (maxAge != null) {
+        backups
+            .ageAbove(maxAge, runs)
+            .ifPresent(age -> problems.add("The newest cut is " + Units.duration(age) + " old"));
       }
       problems.forEach(problem -> shell().err().println("cairn: " + problem + "."));
       if (verify && problems.isEmpty()) {
@@ -89,28 +87,5 @@ final class ListCommand extends BaseCommand {
           last == null ? "-" : Times.text(last.timeMillis()));
     }
     table.print(shell().out());
-  }
-
-  private List<String> badFiles(Target target, List<Run> runs) throws IOException {
-    List<String> problems = new ArrayList<>();
-    long totalBytes = runs.stream().mapToLong(Run::bytes).sum();
-    AtomicLong readBytes = new AtomicLong();
-    try (Progress progress = new Progress(shell(), "verify")) {
-      for (Run run : runs) {
-        RunReader reader = new RunReader(target, run);
-        CutFile last = run.lastCutOrNull();
-        try {
-          reader.checkPresent(last == null ? 0 : last.lastPart());
-        } catch (BadFileException missing) {
-          problems.add(String.valueOf(missing.getMessage()));
-        }
-        if (verify) {
-          reader.verify(
-              bad -> problems.add(String.valueOf(bad.getMessage())),
-              bytes -> progress.updateBytes(readBytes.addAndGet(bytes), totalBytes));
-        }
-      }
-    }
-    return problems;
   }
 }

@@ -1,11 +1,12 @@
 package io.cairn.cli.backup;
 
+import io.cairn.backup.BackupDirectory;
+import io.cairn.backup.SalvagedBackup;
 import io.cairn.backup.stopped.Salvage;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -59,11 +60,10 @@ final class SalvageCommand extends BaseCommand {
     if (!directory.address.contains("://")) {
       checkOutside(Path.of(directory.address));
     }
-    try (Target target = directory.open(shell());
-        Writer writer = new Writer(RunWriter.begin(target, System.currentTimeMillis()))) {
-      Salvage.Result result = writer.salvage();
-      say("Salvaged " + Units.count(writer.keys) + " keys into " + target.place("") + ".");
-      return report(result);
+    try (BackupDirectory backups = directory.open(shell())) {
+      SalvagedBackup.Result result = SalvagedBackup.run(backups, from, scratch);
+      say("Salvaged " + Units.count(result.keys()) + " keys into " + backups.place() + ".");
+      return report(result.found());
     }
   }
 
@@ -104,9 +104,7 @@ final class SalvageCommand extends BaseCommand {
     say(
         "Next: `cairn restore %1$s --prepare DATA-DIR`, start a cluster with a new name on that, then `cairn restore %1$s`."
             .formatted(directory.address));
-    return result.missing().isEmpty() && result.inDoubt().isEmpty() && result.behind().isEmpty()
-        ? ExitCode.OK
-        : ExitCode.UNHEALTHY;
+    return result.hasGaps() ? ExitCode.UNHEALTHY : ExitCode.OK;
   }
 
   private static String text(Range keys) {
@@ -125,84 +123,6 @@ final class SalvageCommand extends BaseCommand {
   }
 
   private void say(String sentence) {
-    if (shell().errorsAreTerminal()) {
-      shell().redraw("");
-    }
     shell().err().println(sentence);
-  }
-
-  /** Writes the run, with a line for each replica and on a terminal a bar below it. */
-  private final class Writer implements Salvage.Sink, AutoCloseable {
-    private final RunWriter run;
-    private Progress progress = new Progress(shell(), "salvage");
-    private long keys;
-    private long keysBefore;
-    private long keysOfReplica;
-
-    Writer(RunWriter run) {
-      this.run = run;
-    }
-
-    Salvage.Result salvage() throws IOException {
-      Salvage.Result result;
-      try {
-        say("Checking the logs.");
-        result = Salvage.run(from, scratch, this);
-      } catch (IOException failed) {
-        run.discard();
-        throw failed;
-      }
-      run.cut(
-          new StoredCut(
-              System.currentTimeMillis(),
-              result.identity().clusterId(),
-              result.identity().randomId(),
-              result.bounds()),
-          RunWriter.NO_CURSOR);
-      return result;
-    }
-
-    @Override
-    public void put(byte[] key, byte[] value, long version, long expiresMillis) throws IOException {
-      run.add(StoredChange.entry(key, value, version, expiresMillis));
-      run.maybeEndPart(RunWriter.NO_CURSOR);
-      keys++;
-      progress.update(keys - keysBefore, keys - keysBefore, keysOfReplica);
-    }
-
-    @Override
-    public void delete(Range range, long version) throws IOException {
-      byte[] start = range.start().toByteArray();
-      run.add(
-          range.isSingleKey()
-              ? new StoredChange(StoredChange.Kind.DELETE, start, new byte[0], version, 0)
-              : new StoredChange(
-                  StoredChange.Kind.RANGE_DELETE, start, range.end().toByteArray(), version, 0));
-    }
-
-    @Override
-    public void onReplica(int shard, int nodeId, int shardsLeft, long estimate) {
-      say(
-          "Reading shard "
-              + shard
-              + " from node "
-              + nodeId
-              + " ("
-              + shardsLeft
-              + " more to come).");
-      progress = new Progress(shell(), "salvage");
-      keysBefore = keys;
-      keysOfReplica = estimate;
-    }
-
-    @Override
-    public void onTrouble(String sentence) {
-      say(sentence);
-    }
-
-    @Override
-    public void close() {
-      progress.close();
-    }
   }
 }

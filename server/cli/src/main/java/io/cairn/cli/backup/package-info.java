@@ -1,10 +1,4 @@
-/**
- * Internal: {@code cairn backup} and {@code cairn restore}.
- *
- * <p>A <b>run</b> is a stored change feed: one copy of all keys, and the changes after it. A
- * <b>cut</b> is one moment of the whole cluster, written as a version bound for each key range. A
- * restore writes those changes of a run that are below the bounds of one cut.
- */
+/** Internal: the options and the output of {@code cairn backup} and {@code cairn restore}. */
 @NullMarked
 package io.cairn.cli.backup;
 

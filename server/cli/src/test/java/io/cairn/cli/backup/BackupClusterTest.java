@@ -3,9 +3,13 @@ package io.cairn.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.api.Failure;
+import io.cairn.backup.Times;
+import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Run.CutFile;
+import io.cairn.backup.files.RunWriter;
+import io.cairn.backup.files.TestRuns;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
-import io.cairn.cli.backup.Run.CutFile;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.Txn;

@@ -3,9 +3,15 @@ package io.cairn.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.backup.Times;
+import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.Run.CutFile;
+import io.cairn.backup.files.RunReader;
+import io.cairn.backup.files.RunWriter;
+import io.cairn.backup.files.Target;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
-import io.cairn.cli.backup.Run.CutFile;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.CairnNode;
 import java.io.IOException;

@@ -2,8 +2,10 @@ package io.cairn.cli.backup;
 
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.Run.CutFile;
 import io.cairn.cli.TestShell;
-import io.cairn.cli.backup.Run.CutFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,12 +1,15 @@
 package io.cairn.cli.backup;
 
-import static io.cairn.cli.backup.TestRuns.clear;
-import static io.cairn.cli.backup.TestRuns.cut;
-import static io.cairn.cli.backup.TestRuns.delete;
-import static io.cairn.cli.backup.TestRuns.put;
+import static io.cairn.backup.files.TestRuns.clear;
+import static io.cairn.backup.files.TestRuns.cut;
+import static io.cairn.backup.files.TestRuns.delete;
+import static io.cairn.backup.files.TestRuns.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.RunWriter;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;

@@ -1,0 +1,35 @@
+package io.cairn.backup;
+
+/** Receives messages for the operator and the progress of long work, on the working thread. */
+public interface BackupListener {
+
+  /** The kinds of long work. VERIFY counts bytes, SPLIT ranges, and the others keys and changes. */
+  enum Stage {
+    BACKUP,
+    SALVAGE,
+    VERIFY,
+    SPLIT,
+    RESTORE
+  }
+
+  /** The progress of one stage. */
+  interface Meter extends AutoCloseable {
+    Meter NONE = done -> {};
+
+    void update(long done);
+
+    @Override
+    default void close() {}
+  }
+
+  void say(String sentence);
+
+  /**
+   * Begins a stage, which ends when its meter is closed.
+   *
+   * @param total may be an estimate; 0 if it is not known
+   */
+  default Meter begin(Stage stage, long total) {
+    return Meter.NONE;
+  }
+}

@@ -1,0 +1,104 @@
+package io.cairn.backup;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.FeedCursors;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.client.Changes;
+import io.cairn.client.CloseableIterator;
+import io.cairn.client.KeyRange;
+import io.cairn.client.ScanOptions;
+import io.cairn.client.WatchOptions;
+import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.SplitShard;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+
+/** The range of keys that a restore fills, in the cluster that it writes to. */
+final class Destination {
+
+  private static final long SPLIT_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long POLL_MILLIS = 20;
+
+  private final CairnClient client;
+  private final KeyRange keys;
+
+  Destination(CairnClient client, Range keys) {
+    this.client = client;
+    this.keys = KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
+  }
+
+  boolean hasKeys() {
+    try (CloseableIterator<byte[]> found = client.keys(ScanOptions.in(keys).limit(1))) {
+      return found.hasNext();
+    }
+  }
+
+  /**
+   * True if a key could get a lower version than it had in the cut. The cursor of a new watch has
+   * the high watermark of every shard, whichever nodes have them.
+   */
+  boolean wouldLowerVersions(List<Span> cut) {
+    try (Changes changes = client.watch(WatchOptions.in(keys).keysOnly())) {
+      ByteString cursor = ByteString.copyFrom(changes.next().cursor());
+      for (Place place : Objects.requireNonNull(FeedCursors.readOrNull(cursor)).cursor().places()) {
+        for (Span span : cut) {
+          boolean sharesKeys = !place.namesKeys() || place.keys().overlaps(span.keys());
+          if (sharesKeys && place.bound().offset() < span.bound().offset()) {
+            return true;
+          }
+        }
+      }
+      return false;
+    }
+  }
+
+  /**
+   * Splits the shards where the cut's ranges begin, so that placement can spread them before they
+   * fill. Returns false if the cluster did not make all splits.
+   *
+   * @param onSplit receives the number of ranges that are done
+   */
+  boolean splitAt(List<Span> cut, IntConsumer onSplit) throws InterruptedException {
+    for (int i = 1; i < cut.size(); i++) {
+      ByteString key = ByteString.copyFrom(cut.get(i).keys().start().toByteArray());
+      if (!beginsShard(client.describe(), key) && !split(key)) {
+        return false;
+      }
+      onSplit.accept(i);
+    }
+    return true;
+  }
+
+  private boolean split(ByteString key) throws InterruptedException {
+    long beganNanos = System.nanoTime();
+    boolean isAsked = false;
+    do {
+      try {
+        if (!isAsked) {
+          client.change(
+              ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(key)).build());
+          isAsked = true;
+        }
+      } catch (CairnException refused) {
+        // The shard may still be busy with the split before, or with a move.
+      }
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      if (beginsShard(client.describe(), key)) {
+        return true;
+      }
+    } while (System.nanoTime() - beganNanos < SPLIT_NANOS);
+    return false;
+  }
+
+  private static boolean beginsShard(DescribeResponse cluster, ByteString key) {
+    return cluster.getShardsList().stream().anyMatch(shard -> shard.getStart().equals(key));
+  }
+}

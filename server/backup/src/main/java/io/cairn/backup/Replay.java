@@ -1,0 +1,229 @@
+package io.cairn.backup;
+
+import io.cairn.api.Failure;
+import io.cairn.api.KeyRanges;
+import io.cairn.backup.files.StoredChange;
+import io.cairn.client.BelowLevelException;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.KeyRange;
+import io.cairn.client.Txn;
+import io.cairn.client.WriteOption;
+import io.cairn.replication.core.record.Key;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Writes stored changes to a cluster. It gathers a window of changes, keeps the last of each key,
+ * and sends them in batches, each a transaction within one shard. A window is sent when the one
+ * before is confirmed, so the changes of a key keep their order. One thread.
+ */
+final class Replay {
+
+  private static final long WINDOW_BYTES = 4 << 20;
+  private static final int BATCH_KEYS = 500;
+  private static final long BATCH_BYTES = 256 << 10;
+
+  /** The approximate cost of a change besides its key and value. */
+  private static final long CHANGE_BYTES = 100;
+
+  private static final long MAX_TTL_MILLIS = Duration.ofDays(3_650).toMillis();
+
+  /** Long enough for placement to move a shard away from a full disk. */
+  private static final long PATIENCE_NANOS = Duration.ofMinutes(10).toNanos();
+
+  private static final long PAUSE_MILLIS = 500;
+
+  private record Batch(List<StoredChange> changes, CompletableFuture<?> answer) {}
+
+  private final CairnClient client;
+  private final LongSupplier clockMillis;
+  private final Consumer<CairnException> onWait;
+  private final NavigableMap<Key, StoredChange> window = new TreeMap<>();
+  private final Deque<Batch> sent = new ArrayDeque<>();
+  private long windowBytes;
+  private long batchBytes = BATCH_BYTES;
+
+  /**
+   * @param clockMillis the time at which a key's time to live is judged
+   * @param onWait receives the first refusal of each write that is then repeated
+   */
+  Replay(CairnClient client, LongSupplier clockMillis, Consumer<CairnException> onWait) {
+    this.client = client;
+    this.clockMillis = clockMillis;
+    this.onWait = onWait;
+  }
+
+  void add(StoredChange change) throws InterruptedException {
+    if (change.kind() == StoredChange.Kind.RANGE_DELETE) {
+      clear(change.key(), change.value());
+      return;
+    }
+    window.put(Key.of(change.key()), change);
+    windowBytes += CHANGE_BYTES + change.bytes();
+    if (windowBytes >= WINDOW_BYTES) {
+      sendWindow();
+    }
+  }
+
+  /**
+   * @param end empty for no upper bound
+   */
+  void clear(byte[] start, byte[] end) throws InterruptedException {
+    (end.length == 0 ? window.tailMap(Key.of(start)) : window.subMap(Key.of(start), Key.of(end)))
+        .clear();
+    awaitSent();
+    Supplier<CompletableFuture<?>> call =
+        () -> client.async().clear(KeyRange.between(start, end), ConsistencyLevel.STRONG);
+    await(call.get(), call);
+  }
+
+  /** Returns when all changes are confirmed. */
+  void finish() throws InterruptedException {
+    sendWindow();
+    awaitSent();
+  }
+
+  private void sendWindow() throws InterruptedException {
+    KeyRanges shards = shards();
+    awaitSent();
+    List<StoredChange> batch = new ArrayList<>();
+    long bytes = 0;
+    int shard = 0;
+    for (StoredChange change : window.values()) {
+      int itsShard = shards.indexOf(change.key());
+      bytes += CHANGE_BYTES + change.bytes();
+      if (itsShard != shard || batch.size() == BATCH_KEYS || bytes > batchBytes) {
+        send(batch);
+        batch = new ArrayList<>();
+        bytes = CHANGE_BYTES + change.bytes();
+        shard = itsShard;
+      }
+      batch.add(change);
+    }
+    send(batch);
+    window.clear();
+    windowBytes = 0;
+  }
+
+  /** The answer may be outdated: a batch over two shards is only slower. */
+  private KeyRanges shards() throws InterruptedException {
+    return KeyRanges.of(
+        await(client.async().describe(), client.async()::describe).getShardsList().stream()
+            .map(shard -> shard.getStart().toByteArray())
+            .sorted(Arrays::compareUnsigned)
+            .toList());
+  }
+
+  private void send(List<StoredChange> changes) {
+    if (!changes.isEmpty()) {
+      sent.add(new Batch(changes, call(changes)));
+    }
+  }
+
+  /** A single write may be larger than a transaction. */
+  private CompletableFuture<?> call(List<StoredChange> changes) {
+    long nowMillis = clockMillis.getAsLong();
+    if (changes.size() == 1) {
+      StoredChange change = changes.get(0);
+      return isGone(change, nowMillis)
+          ? client.async().delete(change.key(), ConsistencyLevel.STRONG)
+          : client.async().put(change.key(), change.value(), optionOf(change, nowMillis));
+    }
+    Txn txn = new Txn();
+    for (StoredChange change : changes) {
+      if (isGone(change, nowMillis)) {
+        txn.delete(change.key());
+      } else {
+        txn.put(change.key(), change.value(), optionOf(change, nowMillis));
+      }
+    }
+    return client.async().txn(txn);
+  }
+
+  /** An expired put is written as a delete. Otherwise the value before it would come back. */
+  private static boolean isGone(StoredChange change, long nowMillis) {
+    return change.kind() == StoredChange.Kind.DELETE
+        || (change.expiresMillis() != 0 && change.expiresMillis() <= nowMillis);
+  }
+
+  private static WriteOption optionOf(StoredChange change, long nowMillis) {
+    return change.expiresMillis() == 0
+        ? ConsistencyLevel.STRONG
+        : WriteOption.expireAfter(
+            Duration.ofMillis(Math.min(change.expiresMillis() - nowMillis, MAX_TTL_MILLIS)));
+  }
+
+  private void awaitSent() throws InterruptedException {
+    for (Batch batch = sent.poll(); batch != null; batch = sent.poll()) {
+      List<StoredChange> changes = batch.changes;
+      try {
+        await(batch.answer, () -> call(changes));
+      } catch (CairnException refused) {
+        if (changes.size() == 1 || !isTooLarge(refused.reason())) {
+          throw refused;
+        }
+        // The cluster has lower limits for transactions than usual, and does not report them all.
+        long bytes = changes.stream().mapToLong(change -> CHANGE_BYTES + change.bytes()).sum();
+        batchBytes = Math.min(batchBytes, bytes / 2);
+        send(changes.subList(0, changes.size() / 2));
+        send(changes.subList(changes.size() / 2, changes.size()));
+      }
+    }
+  }
+
+  /** Judges by the reason: after a lost first attempt, the outcome is unknown even for these. */
+  private static boolean isTooLarge(Failure reason) {
+    return reason.code() == Status.Code.INVALID_ARGUMENT;
+  }
+
+  /** Returns the answer of a call, which it repeats while the cluster refuses it for now. */
+  private <T> T await(
+      CompletableFuture<? extends T> first,
+      Supplier<? extends CompletableFuture<? extends T>> again)
+      throws InterruptedException {
+    long beganNanos = System.nanoTime();
+    for (CompletableFuture<? extends T> answer = first; ; answer = again.get()) {
+      try {
+        return answer.get();
+      } catch (ExecutionException failed) {
+        if (!(failed.getCause() instanceof CairnException refusal)) {
+          throw new IllegalStateException(failed);
+        }
+        if (!mayRepeat(refusal) || System.nanoTime() - beganNanos > PATIENCE_NANOS) {
+          throw refusal;
+        }
+        if (answer == first) {
+          onWait.accept(refusal);
+        }
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+    }
+  }
+
+  /**
+   * Writing the same twice is harmless. But an attempt that may still be on its way could overwrite
+   * a later change of its keys.
+   */
+  private static boolean mayRepeat(CairnException failure) {
+    return failure.isRetryable()
+        || failure instanceof BelowLevelException
+        || failure.reason() == Failure.DISK_FULL
+        || failure.reason() == Failure.LEADERSHIP_LOST
+        || failure.reason() == Failure.OUTSIDE_RETRY_WINDOW;
+  }
+}

@@ -1,0 +1,130 @@
+package io.cairn.backup.files;
+
+import io.cairn.files.DurableFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Backups in a directory. Only their owner may read the files, because they hold all data. */
+public final class DirectoryTarget implements Target {
+
+  /** The JDK copies each write to a native buffer of the same size, and keeps that buffer. */
+  private static final int WRITE_BYTES = 256 << 10;
+
+  private final Path directory;
+
+  public DirectoryTarget(Path directory) throws IOException {
+    if (Files.exists(directory) && !Files.isDirectory(directory)) {
+      throw new IOException(directory + " is a file, not a directory of backups");
+    }
+    this.directory = directory;
+  }
+
+  @Override
+  public void create(String name, byte[] content) throws IOException {
+    Path file = directory.resolve(name).toAbsolutePath();
+    Path folder = file.resolveSibling("");
+    try {
+      DurableFiles.createDirectory(folder);
+      Path temporary = Files.createTempFile(folder, "", Run.UNFINISHED); // with mode 0600
+      try {
+        write(temporary, content);
+        publish(temporary, file);
+      } finally {
+        Files.deleteIfExists(temporary);
+      }
+      DurableFiles.forceDirectory(folder);
+    } catch (FileAlreadyExistsException | AccessDeniedException named) {
+      throw named;
+    } catch (IOException failed) {
+      deleteIfEmpty(folder);
+      String reason = failed instanceof FileSystemException e ? e.getReason() : failed.getMessage();
+      throw new IOException(
+          place(name) + " cannot be written: " + (reason == null ? failed : reason), failed);
+    }
+  }
+
+  private static void write(Path file, byte[] content) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      for (int at = 0; at < content.length; ) {
+        at +=
+            channel.write(ByteBuffer.wrap(content, at, Math.min(WRITE_BYTES, content.length - at)));
+      }
+      channel.force(true);
+    }
+  }
+
+  /** A link fails atomically if the name is taken. Some file systems have no links. */
+  private static void publish(Path temporary, Path file) throws IOException {
+    try {
+      Files.createLink(file, temporary);
+    } catch (FileAlreadyExistsException taken) {
+      throw taken;
+    } catch (FileSystemException | UnsupportedOperationException noLinks) {
+      Files.move(temporary, file);
+    }
+  }
+
+  @Override
+  public byte[] read(String name) throws IOException {
+    return Files.readAllBytes(directory.resolve(name));
+  }
+
+  @Override
+  public Map<String, Long> list() throws IOException {
+    Map<String, Long> sizes = new HashMap<>();
+    if (Files.notExists(directory)) {
+      return sizes;
+    }
+    try (DirectoryStream<Path> folders = Files.newDirectoryStream(directory)) {
+      for (Path folder : folders) {
+        if (Run.isName(folder.toFile().getName()) && Files.isDirectory(folder)) {
+          list(folder, sizes);
+        }
+      }
+    }
+    return sizes;
+  }
+
+  private static void list(Path folder, Map<String, Long> sizes) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+      for (Path file : files) {
+        if (Files.isRegularFile(file)) {
+          sizes.put(folder.getFileName() + "/" + file.getFileName(), file.toFile().length());
+        }
+      }
+    } catch (NoSuchFileException deletedMeanwhile) {
+      // Another process has deleted the run because of its age.
+    }
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    Path file = directory.resolve(name);
+    Files.deleteIfExists(file);
+    deleteIfEmpty(file.resolveSibling(""));
+  }
+
+  private static void deleteIfEmpty(Path folder) {
+    try {
+      Files.deleteIfExists(folder);
+    } catch (IOException inUse) {
+      // A run's folder goes with its last file.
+    }
+  }
+
+  @Override
+  public String place(String name) {
+    return directory.resolve(name).toString();
+  }
+}

@@ -1,0 +1,51 @@
+package io.cairn.backup.files;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * The directory or bucket that holds backups. A file's name is {@code RUN/FILE}. Files appear
+ * whole, and never change.
+ */
+public interface Target extends Closeable {
+
+  /**
+   * @param address a directory, or {@code s3://bucket/prefix}
+   */
+  static Target open(String address, Map<String, String> environment) throws IOException {
+    if (address.startsWith("s3://")) {
+      return BucketTarget.open(address, environment);
+    }
+    if (address.isEmpty() || address.contains("://")) {
+      throw new BadAddressException(
+          "'" + address + "' is neither a directory nor s3://BUCKET/PREFIX.");
+    }
+    return new DirectoryTarget(Path.of(address));
+  }
+
+  /**
+   * Stores a file durably.
+   *
+   * @throws java.nio.file.FileAlreadyExistsException if another file has this name
+   */
+  void create(String name, byte[] content) throws IOException;
+
+  /**
+   * @throws java.nio.file.NoSuchFileException if there is no such file
+   */
+  byte[] read(String name) throws IOException;
+
+  /** Returns the size of each file by its name. May leave out files that are in no run. */
+  Map<String, Long> list() throws IOException;
+
+  /** Deletes a file, if it exists. */
+  void delete(String name) throws IOException;
+
+  /** Returns the place of a file for messages; that of the target itself for an empty name. */
+  String place(String name);
+
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.backup.files;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,30 @@
+package io.cairn.cli.backup;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Reads the time of a cut, as Cairn and other tools print times. */
+final class TimeConverter implements ITypeConverter<Instant> {
+
+  /** Insists on a zone, because a guess would restore another hour. */
+  @Override
+  public Instant convert(String text) {
+    String iso =
+        text.trim()
+            .replaceFirst(" ", "T")
+            .replaceFirst(" ?UTC$", "Z")
+            .replaceFirst(" ?([+-]\\d\\d):?(\\d\\d)$", "$1:$2");
+    try {
+      return OffsetDateTime.parse(iso).toInstant();
+    } catch (DateTimeException malformed) {
+      throw new TypeConversionException(
+          "'"
+              + text
+              + "' is not a time with its zone, such as 2026-12-24T17:30:00Z or"
+              + " '2026-12-24 18:30+01:00'");
+    }
+  }
+}
