@@ -2,19 +2,11 @@ package io.cairn.storage;
 
 import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.KeyMayExist;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
-import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,43 +21,17 @@ import org.slf4j.LoggerFactory;
 public final class RocksDbStore implements KeyValueStore {
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbStore.class);
 
-  /**
-   * After a cache miss, this many reads first check whether their block is cached. RocksDB
-   * otherwise reports a miss by an exception, which costs at least three times as much. The check
-   * pays off if more than one in eight reads misses.
-   */
-  private static final int CAREFUL_READS = 8;
-
-  /**
-   * After n misses in a row, the next {@code n / MISSES_PER_ASSUMED} reads (up to a limit) are
-   * reported as misses without checking the cache. The check costs a fifth of a read from the
-   * system's file cache.
-   */
-  private static final int MISSES_PER_ASSUMED = 4;
-
-  private static final int MAX_ASSUMED_MISSES = 15;
-
   private final Path path;
   private final RocksHandles handles;
+  private final KeyReader reader;
+  private final MetaReader meta;
   private volatile long appliedOffset;
-
-  /**
-   * Number of {@link #getCached} calls that will first check whether their block is in the cache,
-   * because of a recent miss. Threads may overwrite each other's counts, which affects only speed.
-   */
-  private int carefulReads;
-
-  /** Misses since the last {@link #getCached} call that found its answer. */
-  private int missesInARow;
-
-  /**
-   * Number of {@link #getCached} calls that will be reported as misses without checking the cache.
-   */
-  private int assumedMisses;
 
   private RocksDbStore(Path path, RocksHandles handles) {
     this.path = path;
     this.handles = handles;
+    reader = new KeyReader(handles);
+    meta = new MetaReader(handles);
   }
 
   /**
@@ -100,109 +66,17 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public @Nullable StoredRecord get(byte[] key) {
-    handles.enter();
-    try {
-      return read(handles.readOptions, key);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("get", e);
-    } finally {
-      handles.exit();
-    }
+    return reader.get(key);
   }
 
   @Override
   public @Nullable StoredRecord getCached(byte[] key) {
-    if (assumedMisses > 0) {
-      assumedMisses--;
-      return StoredRecord.notCached();
-    }
-    handles.enter();
-    try {
-      if (carefulReads > 0) {
-        carefulReads--;
-        if (isOnDiskOnly(key)) {
-          return missed();
-        }
-      }
-      StoredRecord found = read(handles.cachedReadOptions, key);
-      missesInARow = 0;
-      return found;
-    } catch (RocksDBException e) {
-      if (StoreErrors.isIncomplete(e)) {
-        return missed();
-      }
-      throw handles.errors.of("get", e);
-    } finally {
-      handles.exit();
-    }
-  }
-
-  private StoredRecord missed() {
-    carefulReads = CAREFUL_READS;
-    missesInARow++;
-    assumedMisses = Math.min(missesInARow / MISSES_PER_ASSUMED, MAX_ASSUMED_MISSES);
-    return StoredRecord.notCached();
-  }
-
-  /**
-   * Returns true if the key may exist and its block is not in the cache. A get reports that case by
-   * an exception, which takes longer than reading the block. After false the caller must still do a
-   * get, because this check reports a damaged key as absent.
-   */
-  private boolean isOnDiskOnly(byte[] key) {
-    ReadScratch scratch = ReadScratch.ofThread();
-    KeyMayExist found =
-        handles.db.keyMayExist(
-            handles.cachedReadOptions, scratch.directStoredKey(key), scratch.firstByte.clear());
-    // If the index is not in the cache, RocksDB reports a value of zero bytes.
-    return switch (found.exists) {
-      case kNotExist -> false;
-      case kExistsWithoutValue -> true;
-      case kExistsWithValue -> found.valueLength == 0;
-    };
+    return reader.getCached(key);
   }
 
   @Override
   public void multiGet(List<byte[]> keys, MultiGetVisitor visitor) {
-    handles.enter();
-    try {
-      Snapshot snapshot = handles.db.getSnapshot();
-      try (ReadOptions atSnapshot = new ReadOptions().setSnapshot(snapshot)) {
-        boolean goOn = true;
-        for (int i = 0; goOn && i < keys.size(); i++) {
-          goOn = visitor.visit(i, read(atSnapshot, keys.get(i)));
-        }
-      } finally {
-        handles.db.releaseSnapshot(snapshot);
-        snapshot.close();
-      }
-    } catch (RocksDBException e) {
-      throw handles.errors.of("get", e);
-    } finally {
-      handles.exit();
-    }
-  }
-
-  /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
-  private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
-    ReadScratch scratch = ReadScratch.ofThread();
-    byte[] storedKey = scratch.storedKey(key);
-    int keyLength = key.length + 1;
-    byte[] stored = scratch.value;
-    int length = handles.db.get(readOptions, storedKey, 0, keyLength, stored, 0, stored.length);
-    if (length > stored.length) {
-      byte[] large = handles.db.get(readOptions, storedKey, 0, keyLength);
-      stored = large == null ? stored : large;
-      length = large == null ? RocksDB.NOT_FOUND : large.length;
-    }
-    if (length == RocksDB.NOT_FOUND) {
-      return null;
-    }
-    StoredRecord record = StoredValue.parseOrNull(stored, length, false);
-    if (record == null) {
-      throw handles.errors.corruption(StoredValue.NOT_ONE);
-    }
-    return record;
+    reader.multiGet(keys, visitor);
   }
 
   @Override
@@ -228,76 +102,17 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public List<Deadline> deadlines(@Nullable Deadline after, long untilMillis, int limit) {
-    byte[] first =
-        after == null
-            ? StoreFormat.deadline(0)
-            : StoreFormat.deadline(after.millis(), after.key(), 1);
-    byte[] end = StoreFormat.deadline(untilMillis + 1);
-    if (Arrays.compareUnsigned(first, end) >= 0) {
-      return List.of();
-    }
-    handles.enter();
-    try (Slice lowerBound = new Slice(first);
-        Slice upperBound = new Slice(end);
-        ReadOptions options =
-            new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
-        RocksIterator iterator = handles.db.newIterator(handles.meta, options)) {
-      List<Deadline> deadlines = new ArrayList<>();
-      for (iterator.seekToFirst();
-          iterator.isValid() && deadlines.size() < limit;
-          iterator.next()) {
-        ByteBuffer key = ByteBuffer.wrap(iterator.key());
-        key.get();
-        long millis = key.getLong();
-        byte[] rest = new byte[key.remaining()];
-        key.get(rest);
-        deadlines.add(new Deadline(millis, rest));
-      }
-      iterator.status();
-      return deadlines;
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the deadlines", e);
-    } finally {
-      handles.exit();
-    }
+    return meta.deadlines(after, untilMillis, limit);
   }
 
   @Override
   public List<SystemEntry> systemEntries() {
-    handles.enter();
-    try (Slice lowerBound = new Slice(new byte[] {StoreFormat.SYSTEM_SPACE});
-        Slice upperBound = new Slice(new byte[] {StoreFormat.SYSTEM_SPACE + 1});
-        ReadOptions options =
-            new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
-        RocksIterator iterator = handles.db.newIterator(handles.meta, options)) {
-      List<SystemEntry> entries = new ArrayList<>();
-      for (iterator.seekToFirst(); iterator.isValid(); iterator.next()) {
-        byte[] key = iterator.key();
-        entries.add(new SystemEntry(Arrays.copyOfRange(key, 1, key.length), iterator.value()));
-      }
-      iterator.status();
-      return entries;
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the system entries", e);
-    } finally {
-      handles.exit();
-    }
+    return meta.systemEntries();
   }
 
   @Override
   public @Nullable ClockMark clockMarkOrNull() {
-    handles.enter();
-    try {
-      byte[] mark = handles.db.get(handles.meta, handles.readOptions, StoreFormat.CLOCK_KEY);
-      return mark == null
-          ? null
-          : new ClockMark(
-              (long) StoredValue.LONG.get(mark, 0), (long) StoredValue.LONG.get(mark, Long.BYTES));
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the clock", e);
-    } finally {
-      handles.exit();
-    }
+    return meta.clockMarkOrNull();
   }
 
   @Override

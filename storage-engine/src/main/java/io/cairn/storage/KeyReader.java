@@ -1,0 +1,152 @@
+package io.cairn.storage;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.KeyMayExist;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Snapshot;
+
+/** Reads single keys of a store, and keeps misses of the block cache cheap. Any thread. */
+final class KeyReader {
+  /**
+   * After a cache miss, this many reads first check whether their block is cached. RocksDB
+   * otherwise reports a miss by an exception, which costs at least three times as much. The check
+   * pays off if more than one in eight reads misses.
+   */
+  private static final int CAREFUL_READS = 8;
+
+  /**
+   * After n misses in a row, the next {@code n / MISSES_PER_ASSUMED} reads (up to a limit) are
+   * reported as misses without checking the cache. The check costs a fifth of a read from the
+   * system's file cache.
+   */
+  private static final int MISSES_PER_ASSUMED = 4;
+
+  private static final int MAX_ASSUMED_MISSES = 15;
+
+  private final RocksHandles handles;
+
+  /**
+   * Number of {@link #getCached} calls that will first check whether their block is in the cache,
+   * because of a recent miss. Threads may overwrite each other's counts, which affects only speed.
+   */
+  private int carefulReads;
+
+  /** Misses since the last {@link #getCached} call that found its answer. */
+  private int missesInARow;
+
+  /**
+   * Number of {@link #getCached} calls that will be reported as misses without checking the cache.
+   */
+  private int assumedMisses;
+
+  KeyReader(RocksHandles handles) {
+    this.handles = handles;
+  }
+
+  @Nullable StoredRecord get(byte[] key) {
+    handles.enter();
+    try {
+      return read(handles.readOptions, key);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("get", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Nullable StoredRecord getCached(byte[] key) {
+    if (assumedMisses > 0) {
+      assumedMisses--;
+      return StoredRecord.notCached();
+    }
+    handles.enter();
+    try {
+      if (carefulReads > 0) {
+        carefulReads--;
+        if (isOnDiskOnly(key)) {
+          return missed();
+        }
+      }
+      StoredRecord found = read(handles.cachedReadOptions, key);
+      missesInARow = 0;
+      return found;
+    } catch (RocksDBException e) {
+      if (StoreErrors.isIncomplete(e)) {
+        return missed();
+      }
+      throw handles.errors.of("get", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  private StoredRecord missed() {
+    carefulReads = CAREFUL_READS;
+    missesInARow++;
+    assumedMisses = Math.min(missesInARow / MISSES_PER_ASSUMED, MAX_ASSUMED_MISSES);
+    return StoredRecord.notCached();
+  }
+
+  /**
+   * Returns true if the key may exist and its block is not in the cache. A get reports that case by
+   * an exception, which takes longer than reading the block. After false the caller must still do a
+   * get, because this check reports a damaged key as absent.
+   */
+  private boolean isOnDiskOnly(byte[] key) {
+    ReadScratch scratch = ReadScratch.ofThread();
+    KeyMayExist found =
+        handles.db.keyMayExist(
+            handles.cachedReadOptions, scratch.directStoredKey(key), scratch.firstByte.clear());
+    // If the index is not in the cache, RocksDB reports a value of zero bytes.
+    return switch (found.exists) {
+      case kNotExist -> false;
+      case kExistsWithoutValue -> true;
+      case kExistsWithValue -> found.valueLength == 0;
+    };
+  }
+
+  void multiGet(List<byte[]> keys, MultiGetVisitor visitor) {
+    handles.enter();
+    try {
+      Snapshot snapshot = handles.db.getSnapshot();
+      try (ReadOptions atSnapshot = new ReadOptions().setSnapshot(snapshot)) {
+        boolean goOn = true;
+        for (int i = 0; goOn && i < keys.size(); i++) {
+          goOn = visitor.visit(i, read(atSnapshot, keys.get(i)));
+        }
+      } finally {
+        handles.db.releaseSnapshot(snapshot);
+        snapshot.close();
+      }
+    } catch (RocksDBException e) {
+      throw handles.errors.of("get", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
+  private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
+    ReadScratch scratch = ReadScratch.ofThread();
+    byte[] storedKey = scratch.storedKey(key);
+    int keyLength = key.length + 1;
+    byte[] stored = scratch.value;
+    int length = handles.db.get(readOptions, storedKey, 0, keyLength, stored, 0, stored.length);
+    if (length > stored.length) {
+      byte[] large = handles.db.get(readOptions, storedKey, 0, keyLength);
+      stored = large == null ? stored : large;
+      length = large == null ? RocksDB.NOT_FOUND : large.length;
+    }
+    if (length == RocksDB.NOT_FOUND) {
+      return null;
+    }
+    StoredRecord record = StoredValue.parseOrNull(stored, length, false);
+    if (record == null) {
+      throw handles.errors.corruption(StoredValue.NOT_ONE);
+    }
+    return record;
+  }
+}
