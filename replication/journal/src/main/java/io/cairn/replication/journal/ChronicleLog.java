@@ -1,21 +1,13 @@
 package io.cairn.replication.journal;
 
-import io.cairn.files.DurableFiles;
-import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
-import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import io.cairn.replication.core.record.LogRecord;
-import io.cairn.replication.journal.SegmentInfo.Seal;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A replica's log: a directory of segments, each a Chronicle queue with one file.
@@ -25,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * calls and never repeats a force. A full disk is not a failure: an append, a cut (truncation), a
  * reset or a trim first reserves its space, and is refused if there is none.
  *
- * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
- * process that created it. See docs/internals/log-format.md.
+ * <p>This class opens, reads and closes the log, and decides how much of it is kept. {@link
+ * SegmentWriter} makes all changes. See docs/internals/log-format.md.
  */
 public final class ChronicleLog implements ReplicaLog {
   static final String PREPARED_PREFIX = "next-";
@@ -37,32 +29,13 @@ public final class ChronicleLog implements ReplicaLog {
    */
   static final int MOST_SEGMENTS_AT_REST = 16;
 
-  private static final Logger LOG = LoggerFactory.getLogger(ChronicleLog.class);
-
-  private final Path directory;
   private final JournalOptions options;
-  private final Disk disk;
-  private final @Nullable SharedJournal journal;
   private final Housekeeping housekeeping;
   private final boolean ownsHousekeeping;
   private final Housekeeper housekeeper;
   private final DurableMark durableMark;
-  private final RecentRecords recent;
-  private final NewEntries newEntries = new NewEntries();
-  private final SecureRandom random = new SecureRandom();
+  private final SegmentWriter writer;
   private final LogFailure failure;
-  private volatile boolean closed;
-
-  private volatile LogContents contents;
-  private volatile long durableEndOffset;
-  private volatile long lastEpoch;
-  private volatile int lastCrc;
-
-  /** File changes that must wait until the next manifest is on disk. */
-  private final List<Housekeeper.Chore> onceWritten = new ArrayList<>();
-
-  /** The segment that is open for appends. Its {@link Segment} is the last one. */
-  private @Nullable ActiveSegment active;
 
   private ChronicleLog(
       Path directory,
@@ -72,22 +45,16 @@ public final class ChronicleLog implements ReplicaLog {
       Disk disk,
       Manifest manifest)
       throws IOException {
-    this.journal = journal;
-    this.directory = directory;
     this.options = options;
-    this.disk = disk;
     failure = new LogFailure(directory);
     SegmentList segments = SegmentList.of(directory, manifest);
-    contents = new LogContents(LogContents.RESET, segments);
-    durableEndOffset = contents.endOffset();
-    lastEpoch = segments.lastEpoch();
-    lastCrc = segments.sealedLastCrc();
     ownsHousekeeping = shared == null;
     housekeeping =
         shared == null ? new Housekeeping(directory, options.retentionBytes(), disk) : shared;
     durableMark = DurableMark.create(directory, disk);
     housekeeper = new Housekeeper(directory, options, disk, housekeeping, failure);
-    recent = housekeeper.recent();
+    writer =
+        new SegmentWriter(directory, disk, journal, housekeeper, durableMark, failure, segments);
   }
 
   /**
@@ -134,32 +101,32 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public long startOffset() {
-    return contents.startOffset();
+    return writer.contents().startOffset();
   }
 
   @Override
   public long endOffset() {
-    return contents.endOffset();
+    return writer.contents().endOffset();
   }
 
   @Override
   public long durableEndOffset() {
-    return durableEndOffset;
+    return writer.durableEndOffset();
   }
 
   @Override
   public int lastRecordCrc() {
-    return lastCrc;
+    return writer.lastCrc();
   }
 
   @Override
   public long lastEpoch() {
-    return lastEpoch;
+    return writer.lastEpoch();
   }
 
   @Override
   public List<EpochStart> epochHistory() {
-    LogContents now = contents;
+    LogContents now = writer.contents();
     long end = now.endOffset();
     return now.segments().epochHistory(end);
   }
@@ -167,186 +134,33 @@ public final class ChronicleLog implements ReplicaLog {
   @Override
   public void append(LogRecord record) {
     checkUsable();
-    LogContents now = contents;
-    long end = now.endOffset();
-    Invariant.check(record.baseOffset() == end, "offset", record.baseOffset(), end);
-    Invariant.check(record.previousCrc() == lastCrc, "previous CRC", record.previousCrc(), lastCrc);
-    Invariant.check(
-        record.epoch() >= Math.max(1, lastEpoch),
-        "I7: epochs never fall along the log; epoch, last epoch",
-        record.epoch(),
-        lastEpoch);
-    int bytes = record.lengthBytes();
-    Invariant.check(bytes <= LogRecord.MAX_BYTES, "record size", bytes, LogRecord.MAX_BYTES);
-    ChronicleSetup.enter(failure);
-    try {
-      ActiveSegment target = segmentFor(record);
-      long position = target.append(record, durableEndOffset);
-      newEntries.add(record, position);
-      PositionIndex index = now.segments().last().index();
-      index.maybeAdd(record.baseOffset(), position, record.previousCrc());
-      index.endPosition(target.position());
-      if (record.type() == LogRecord.Type.DATA) {
-        housekeeper.appended(target.position());
-      }
-    } catch (Invariant.Violation e) {
-      failure.fail("append of " + record + ": " + e.getMessage(), e);
-      throw e;
-    } catch (LogFullException e) {
-      throw e;
-    } catch (Throwable e) {
-      throw failure.become("append of " + record + " failed: " + e, e);
-    } finally {
-      ChronicleSetup.enter(null);
-    }
-    checkUsable();
-    recent.add(record);
-    lastCrc = record.crc();
-    lastEpoch = record.epoch();
-    now.endOffset(record.endOffset());
-  }
-
-  /**
-   * Returns the open segment, or a new one if none is open or the record does not fit or has a new
-   * epoch.
-   */
-  private ActiveSegment segmentFor(LogRecord record) throws IOException {
-    ActiveSegment open = active;
-    if (open != null
-        && open.fits(record.lengthBytes())
-        && contents.segments().last().info().epoch() == record.epoch()) {
-      if (!open.hasReserved(record.lengthBytes())) {
-        housekeeper.allocate(
-            () -> {
-              open.reserve(record.lengthBytes());
-              return open;
-            });
-      }
-      return open;
-    }
-    sealActive();
-    if (record.epoch() != lastEpoch) {
-      housekeeper.onNewEpoch();
-    }
-    return startSegment(record);
-  }
-
-  /**
-   * Forces and seals the active segment. If the process stops before the manifest is written, the
-   * next start treats the segment as open and recovers it.
-   */
-  private void sealActive() throws IOException {
-    ActiveSegment segment = active;
-    if (segment == null) {
-      return;
-    }
-    forceActive(true); // a sealed segment must not need the shared journal
-    active = null;
-    housekeeper.active(null);
-    SegmentList segments = contents.segments();
-    Segment last = segments.last();
-    // It is not empty: a segment is started for a record, and any failure in between is final.
-    Seal seal = new Seal(endOffset(), segment.position(), lastCrc);
-    contents.segments(segments.withLastSealed(seal));
-    segment.close();
-    Directories.shrink(last.file(), seal.endPosition()); // frees space for the next segment
-  }
-
-  /** Starts a segment for this record at the log's end and writes the manifest. */
-  private ActiveSegment startSegment(LogRecord first) throws IOException {
-    if (journal != null) {
-      journal.onNewSegment();
-    }
-    SegmentList segments = contents.segments();
-    SegmentInfo info =
-        new SegmentInfo(
-            segments.nextNumber(), first.epoch(), endOffset(), lastCrc, random.nextLong(), null);
-    reserveManifest();
-    Path target = Segment.directory(directory, info);
-    ActiveSegment next =
-        housekeeper.allocate(() -> housekeeper.takeSegment(first.lengthBytes(), target));
-    try {
-      next.activate(info.salt(), failure);
-    } catch (Throwable e) {
-      next.close();
-      throw e;
-    }
-    PositionIndex index = new PositionIndex(next.segmentBytes());
-    contents.segments(segments.withNext(new Segment(info, next.directory(), index)));
-    active = next;
-    housekeeper.active(next);
-    writeManifest();
-    return next;
-  }
-
-  private void reserveManifest() throws IOException {
-    try {
-      housekeeper.allocate(
-          () -> {
-            ManifestFile.reserve(directory, contents.segments().manifest(), disk);
-            return directory;
-          });
-    } catch (IOException e) {
-      LOG.debug("a fault of the disk shows when the manifest is written: {}", e.toString());
-    }
-  }
-
-  /** Runs optional work, which is skipped if the disk is full. */
-  private void unlessFull(LogFailure.Work work) {
-    try {
-      failure.guard(work);
-    } catch (LogFullException full) {
-      LOG.debug("the manifest stays as it is: {}", full.getMessage());
-    }
-  }
-
-  private void writeManifest() throws IOException {
-    ManifestFile.write(directory, contents.segments().manifest(), disk);
-    onceWritten.forEach(housekeeper::later);
-    onceWritten.clear();
+    writer.append(record);
   }
 
   @Override
   public void force() {
     checkUsable();
-    if (durableEndOffset < endOffset()) {
-      failure.guard(() -> forceActive(false));
-    }
+    writer.force();
   }
 
-  /**
-   * @param whole true to force the segment's own file even if the shared journal has its records
-   */
-  private void forceActive(boolean whole) throws IOException {
-    ActiveSegment segment = active;
-    if (segment != null && (!newEntries.isEmpty() || (whole && !segment.isForced()))) {
-      segment.force();
-      checkUsable();
-      onDurable();
-    }
-  }
-
-  /** Called when all records are on disk, in the segment's file or in the shared journal. */
+  /** Called when the shared journal has the {@link #newEntries} on disk. */
   void onDurable() {
-    newEntries.clear();
-    durableEndOffset = endOffset();
-    durableMark.write(contents.segments().last().info().number(), durableEndOffset);
+    writer.onDurable();
   }
 
   /** Only for the thread that appends. */
   NewEntries newEntries() {
-    return newEntries;
+    return writer.newEntries();
   }
 
   /** The segment that has the {@link #newEntries}. Only for the thread that appends. */
   ActiveSegment active() {
-    return Invariant.checkPresent(active, "a segment is open");
+    return writer.active();
   }
 
   @Override
   public boolean isQuick(LogRecord record) {
-    ActiveSegment open = active;
-    return open != null && open.fits(record.lengthBytes()) && lastEpoch == record.epoch();
+    return writer.isQuick(record);
   }
 
   @Override
@@ -356,15 +170,7 @@ public final class ChronicleLog implements ReplicaLog {
       throw new IllegalArgumentException(
           "the log holds " + range() + " and cannot be cut at " + newEndOffset);
     }
-    // The search may meet damage and end this log. The shared journal must not be left to keep it.
-    failure.guard(() -> forceActive(true));
-    Seal cut = findCutOrNull(newEndOffset);
-    failure.guard(
-        () -> {
-          sealActive();
-          reserveManifest();
-          goOnWith(newEndOffset, contents.segments().cut(newEndOffset, cut));
-        });
+    writer.truncate(newEndOffset);
   }
 
   @Override
@@ -372,70 +178,18 @@ public final class ChronicleLog implements ReplicaLog {
     checkUsable();
     LogStart start = new LogStart(newStartOffset, previousCrc, previousEpoch);
     start.check();
-    failure.guard(
-        () -> {
-          sealActive();
-          reserveManifest();
-          goOnWith(LogContents.RESET, contents.segments().reset(start));
-        });
-  }
-
-  /**
-   * Switches to the segments that remain after a cut (truncation), all of them sealed. Readers see
-   * the cut before it is durable and before files are deleted. If a write then fails, nobody can
-   * read the log anyway.
-   */
-  private void goOnWith(long cutOffset, SegmentList kept) throws IOException {
-    deleteOnceWritten(contents.segments().without(kept));
-    LogContents after = new LogContents(cutOffset, kept);
-    recent.clear();
-    lastCrc = kept.sealedLastCrc();
-    lastEpoch = kept.lastEpoch();
-    durableEndOffset = Math.min(durableEndOffset, after.endOffset());
-    contents.next(after);
-    contents = after;
-    durableEndOffset = after.endOffset();
-    writeManifest();
-  }
-
-  private void deleteOnceWritten(List<Segment> dropped) {
-    for (Segment segment : dropped) {
-      onceWritten.add(() -> DurableFiles.delete(segment.directory()));
-    }
-  }
-
-  /**
-   * Returns the sealed end that a cut at this offset needs: the end of the preceding record. Null
-   * if the log has no such record.
-   */
-  private @Nullable Seal findCutOrNull(long offset) {
-    Segment holder = contents.segments().holderOrNull(offset - 1);
-    try {
-      return holder == null ? null : holder.sealAt(offset);
-    } catch (IOException | LogFailedException e) {
-      throw failure.become(String.valueOf(e.getMessage()), e);
-    }
+    writer.reset(start);
   }
 
   @Override
   public void trim(long beforeOffset) {
     checkUsable();
-    unlessFull(
-        () -> {
-          SegmentList before = contents.segments();
-          SegmentList kept = before.trim(beforeOffset, retentionBytes());
-          if (kept.segments().size() < before.segments().size()) {
-            reserveManifest();
-            deleteOnceWritten(before.without(kept));
-            contents.segments(kept);
-            writeManifest();
-          }
-        });
+    writer.trim(beforeOffset, retentionBytes());
   }
 
   @Override
   public boolean canTrim(long beforeOffset) {
-    return contents.segments().trimmable(beforeOffset, retentionBytes()) > 0;
+    return writer.contents().segments().trimmable(beforeOffset, retentionBytes()) > 0;
   }
 
   private long retentionBytes() {
@@ -446,7 +200,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   /** The part of the node's retention that this log could use now. Any thread. */
   long retainableBytes() {
-    return Math.min(options.retentionBytes(), contents.segments().bytes());
+    return Math.min(options.retentionBytes(), writer.contents().segments().bytes());
   }
 
   void onTick() {
@@ -460,14 +214,8 @@ public final class ChronicleLog implements ReplicaLog {
   @Override
   public void rest() {
     checkUsable();
-    if (active != null && segments().size() < MOST_SEGMENTS_AT_REST) {
-      unlessFull(
-          () -> {
-            reserveManifest();
-            sealActive();
-            writeManifest();
-            housekeeper.rest();
-          });
+    if (segments().size() < MOST_SEGMENTS_AT_REST) {
+      writer.rest();
     }
   }
 
@@ -492,7 +240,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public Reader read(long fromOffset) {
-    return read(fromOffset, recent);
+    return read(fromOffset, housekeeper.recent());
   }
 
   @Override
@@ -512,7 +260,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   private Reader read(long fromOffset, @Nullable RecentRecords inMemory) {
     checkUsable();
-    LogContents now = contents;
+    LogContents now = writer.contents();
     if (fromOffset < now.startOffset() || fromOffset > now.endOffset()) {
       throw new OffsetOutOfRangeException(
           "offset " + fromOffset + " is not in the log, which holds " + range());
@@ -526,25 +274,18 @@ public final class ChronicleLog implements ReplicaLog {
 
   /** The current segments, oldest first. Any thread. */
   List<Segment> segments() {
-    return contents.segments().segments();
+    return writer.contents().segments().segments();
   }
 
   /** Seals the segment and closes the log, so that the next start has nothing to recover. */
   @Override
   public void close() {
-    if (closed) {
+    if (writer.isClosed()) {
       return;
     }
     try {
       if (failure.isNone()) {
-        unlessFull(
-            () -> {
-              if (active != null) {
-                sealActive();
-                reserveManifest();
-                writeManifest();
-              }
-            });
+        writer.finish();
       }
     } finally {
       release();
@@ -553,7 +294,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public void abandon() {
-    if (!closed) {
+    if (!writer.isClosed()) {
       failure.fail("it was abandoned", null);
       release();
     }
@@ -561,14 +302,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   /** Closes the files as they are. */
   void release() {
-    closed = true;
-    newEntries.clear();
-    ActiveSegment segment = active;
-    active = null;
-    housekeeper.active(null);
-    if (segment != null) {
-      segment.close();
-    }
+    writer.release();
     housekeeper.close();
     housekeeping.remove(this);
     if (ownsHousekeeping) {
@@ -580,9 +314,6 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public void checkUsable() {
-    failure.checkNone();
-    if (closed) {
-      throw new LogClosedException("the log in " + directory + " is closed");
-    }
+    writer.checkUsable();
   }
 }
