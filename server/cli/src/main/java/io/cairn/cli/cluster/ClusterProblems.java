@@ -1,5 +1,6 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.cli.cluster.Diagnosis.Kind;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.NodeHealth;
@@ -29,8 +30,13 @@ final class ClusterProblems {
 
   /** A problem that may get more effects. */
   private static final class Cause {
+    final Kind kind;
     final List<String> sentences = new ArrayList<>();
     final Set<Integer> shards = new TreeSet<>();
+
+    Cause(Kind kind) {
+      this.kind = kind;
+    }
   }
 
   /**
@@ -38,7 +44,11 @@ final class ClusterProblems {
    *
    * @param suspect the node that may explain it; 0 for none
    */
-  private record Finding(int suspect, String text) {}
+  private record Finding(int suspect, Kind kind, String text) {
+    Finding(int suspect, String text) {
+      this(suspect, Kind.OTHER, text);
+    }
+  }
 
   private final ClusterView view;
   private final DescribeResponse agreed;
@@ -84,6 +94,7 @@ final class ClusterProblems {
             .map(
                 cause ->
                     new Diagnosis.Problem(
+                        cause.kind,
                         cause.sentences.get(0),
                         cause.sentences.subList(1, cause.sentences.size()),
                         cause.shards))
@@ -91,11 +102,15 @@ final class ClusterProblems {
     return new Diagnosis(problems, unserved, unwritable, ClusterAdvice.of(view));
   }
 
-  /** Adds the sentence to the problem of the suspect, if it has one. Else it is a new problem. */
   private Cause report(int suspect, String sentence) {
+    return report(suspect, Kind.OTHER, sentence);
+  }
+
+  /** Adds the sentence to the problem of the suspect, if it has one. Else it is a new problem. */
+  private Cause report(int suspect, Kind kind, String sentence) {
     Cause cause = ofNode.get(suspect);
     if (cause == null) {
-      cause = new Cause();
+      cause = new Cause(kind);
       causes.add(cause);
       if (suspect != 0) {
         ofNode.put(suspect, cause);
@@ -129,17 +144,23 @@ final class ClusterProblems {
     String name = "Node " + nodeId;
     if (status == null) {
       if (!node.getAlive()) {
-        report(nodeId, name + " is not alive.");
+        report(nodeId, Kind.NOT_ALIVE, name + " is not alive.");
       } else if (silence != null) {
-        report(nodeId, name + " does not answer: " + silence);
+        report(nodeId, Kind.SILENT, name + " does not answer: " + silence);
       }
       return;
     }
     if (status.getHealth() != NodeHealth.NODE_HEALTH_SERVING) {
-      report(nodeId, name + " is " + ClusterView.word(status.getHealth()) + ".");
+      report(
+          nodeId,
+          kindOf(status.getHealth()),
+          name + " is " + ClusterView.word(status.getHealth()) + ".");
     }
     if (!node.getAlive()) {
-      report(nodeId, name + " runs, but its cluster does not count it as alive.");
+      report(
+          nodeId,
+          Kind.NOT_COUNTED_ALIVE,
+          name + " runs, but its cluster does not count it as alive.");
     }
     long held = view.held(nodeId);
     if (status.getShardsCount() < held) {
@@ -152,6 +173,14 @@ final class ClusterProblems {
               status.getShardsCount(),
               held));
     }
+  }
+
+  private static Kind kindOf(NodeHealth health) {
+    return switch (health) {
+      case NODE_HEALTH_READ_ONLY -> Kind.READ_ONLY;
+      case NODE_HEALTH_FAILED -> Kind.FAILED;
+      default -> Kind.OTHER;
+    };
   }
 
   /** Checks the members of the metadata quorum. */
@@ -226,7 +255,8 @@ final class ClusterProblems {
       }
     }
     behind.forEach(
-        (nodeId, shards) -> report(new Finding(nodeId, notInSync(nodeId, shards)), shards));
+        (nodeId, shards) ->
+            report(new Finding(nodeId, Kind.NOT_IN_SYNC, notInSync(nodeId, shards)), shards));
 
     Map<Finding, List<Integer>> findings = new LinkedHashMap<>();
     for (ShardDescription shard : agreed.getShardsList()) {
@@ -238,7 +268,9 @@ final class ClusterProblems {
   }
 
   private void report(Finding finding, List<Integer> shards) {
-    report(finding.suspect, ClusterView.shards(shards) + ": " + finding.text).shards.addAll(shards);
+    report(finding.suspect, finding.kind, ClusterView.shards(shards) + ": " + finding.text)
+        .shards
+        .addAll(shards);
   }
 
   private List<Finding> look(ShardDescription shard) {
@@ -256,6 +288,7 @@ final class ClusterProblems {
       findings.add(
           new Finding(
               suspect,
+              Kind.TOO_FEW_IN_SYNC,
               String.format(
                   Locale.ROOT,
                   "STRONG writes are refused. They need %d in-sync replicas, not %d.",
@@ -305,7 +338,8 @@ final class ClusterProblems {
       return new Finding(leader, "the leader is node " + leader + ", and no other has taken over.");
     }
     return view.isOpening(shard)
-        ? new Finding(leader, "node " + leader + " leads, but does not serve yet.")
+        ? new Finding(
+            leader, Kind.LEADER_OPENING, "node " + leader + " leads, but does not serve yet.")
         : null;
   }
 

@@ -21,12 +21,26 @@ record Diagnosis(
     UNAVAILABLE
   }
 
+  /** The kind of a problem's cause, by which {@link Remedies} chooses. */
+  enum Kind {
+    NOT_ALIVE,
+    SILENT,
+    NOT_COUNTED_ALIVE,
+    READ_ONLY,
+    FAILED,
+    NOT_IN_SYNC,
+    TOO_FEW_IN_SYNC,
+    LEADER_OPENING,
+    /** Any other cause. Those that a node reports itself name their own next step. */
+    OTHER
+  }
+
   /**
    * One cause, and all that follows from it.
    *
    * @param shards the shards that it affects, as far as they are known
    */
-  record Problem(String cause, List<String> effects, Set<Integer> shards) {
+  record Problem(Kind kind, String cause, List<String> effects, Set<Integer> shards) {
     String sentences() {
       return effects.isEmpty() ? cause : cause + " " + String.join(" ", effects);
     }

@@ -86,7 +86,13 @@ class ClusterReportTest {
         .containsExactly(tuple(1_000L, ""), tuple(1_000L, "not served"), tuple(1_000L, ""));
   }
 
-  /** Remedies are found by the words of a problem, so other words must not lose them. */
+  @Test
+  void theWordsOfAProblemDoNotChooseItsRemedy() {
+    Report report = after(cluster -> cluster.node(2).addProblems("The file system is read only."));
+
+    assertThat(report.problems().get(0).remedy()).isEmpty();
+  }
+
   @Test
   void eachKindOfProblemHasItsOwnRemedy() {
     List<Consumer<Cluster>> troubles =
