@@ -11,35 +11,24 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.data.SelfTest;
-import io.cairn.node.feed.ChangeFeedService;
-import io.cairn.node.forward.Forwarder;
-import io.cairn.node.kv.KvService;
-import io.cairn.node.kv.commit.Commits;
-import io.cairn.node.kv.expiry.Expiry;
-import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.metrics.MetricsServer;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
-import io.cairn.node.request.Answers;
-import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.HeapBudget;
-import io.cairn.node.shard.Scrub;
 import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.ShardWaits;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
-import io.cairn.replication.core.log.LogSpace;
+import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
-import io.grpc.BindableService;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.protobuf.services.ProtoReflectionService;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -62,7 +51,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class CairnNode implements NodeView, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CairnNode.class);
-  private static final long LAST_ANSWERS_MILLIS = 500;
 
   /** The longest time that a stop waits for other nodes to take over this node's shards. */
   private static final long HAND_OVER_MILLIS = 3_000;
@@ -84,19 +72,21 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private final Transport transport;
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
-  private final HealthBoard healthBoard = new HealthBoard();
+  private final HealthBoard healthBoard =
+      new HealthBoard(failStop, this::shards, () -> cluster().waitedForBecause());
   private final Admission admission;
   private final NodeMetrics metrics;
   private final CountDownLatch terminated = new CountDownLatch(1);
   private final OpenParts parts;
-  private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
+  private final NodeServices services;
+
   private @Nullable Shards shards;
+  private @Nullable Upkeep upkeep;
   private List<String> warnings = List.of();
   private @Nullable Security security;
   private @Nullable DataDirectory directory;
   private @Nullable ClusterNode cluster;
   private @Nullable MetricsServer metricsServer;
-  private volatile @Nullable LocalServer localServer;
 
   private CairnNode(NodeConfig config, BiFunction<NodeConfig, FailStop, Transport> transport) {
     this.config = config;
@@ -104,6 +94,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     this.transport = transport.apply(config, failStop);
     admission = new Admission(HeapBudget.ofThisProcess(config).inFlightBytes());
     parts = new OpenParts(config.drainTimeoutMillis());
+    services = new NodeServices(config, this.transport, admission, healthBoard, metrics, failStop);
   }
 
   /**
@@ -184,60 +175,25 @@ public final class CairnNode implements NodeView, AutoCloseable {
             joined.replicaLinks(),
             opened.process());
     shards = all;
-    parts.add(all.disk().start(opened, config, failStop));
-    parts.add(() -> all.stop(parts.drainMillisLeft()));
+    Upkeep chores = new Upkeep(all, opened, config);
+    upkeep = chores;
+    parts.add(chores::stopDiskWatch);
+    parts.add(() -> chores.stopWithShards(parts.drainMillisLeft()));
+    chores.start();
     opened.noteStart();
-    new NodeGauges(metrics).register(this, all, admission);
-    ReadPool pool = new ReadPool(config, failStop);
-    parts.add(pool::close);
-    all.disk().watch(pool.diskReads()::waitMillis);
-    Surroundings around =
-        new Surroundings(
-            all,
-            transport.lanes(),
-            admission,
-            new Answers(
-                opened.identity(),
-                metrics,
-                admission,
-                joined::clientAddressOrNull,
-                all.damage()::othersServe));
-    Commits commits = Commits.start(around, pool, config, joined.commitLinks());
-    parts.add(commits::close);
-    KvService kv = new KvService(around, pool, metrics, config, commits);
-    ChangeFeedService feed =
-        new ChangeFeedService(around, opened.identity(), config, metrics, failStop);
-    parts.add(Expiry.start(all, transport.lanes(), metrics)::close);
-    ClusterService service = new ClusterService(this, all, transport.lanes(), metrics);
-    parts.add(service::close);
-    parts.add(new Scrub(all, opened.shards(), config.storage())::close);
-    localServer =
-        new LocalServer(
-            services(kv, feed, service), kv.localCalls(), config.limits().maxMessageBytes());
-    parts.add(this::stopCalls);
-    Forwarder.Self self =
-        new Forwarder.Self(opened.identity().nodeId(), this::newChannel, credentials());
-    Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
-    parts.add(forwarder::close);
-    parts.add(kv::endPipelines);
-    parts.add(feed::close);
-    transport.start(
-        services(
-            kv.forwarding(forwarder, config.limits().maxScans()),
-            feed.forwarding(forwarder),
-            service),
-        secured);
+    new NodeGauges(metrics).register(this, all, chores, admission);
+    NodeServices.Started started =
+        services.start(this, opened, secured, joined, all, chores, parts);
     parts.add(joined::disconnect);
-    joined.start(all, clientAddress(), commits);
+    joined.start(all, chores, clientAddress(), started.commits());
     if (joined.isAlone()) {
-      all.awaitServing(() -> SelfTest.checkWrites(opened.path()));
+      ShardWaits.awaitServing(all, () -> SelfTest.checkWrites(opened.path()), chores::problems);
     }
     if (!failStop.hasFailed()) {
-      health = NodeHealth.NODE_HEALTH_SERVING;
-      showHealth();
-      all.onTick(this::showHealth);
+      healthBoard.onServing();
+      all.onTick(healthBoard::show);
     }
-    prepareForFailover(service);
+    prepareForFailover(started.admin());
     LOG.info(
         "Node {} serves {} shards from {}",
         opened.identity().nodeId(),
@@ -268,18 +224,6 @@ public final class CairnNode implements NodeView, AutoCloseable {
     return told == null ? "" : told.toString();
   }
 
-  @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
-  private List<BindableService> services(
-      BindableService kv, BindableService feed, ClusterService cluster) {
-    return List.of(
-        kv,
-        feed,
-        cluster,
-        healthBoard.service(),
-        ProtoReflectionServiceV1.newInstance(),
-        ProtoReflectionService.newInstance());
-  }
-
   private void startMetricsServer() {
     if (config.network().metricsListen() != null) {
       MetricsServer started =
@@ -287,27 +231,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
               config.network().metricsListen(),
               NodeThread.factory("cairn-metrics", failStop),
               metrics::scrape,
-              this::deadBecause,
-              this::unreadyBecause);
+              healthBoard::deadBecause,
+              healthBoard::unreadyBecause);
       metricsServer = started;
       parts.add(started::close);
     }
-  }
-
-  private List<String> deadBecause() {
-    FailStop.Failure failure = failStop.failureOrNull();
-    return failure == null ? List.of() : List.of(failure.reason());
-  }
-
-  private List<String> unreadyBecause() {
-    NodeHealth now = health();
-    return now == NodeHealth.NODE_HEALTH_SERVING || now == NodeHealth.NODE_HEALTH_READ_ONLY
-        ? cluster().waitedForBecause()
-        : List.of("The node is " + now.name().substring("NODE_HEALTH_".length()) + ".");
-  }
-
-  private void showHealth() {
-    healthBoard.serving(unreadyBecause().isEmpty());
   }
 
   /** Runs on the thread that failed, so it must not wait for that thread to end. */
@@ -318,23 +246,15 @@ public final class CairnNode implements NodeView, AutoCloseable {
     runAside(
         "cairn-fail-stop",
         () -> {
-          awaitAnswers(FAILED_ANSWERS_MILLIS);
-          stopCalls();
+          services.awaitAnswers(FAILED_ANSWERS_MILLIS);
+          services.stopCalls();
           terminated.countDown();
         });
   }
 
-  private void stopCalls() {
-    transport.stopCalls(LAST_ANSWERS_MILLIS);
-    LocalServer local = localServer;
-    if (local != null) {
-      local.stopCalls(LAST_ANSWERS_MILLIS);
-    }
-  }
-
   /** Opens an in-process channel for the program that embeds this node. */
   ManagedChannel newChannel() {
-    return Objects.requireNonNull(localServer, "not started").newChannel();
+    return services.newChannel();
   }
 
   /** Returns the credentials with which this node calls others. They follow each renewal. */
@@ -376,8 +296,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   /** Nothing is lost by giving up, because all confirmed writes are in the logs. */
   private boolean givesUpClosing(long overdueMillis) {
-    Shards all = shards;
-    boolean givesUp = all != null && all.disk().preventsStop(overdueMillis);
+    Upkeep chores = upkeep;
+    boolean givesUp = chores != null && chores.disk().preventsStop(overdueMillis);
     if (givesUp) {
       failStop.fail("Its files cannot be closed", new IOException("the disk is sick"));
     }
@@ -394,24 +314,10 @@ public final class CairnNode implements NodeView, AutoCloseable {
     }
     LOG.info("Node {} is stopping", identity().nodeId());
     admission.close();
-    health = NodeHealth.NODE_HEALTH_STOPPING;
-    healthBoard.notServing();
+    healthBoard.onStopping();
     // Hands over the shards before waiting for calls, which clients can keep open for any time.
     cluster().leave(Math.min(HAND_OVER_MILLIS, parts.drainMillisLeft()));
-    awaitAnswers(parts.drainMillisLeft());
-  }
-
-  private void awaitAnswers(long timeoutMillis) {
-    try {
-      if (!admission.awaitEmpty(timeoutMillis)) {
-        LOG.warn(
-            "Requests of {} bytes were still under way after {} ms and are cut off",
-            admission.inFlightBytes(),
-            timeoutMillis);
-      }
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    services.awaitAnswers(parts.drainMillisLeft());
   }
 
   /** The shards that this node holds, ordered by number. */
@@ -494,17 +400,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   @Override
   public NodeHealth health() {
-    if (failStop.hasFailed()) {
-      return NodeHealth.NODE_HEALTH_FAILED;
-    }
-    if (health == NodeHealth.NODE_HEALTH_SERVING) {
-      for (Shard shard : shards()) {
-        if (shard.log().space() != LogSpace.AVAILABLE) {
-          return NodeHealth.NODE_HEALTH_READ_ONLY;
-        }
-      }
-    }
-    return health;
+    return healthBoard.health();
   }
 
   /** The present problems, one sentence each. */
@@ -514,11 +410,12 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   @Override
   public NodeProblems findProblems() {
-    List<String> problems = new ArrayList<>(deadBecause());
+    List<String> problems = new ArrayList<>(healthBoard.deadBecause());
     Shards all = shards;
-    if (all != null) {
+    Upkeep chores = upkeep;
+    if (all != null && chores != null) {
       problems.addAll(all.damage().problems());
-      problems.addAll(all.problems());
+      problems.addAll(chores.problems());
     }
     ClusterNode opened = cluster;
     if (opened != null) {

@@ -4,6 +4,7 @@ import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,7 +18,7 @@ final class NodeGauges {
     this.metrics = metrics;
   }
 
-  void register(CairnNode node, Shards shards, Admission admission) {
+  void register(CairnNode node, Shards shards, Upkeep upkeep, Admission admission) {
     metrics.gauge(
         "cairn.in.flight",
         "bytes",
@@ -34,24 +35,24 @@ final class NodeGauges {
         "cairn.disk.free",
         "bytes",
         "Free space on the disk of the data directory",
-        shards,
-        all -> all.usage().disk().freeBytes());
+        upkeep,
+        u -> u.usage().disk().freeBytes());
     metrics.gauge(
         "cairn.disk.size",
         "bytes",
         "Size of the disk of the data directory",
-        shards,
-        all -> all.usage().disk().totalBytes());
+        upkeep,
+        u -> u.usage().disk().totalBytes());
     metrics.gauge(
         "cairn.disk.sick",
         "",
         "1 while the disk counts as sick, because syncs or reads hang or crawl",
-        shards,
-        all -> all.disk().isSick() ? 1 : 0);
+        upkeep,
+        u -> u.disk().isSick() ? 1 : 0);
     shards.whenHeld(
         shard -> {
           offsets(shard);
-          sizes(shard, shards);
+          sizes(shard, upkeep);
           replicas(shard);
         });
   }
@@ -109,7 +110,7 @@ final class NodeGauges {
         s -> s.status().epoch());
   }
 
-  private void sizes(Shard shard, Shards shards) {
+  private void sizes(Shard shard, Upkeep upkeep) {
     int number = shard.number();
     metrics.shardGauge(
         number,
@@ -124,28 +125,28 @@ final class NodeGauges {
         "bytes",
         "Bytes of the store on disk",
         shard,
-        s -> shards.disk().statistics(s).diskBytes());
+        s -> upkeep.disk().statistics(s).diskBytes());
     metrics.shardGauge(
         number,
         "cairn.store.memory",
         "bytes",
         "Bytes of the store's write buffers",
         shard,
-        s -> shards.disk().statistics(s).memoryBytes());
+        s -> upkeep.disk().statistics(s).memoryBytes());
     metrics.shardGauge(
         number,
         "cairn.store.backlog",
         "",
         "Files that wait for a compaction; from 8 on, writers are slowed down",
         shard,
-        s -> shards.disk().hangs() ? 0 : s.storeBacklog());
+        upkeep.disk()::backlog);
     metrics.shardGauge(
         number,
         "cairn.store.keys",
         "",
         "Estimated number of keys in the store",
         shard,
-        s -> shards.estimatedKeys(number));
+        s -> upkeep.estimatedKeys(number));
     metrics.shardGauge(
         number,
         "cairn.disk.stalled",

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.CairnClient;
 import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.node.shard.FileCheck;
 import io.cairn.node.shard.Shard;
+import io.cairn.node.upkeep.FileCheck;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

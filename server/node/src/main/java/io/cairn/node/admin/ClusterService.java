@@ -11,6 +11,7 @@ import io.cairn.node.request.Lanes;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
 import io.cairn.v1.ChangeRequest;
@@ -52,6 +53,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final NodeView node;
   private final Shards shards;
+  private final Upkeep upkeep;
   private final NodeMetrics metrics;
   private final ExecutorService statusThread;
   private final Digests digests;
@@ -59,9 +61,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final AtomicLong cuts = new AtomicLong();
   private final Timer cutPauses;
 
-  public ClusterService(NodeView node, Shards shards, Lanes lanes, NodeMetrics metrics) {
+  public ClusterService(
+      NodeView node, Shards shards, Upkeep upkeep, Lanes lanes, NodeMetrics metrics) {
     this.node = node;
     this.shards = shards;
+    this.upkeep = upkeep;
     this.lanes = lanes;
     cutPauses =
         metrics.timer(
@@ -226,7 +230,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private ShardStatus shardStatus(Shard shard) {
     ReplicaStatus status = shard.status();
-    StoreStatistics store = shards.disk().statistics(shard);
+    StoreStatistics store = upkeep.disk().statistics(shard);
     // The offsets grow while they are read. Reading the smallest first ensures that the reported
     // offsets are still in ascending order.
     return ShardStatus.newBuilder()
@@ -241,12 +245,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .setLogEndOffset(status.logEndOffset())
         .setLogBytes(shard.log().sizeBytes())
         .setStoreBytes(store.diskBytes())
-        .setDataBytes(shards.usage().shard(shard.number()).bytes())
-        .setOperationsPerSecond(shards.usage().shard(shard.number()).load())
-        .setEstimatedKeys(shards.estimatedKeys(shard.number()))
+        .setDataBytes(upkeep.usage().shard(shard.number()).bytes())
+        .setOperationsPerSecond(upkeep.usage().shard(shard.number()).load())
+        .setEstimatedKeys(upkeep.estimatedKeys(shard.number()))
         .setLogSpace(shard.log().space().name())
         .setLeader(status.leader())
-        .setStalled(shards.disk().stalls(shard))
+        .setStalled(upkeep.disk().stalls(shard))
         .addAllInSyncReplicas(status.isr())
         .addAllFollowers(followers(status))
         .build();

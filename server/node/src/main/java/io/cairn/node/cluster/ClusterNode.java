@@ -19,6 +19,7 @@ import io.cairn.node.snapshot.SnapshotSource;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.upkeep.Upkeep;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
@@ -187,7 +188,7 @@ public final class ClusterNode implements AutoCloseable {
    * @param clientAddress address at which clients call this node; empty if it is unknown
    * @param commits takes part in transactions over several shards
    */
-  public void start(Shards opened, String clientAddress, Commits commits) {
+  public void start(Shards opened, Upkeep upkeep, String clientAddress, Commits commits) {
     if (isAlone()) {
       StandaloneFile.checkNotLost(
           directory, opened.held().stream().anyMatch(shard -> shard.log().lastEpoch() > 0));
@@ -246,10 +247,10 @@ public final class ClusterNode implements AutoCloseable {
             directory,
             List.of(peerAddress, clientAddress),
             StandaloneFile.firstStarts(config, directory),
-            new Membership.Surroundings(quorum, peers, opened, failStop, timer, router));
+            new Membership.Surroundings(quorum, peers, opened, upkeep, failStop, timer, router));
     membership = started;
     router.attach(started);
-    opened.onMeasured(new SizeWatch(opened, started::propose)::check);
+    upkeep.onMeasured(new SizeWatch(opened, upkeep, started::propose)::check);
     if (client != null) {
       client.start();
     }

@@ -3,7 +3,7 @@ package io.cairn.node.cluster;
 import com.google.protobuf.ByteString;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.shard.Shard;
-import io.cairn.node.shard.Usage;
+import io.cairn.node.upkeep.Usage;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Suspect;
 import io.cairn.replication.core.metadata.DiskHealth;

@@ -5,6 +5,7 @@ import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
+import io.cairn.node.upkeep.Upkeep;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -42,6 +43,7 @@ final class Heartbeats {
   private final MetadataQuorum quorum;
   private final @Nullable PeerNetwork network;
   private final Shards shards;
+  private final Upkeep upkeep;
   private final FailStop failStop;
   private final MetadataDigests digests = new MetadataDigests();
 
@@ -71,6 +73,7 @@ final class Heartbeats {
     quorum = around.quorum();
     network = around.network();
     shards = around.shards();
+    upkeep = around.upkeep();
     failStop = around.failStop();
   }
 
@@ -115,9 +118,9 @@ final class Heartbeats {
             leaving,
             diskFull,
             suspects,
-            shards.usage(),
+            upkeep.usage(),
             digests.newest(),
-            shards.disk().health().report());
+            upkeep.disk().health().report());
     controllerRole.onReport(self, heartbeat);
     if (network == null) {
       return;

@@ -12,6 +12,7 @@ import io.cairn.node.shard.Repairer;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrBatch;
@@ -76,6 +77,7 @@ final class Membership {
       PlannedMoves quorum,
       @Nullable PeerNetwork network,
       Shards shards,
+      Upkeep upkeep,
       FailStop failStop,
       NodeThread timer,
       Repairer.Links repairs) {}
@@ -87,6 +89,7 @@ final class Membership {
   private final PlannedMoves quorum;
   private final @Nullable PeerNetwork network;
   private final Shards shards;
+  private final Upkeep upkeep;
   private final FailStop failStop;
   private final NodeThread thread;
   private final ControllerRole controllerRole;
@@ -140,6 +143,7 @@ final class Membership {
     quorum = around.quorum();
     network = around.network();
     shards = around.shards();
+    upkeep = around.upkeep();
     failStop = around.failStop();
     thread = around.timer();
     adopter = new Adopter(shards, self, thread, around.repairs());
@@ -185,7 +189,7 @@ final class Membership {
     thread.execute(
         () -> {
           gathered.compute(
-              change.shard(), (shard, older) -> shards.disk().excuseOrNull(change, metadata));
+              change.shard(), (shard, older) -> upkeep.disk().excuseOrNull(change, metadata));
           if (unansweredBatches == 0) {
             maybeProposeGathered();
           }
@@ -346,7 +350,7 @@ final class Membership {
    */
   private boolean hasNotedLevel(ClusterMetadata newer) {
     try {
-      if (newer.level() > directory.identity().level() && shards.disk().hangs()) {
+      if (newer.level() > directory.identity().level() && upkeep.disk().hangs()) {
         throw new IOException("the disk hangs, and heartbeats must not wait for it");
       }
       directory.raiseLevel(newer.level());

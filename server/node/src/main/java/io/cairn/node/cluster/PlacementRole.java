@@ -1,7 +1,7 @@
 package io.cairn.node.cluster;
 
 import io.cairn.node.shard.Shards;
-import io.cairn.node.shard.Usage;
+import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.IsrChange;

@@ -2,7 +2,8 @@ package io.cairn.node.cluster;
 
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.shard.Usage;
+import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -31,24 +32,26 @@ final class SizeWatch {
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Shards shards;
+  private final Upkeep upkeep;
   private final BiConsumer<Integer, MetadataChange> proposals;
   private long lastNanos = System.nanoTime();
 
   /**
    * @param proposals proposes a change for a shard
    */
-  SizeWatch(Shards shards, BiConsumer<Integer, MetadataChange> proposals) {
+  SizeWatch(Shards shards, Upkeep upkeep, BiConsumer<Integer, MetadataChange> proposals) {
     this.shards = shards;
+    this.upkeep = upkeep;
     this.proposals = proposals;
   }
 
   void check() {
     long now = System.nanoTime();
-    if (now - lastNanos < PERIOD_NANOS || shards.isFull()) {
+    if (now - lastNanos < PERIOD_NANOS || upkeep.isFull()) {
       return;
     }
     lastNanos = now;
-    Usage usage = shards.usage();
+    Usage usage = upkeep.usage();
     ClusterMetadata metadata = shards.table().metadata();
     List<ShardMetadata> led =
         metadata.shards().values().stream()

@@ -103,12 +103,12 @@ public final class Adopter implements Host {
 
   @Override
   public void tell(int shard, ClusterMetadata metadata) {
-    shards.shard(shard).onMetadata(metadata);
+    shards.shard(shard).slot().onMetadata(metadata);
   }
 
   @Override
   public void report(int shard, Input input) {
-    shards.shard(shard).report(input);
+    shards.shard(shard).slot().report(input);
   }
 
   @Override
@@ -120,7 +120,7 @@ public final class Adopter implements Host {
   @Override
   public void split(int shard, Origin origin) {
     Shard parent = shards.shard(origin.shard());
-    CompletableFuture<@Nullable Input> inheritance = parent.inheritance();
+    CompletableFuture<@Nullable Input> inheritance = parent.slot().inheritance();
     begin(
         shard,
         () -> {

@@ -95,7 +95,7 @@ public final class Damage {
     isKept = value;
   }
 
-  synchronized void collect() {
+  public synchronized void collect() {
     for (Shard shard : shards.held()) {
       String met = found.containsKey(shard.number()) ? null : shard.damageOrNull();
       if (met != null) {

@@ -98,7 +98,7 @@ public interface Engines extends AutoCloseable {
 
   /** Returns the size and the free space of the disk that has the logs and the stores. */
   default Placement.Disk disk() throws IOException {
-    return Usage.UNKNOWN.disk();
+    return new Placement.Disk(0, 0);
   }
 
   /** See {@link io.cairn.node.data.DiskRoom#isWantOfSpace}. */

@@ -38,7 +38,7 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
   }
 
   /** Returns a sentence for the operator if the heap is too small for so many shards, or null. */
-  @Nullable String problemOrNull(int shards) {
+  public @Nullable String problemOrNull(int shards) {
     long most = heapBytes / 3 / SHARD_BYTES;
     return shards <= most
         ? null

@@ -85,11 +85,11 @@ public final class Repairer implements RepairHost {
     begin(
         number,
         () -> {
-          if (shard.isHeld() && !shard.stopDamaged(shards.failStop())) {
+          if (shard.isHeld() && !shard.slot().stopDamaged(shards.failStop())) {
             return Outcome.FAILED;
           }
           shards.closeDamaged(number);
-          if (origin != null && shard.hasNeverRun() && damage.ofOrNull(number) == null) {
+          if (origin != null && shard.slot().hasNeverRun() && damage.ofOrNull(number) == null) {
             // A shard that is listed without a folder counts as damaged, also after a crash.
             shards.engines().noteCommitted(number, origin.endOffset());
             damage.add(number, "it was split from the damaged shard " + origin.shard());

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The log and the store of a running replica, as its change feeds see them. */
-final class ReplicaFeedSource implements FeedSource {
+public final class ReplicaFeedSource implements FeedSource {
   private final ReplicaStatus status;
   private final ReplicaLog log;
   private final KeyValueStore store;
@@ -47,7 +47,7 @@ final class ReplicaFeedSource implements FeedSource {
   }
 
   /** True if a feed has copied entries since the last call. */
-  boolean takeCopied() {
+  public boolean takeCopied() {
     return isCopied.getAndSet(false);
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * still halves the requests. If keys are written in ascending order, no key divides the future
  * requests.
  */
-final class RequestedKeys {
+public final class RequestedKeys {
   private static final int ONE_IN = 32;
 
   /** The most keys sampled in a period. A period does not end with fewer than {@link #LEAST}. */
@@ -82,7 +82,7 @@ final class RequestedKeys {
    * @param newEpoch the shard's epoch. In a new epoch the shard may have other keys.
    * @return the middle, {@link Key#EMPTY} if there is none, or null if that is not known yet
    */
-  synchronized @Nullable Key look(long newEpoch) {
+  public synchronized @Nullable Key look(long newEpoch) {
     if (!looking || epoch != newEpoch) {
       stop();
       epoch = newEpoch;
@@ -101,7 +101,7 @@ final class RequestedKeys {
   }
 
   /** Forgets everything, and takes no more keys. */
-  synchronized void stop() {
+  public synchronized void stop() {
     looking = false;
     earlier = List.of();
     current = new ArrayList<>();

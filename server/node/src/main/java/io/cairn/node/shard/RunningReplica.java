@@ -303,7 +303,7 @@ final class RunningReplica {
     }
   }
 
-  /** The current problems, one sentence each. {@link DiskWatch} has those of the disk. */
+  /** The current problems, one sentence each, without those of the disk. */
   List<String> problems() {
     int number = around.shard();
     List<String> problems = new ArrayList<>();

@@ -1,12 +1,8 @@
 package io.cairn.node.shard;
 
-import com.google.common.util.concurrent.Uninterruptibles;
-import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.Input;
@@ -14,116 +10,53 @@ import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
-import io.cairn.replication.core.replica.Replica;
-import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
-import io.cairn.replication.core.replica.Start;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreCursor;
-import io.cairn.storage.StoreStatistics;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One shard of the cluster. This node holds it, or knows who leads it and refuses all requests. The
- * replica is replaced when the shard moves to or from this node, or is rebuilt from a snapshot.
- * This object stays the same. Any thread may call it.
+ * replica is replaced when the shard moves to or from this node, or is rebuilt from a snapshot
+ * ({@link ReplicaSlot}). This object stays the same. Any thread may call it.
  */
 public final class Shard {
   private final int number;
   private final ProcessId self;
-  private final CountDownLatch serving;
+  private final ReplicaSlot slot;
   private final CommitSignal commits;
 
   private final LongAdder reads = new LongAdder();
   private final RequestedKeys requestedKeys = new RequestedKeys();
 
-  /** Null while this node does not hold the shard. */
-  private volatile @Nullable RunningReplica running;
-
-  /**
-   * The log of the running replica, or of the last one. Null if this node has never held the shard.
-   */
-  private volatile @Nullable ReplicaLog log;
-
-  /** The running replica's state machine, or a placeholder without log and store. */
-  private volatile Replica replica;
-
-  private volatile ClusterMetadata metadata = ClusterMetadata.empty();
-
-  /** The last metadata that was offered to the replica; null if the replica is new. */
-  private volatile @Nullable ClusterMetadata told;
-
-  private ShardKeys keys = ShardKeys.ALL; // guarded by this
-
   /** Makes a shard that other nodes hold. */
   Shard(int number, ProcessId self, CountDownLatch serving, CommitSignal commits) {
     this.number = number;
     this.self = self;
-    this.serving = serving;
     this.commits = commits;
-    replica = withoutLog();
+    slot = new ReplicaSlot(number, self, serving);
   }
 
-  private Replica withoutLog() {
-    return new Replica(self, number, ReplicaOptions.withoutWindow(), Start.empty());
+  ReplicaSlot slot() {
+    return slot;
   }
 
   /** True if this node has log and store of the shard. */
   public boolean isHeld() {
-    return running != null;
-  }
-
-  /**
-   * @throws StoreClosedException if this node does not hold the shard, or no longer
-   */
-  private RunningReplica held() {
-    RunningReplica own = running;
-    if (own == null) {
-      throw new StoreClosedException("this node does not hold shard " + number);
-    }
-    return own;
-  }
-
-  /** From now on this node holds the shard. */
-  synchronized void hold(RunningReplica opened) {
-    opened.replica.status().onKeys(keys);
-    told = null;
-    log = opened.log;
-    running = opened;
-    replica = opened.replica;
-  }
-
-  /** Sets the shard's key range before requests for it arrive; see {@link ReplicaStatus#onKeys}. */
-  synchronized void onKeys(ShardKeys newer) {
-    keys = newer;
-    replica.status().onKeys(newer);
-  }
-
-  void start() {
-    held().start();
-  }
-
-  boolean isStarted() {
-    RunningReplica own = running;
-    return own != null && own.isStarted();
-  }
-
-  boolean awaitServing(long timeoutMillis) throws InterruptedException {
-    return serving.await(timeoutMillis, TimeUnit.MILLISECONDS);
+    return slot.runningOrNull() != null;
   }
 
   /** Returns null if this node does not hold the shard. */
   @Nullable ReplicaThread replicaThreadOrNull() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own == null ? null : own.replicaThread;
   }
 
@@ -137,36 +70,36 @@ public final class Shard {
   }
 
   public ReplicaStatus status() {
-    return replica.status();
+    return slot.replica().status();
   }
 
   public PendingTail pendingTail() {
-    return replica.pendingTail();
+    return slot.replica().pendingTail();
   }
 
   public ShardClock clock() {
-    return replica.clock();
+    return slot.replica().clock();
   }
 
   /** The open transactions over several shards in this shard's log. */
   public OpenTransactions transactions() {
-    return replica.transactions();
+    return slot.replica().transactions();
   }
 
   /** True if this node holds the shard, and its store has no key. */
-  boolean isEmpty() {
-    RunningReplica own = running;
+  public boolean isEmpty() {
+    RunningReplica own = slot.runningOrNull();
     return own != null && own.isEmpty();
   }
 
   /** Returns null if this node does not hold the shard. */
   public @Nullable KeyValueStore storeOrNull() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own == null ? null : own.store;
   }
 
   public KeyValueStore store() {
-    return held().store;
+    return slot.held().store;
   }
 
   /**
@@ -176,18 +109,17 @@ public final class Shard {
    * @throws StoreClosedException if this node has never held the shard
    */
   public ReplicaLog log() {
-    ReplicaLog own = log;
-    return own == null ? held().log : own;
+    return slot.log();
   }
 
   /** The log and the store for change feeds. Each new replica has a new source. */
   public FeedSource feedSource() {
-    return held().feedSource;
+    return slot.held().feedSource;
   }
 
   /** Like {@link #feedSource}, but null if this node does not hold the shard. */
   public @Nullable FeedSource feedSourceOrNull() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own == null ? null : own.feedSource;
   }
 
@@ -198,55 +130,16 @@ public final class Shard {
 
   // Reports of the cluster
 
-  /** Passes on a newer version of the metadata, unless it changes only other shards. */
-  public synchronized void onMetadata(ClusterMetadata newer) {
-    if (newer.version() < metadata.version()) {
-      return; // another thread has overtaken the caller
-    }
-    ClusterMetadata before = told;
-    metadata = newer;
-    told = newer;
-    if (before != null && newer.isSameFor(number, before)) {
-      return;
-    }
-    Input input = new Input.MetadataChanged(newer, System.currentTimeMillis(), System.nanoTime());
-    RunningReplica own = running;
-    if (own == null) {
-      replica.step(input, effect -> {}); // no other thread steps it, and it has nothing to do
-    } else if (before != null && before.keyChanges() != newer.keyChanges()) {
-      own.report(input); // it may be split or merged, and its writes wait
-    } else {
-      own.reportNews(input, metadata.shards().size());
-    }
-  }
-
-  /** Runs the task after the replica has processed all earlier inputs. The task must not block. */
-  void whenTaken(Runnable task) {
-    held().whenTaken(task);
-  }
-
-  /** Returns the first input of a shard that is split from this one, once the replica is free. */
-  CompletableFuture<@Nullable Input> inheritance() {
-    RunningReplica own = held();
-    CompletableFuture<@Nullable Input> inheritance = new CompletableFuture<>();
-    own.whenTaken(() -> inheritance.complete(own.replica.inheritance()));
-    return inheritance;
-  }
-
-  void report(Input input) {
-    held().report(input);
-  }
-
   /** See {@link Input.Moving}. */
   public void holdWrites(long epoch) {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     if (own != null) {
       own.reportNow(new Input.Moving(epoch));
     }
   }
 
   public void onMessage(ProcessId from, PeerMessage message) {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     if (own != null) {
       own.reportNow(new Input.Received(from, message));
     }
@@ -266,14 +159,14 @@ public final class Shard {
   }
 
   private void maybeReport(Input input) {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     if (own != null) {
-      own.reportNews(input, metadata.shards().size());
+      own.reportNews(input, slot.metadata().shards().size());
     }
   }
 
   public void onTick() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     if (own != null) {
       own.replicaThread.tick();
     }
@@ -301,12 +194,12 @@ public final class Shard {
   }
 
   public LogPin pinLog() {
-    return held().pinLog();
+    return slot.held().pinLog();
   }
 
   /** Makes a copy of the store in a directory that does not exist yet. */
   public Copy copyStore(Path directory) {
-    return held().copyStore(directory);
+    return slot.held().copyStore(directory);
   }
 
   // Calls
@@ -324,18 +217,18 @@ public final class Shard {
   /**
    * Returns the sampler of requested keys, which finds where to divide this shard if it is busy.
    */
-  RequestedKeys requestedKeys() {
+  public RequestedKeys requestedKeys() {
     return requestedKeys;
   }
 
   /** Returns the number of reads plus the number of operations ever appended to the log. */
-  long operations() {
-    return reads.sum() + replica.status().logEndOffset();
+  public long operations() {
+    return reads.sum() + slot.replica().status().logEndOffset();
   }
 
   /** Returns how long the replica has worked; 0 if this node does not hold the shard. */
-  long workedNanos() {
-    RunningReplica own = running;
+  public long workedNanos() {
+    RunningReplica own = slot.runningOrNull();
     return own == null ? 0 : own.replicaThread.workedNanos();
   }
 
@@ -381,7 +274,7 @@ public final class Shard {
 
   /** The current problems, one sentence each. */
   public List<String> problems() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own == null ? List.of() : own.problems();
   }
 
@@ -390,95 +283,34 @@ public final class Shard {
    * full.
    */
   public boolean mayHandOver(long nowNanos) {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own != null && own.mayHandOver(nowNanos);
   }
 
   /** True if a sync of the log takes longer than {@code log.slow-sync}. */
   public boolean isDiskStalled() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own != null && own.isDiskStalled();
   }
 
   /** The time that the running sync of the log has taken so far; 0 if none runs. */
-  long syncingMillis() {
-    RunningReplica own = running;
+  public long syncingMillis() {
+    RunningReplica own = slot.runningOrNull();
     return own == null ? 0 : own.syncingMillis();
   }
 
   /** The reason why the store accepts no writes, or null. */
-  @Nullable String storeProblemOrNull() {
-    RunningReplica own = running;
+  public @Nullable String storeProblemOrNull() {
+    RunningReplica own = slot.runningOrNull();
     return own == null ? null : own.storeProblemOrNull();
   }
 
-  /** Returns zeros while the store is closed, which may happen at any time. Reads no data. */
-  public StoreStatistics storeStatistics() {
-    try {
-      return store().statistics();
-    } catch (StoreClosedException closed) {
-      return new StoreStatistics(0, 0, 0, false, 0);
-    }
-  }
-
-  /** See {@link KeyValueStore#backlog}. Returns 0 while the store is closed. */
-  public int storeBacklog() {
-    try {
-      return store().backlog();
-    } catch (StoreClosedException closed) {
-      return 0;
-    }
-  }
-
-  void maybeFlush() {
-    RunningReplica own = running;
+  /** Flushes the store if that is due. One thread at a time; may take long. */
+  public void maybeFlush() {
+    RunningReplica own = slot.runningOrNull();
     if (own != null) {
-      ShardMetadata agreed = metadata.shards().get(number);
+      ShardMetadata agreed = slot.metadata().shards().get(number);
       own.maybeFlush(agreed != null && agreed.keys().splitAt() != null);
-    }
-  }
-
-  /** Ends the threads, which closes the log. Nothing is written to the store afterwards. */
-  void stop() {
-    RunningReplica own = running;
-    if (own != null) {
-      own.stop();
-    }
-  }
-
-  /** Flushes and closes the store. Called after {@link #stop}. */
-  void close() {
-    RunningReplica own = running;
-    if (own != null) {
-      own.close();
-    }
-  }
-
-  /** Replaces the replica, after the log and the store were replaced. */
-  void replace(RunningReplica next) {
-    hold(next);
-    next.start();
-    onMetadata(metadata);
-  }
-
-  /** Closes log and store of a replica that has {@linkplain Input.Withdraw withdrawn}. */
-  void leave() {
-    leaveFor(withoutLog());
-  }
-
-  private void leaveFor(Replica placeholder) {
-    RunningReplica old;
-    synchronized (this) {
-      old = running;
-      placeholder.step(
-          new Input.MetadataChanged(metadata, System.currentTimeMillis(), System.nanoTime()),
-          effect -> {});
-      replica = placeholder;
-      running = null;
-    }
-    if (old != null) {
-      old.stop();
-      old.close();
     }
   }
 
@@ -486,13 +318,13 @@ public final class Shard {
 
   /** Returns the damage that the running replica has met, or null. */
   @Nullable String damageOrNull() {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     return own == null ? null : own.damageOrNull();
   }
 
   /** Reports damage that the log and the store cannot know of, such as in a copy of their files. */
   public void onDamage(KeyValueStore of, RuntimeException damage) {
-    RunningReplica own = running;
+    RunningReplica own = slot.runningOrNull();
     if (own != null && own.store == of) {
       own.onDamage(damage);
     }
@@ -500,28 +332,6 @@ public final class Shard {
 
   /** See {@link Applier#cursorAt}. */
   public CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
-    return held().cursorAt(offset);
-  }
-
-  boolean hasNeverRun() {
-    return log == null;
-  }
-
-  /** Stops the replica. Returns false if it had already stopped for another reason. */
-  boolean stopDamaged(FailStop failStop) {
-    RunningReplica own = held();
-    CountDownLatch taken = new CountDownLatch(1);
-    own.report(new Input.Damaged());
-    own.whenTaken(taken::countDown);
-    while (!Uninterruptibles.awaitUninterruptibly(taken, 100, TimeUnit.MILLISECONDS)
-        && !failStop.hasFailed()) {}
-    return own.replica.status().role() == ReplicaStatus.Role.DAMAGED;
-  }
-
-  /** Closes log and store if they are open. Until they are opened again, clients go elsewhere. */
-  void closeDamaged() {
-    Replica placeholder = withoutLog();
-    placeholder.step(new Input.Damaged(), effect -> {});
-    leaveFor(placeholder);
+    return slot.held().cursorAt(offset);
   }
 }

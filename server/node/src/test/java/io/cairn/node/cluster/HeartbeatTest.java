@@ -3,7 +3,7 @@ package io.cairn.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.cairn.node.shard.Usage;
+import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;

@@ -2,7 +2,7 @@ package io.cairn.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.node.shard.Usage;
+import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;

@@ -3,8 +3,6 @@ package io.cairn.node.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.cairn.node.config.NodeConfig;
-import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
@@ -24,9 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class ReplicaThreadTest {
-  private static final NodeConfig CONFIG = NodeConfigLoader.load(Map.of(), Map.of(), null).config();
 
   @TempDir Path directory;
+  @TempDir Path data;
 
   private final FailStop failStop = new FailStop(failure -> {});
 
@@ -36,9 +34,9 @@ class ReplicaThreadTest {
     Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     ReplyLane lane = new ReplyLane(0, tasks::add, () -> false);
     List<Object> answers = new ArrayList<>();
-    Shards shards =
-        ShardsTest.open(CONFIG, new TestEngines(directory, new InMemoryStore()), failStop);
-    Shard shard = shards.all().get(0);
+    OneShard one =
+        OneShard.open(data, Map.of(), new TestEngines(directory, new InMemoryStore()), failStop);
+    Shard shard = one.shards().all().get(0);
 
     shard.propose(
         new Proposal(
@@ -60,7 +58,7 @@ class ReplicaThreadTest {
         .containsExactly(
             new WriteResult.Unknown(WriteResult.UnknownReason.STOPPED),
             WriteResult.Refusal.NOT_SERVING);
-    shards.stop(0);
+    one.stop(0);
   }
 
   private static final class Write extends PendingWrite {

@@ -8,11 +8,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.cairn.node.config.NodeConfig;
-import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.LogSpace;
@@ -36,6 +35,7 @@ import io.cairn.storage.StoreException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -63,14 +63,13 @@ class ShardsTest {
         }
       };
 
-  private static final NodeConfig CONFIG =
-      NodeConfigLoader.load(Map.of("storage.flush-after", "1MiB"), Map.of(), null).config();
-
   @TempDir Path directory;
+  @TempDir Path data;
 
   private final FailStop failStop = new FailStop(failure -> {});
   private final NodeThread cluster = new NodeThread("cairn-cluster", failStop);
   private @Nullable Adopter adopter;
+  private @Nullable OneShard opened;
 
   @AfterEach
   void endThread() {
@@ -96,14 +95,14 @@ class ShardsTest {
       }
       assertThat(System.nanoTime() - began).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(500));
     } finally {
-      shards.stop(1_000);
+      opened().stop(1_000);
     }
   }
 
   @Test
   void aStoreThatCannotBeFlushedIsToldOnce() {
     ListAppender<ILoggingEvent> events = new ListAppender<>();
-    Logger logger = (Logger) LoggerFactory.getLogger(Shards.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(Upkeep.class.getPackageName());
     events.start();
     logger.setLevel(Level.INFO);
     logger.addAppender(events);
@@ -124,7 +123,7 @@ class ShardsTest {
       }
       await().until(() -> flushes.get() > 3);
     } finally {
-      shards.stop(1_000);
+      opened().stop(1_000);
       logger.detachAppender(events);
       logger.setLevel(null);
     }
@@ -149,7 +148,7 @@ class ShardsTest {
       put(shards.all().get(0), 10, confirmed::countDown);
       assertThat(confirmed.await(30, TimeUnit.SECONDS)).isTrue();
     }
-    shards.stop(60_000);
+    opened().stop(60_000);
     assertThat(shards.all().get(0).status().appliedOffset()).isGreaterThan(writes);
     // Queued records go to the store with the next tick, and many writes fit between two ticks.
     assertThat(batches).hasValueLessThan(writes / 2);
@@ -159,16 +158,15 @@ class ShardsTest {
   @Test
   void theFirstHeartbeatTellsTheSizeOfTheDisk() {
     Placement.Disk disk = new Placement.Disk(100, 40);
-    Shards shards =
-        open(
-            new TestEngines(directory, new InMemoryStore()) {
-              @Override
-              public Placement.Disk disk() {
-                return disk;
-              }
-            });
-    Usage first = shards.usage();
-    shards.stop(60_000);
+    open(
+        new TestEngines(directory, new InMemoryStore()) {
+          @Override
+          public Placement.Disk disk() {
+            return disk;
+          }
+        });
+    Usage first = opened().upkeep().usage();
+    opened().stop(60_000);
     assertThat(first.disk()).isEqualTo(disk);
   }
 
@@ -200,19 +198,19 @@ class ShardsTest {
     try {
       adopt(shards, divided(2, List.of(2)));
       ClusterMetadata moved = divided(3, List.of(2, 1));
-      shards.all().get(0).whenTaken(() -> awaitQuietly(busy));
+      shards.all().get(0).slot().whenTaken(() -> awaitQuietly(busy));
       tell(shards, moved);
       await().until(() -> shards.held().size() == 2);
 
       CountDownLatch taken = new CountDownLatch(1);
       Shard replica = shards.all().get(1);
-      replica.onMetadata(moved);
-      replica.whenTaken(taken::countDown);
+      replica.slot().onMetadata(moved);
+      replica.slot().whenTaken(taken::countDown);
       assertThat(taken.await(30, TimeUnit.SECONDS)).isTrue();
       assertThat(failStop.hasFailed()).isFalse();
     } finally {
       busy.countDown();
-      shards.stop(1_000);
+      opened().stop(1_000);
     }
   }
 
@@ -247,7 +245,7 @@ class ShardsTest {
       assertThat(listed).allMatch(shard -> shard.log().space() == LogSpace.AVAILABLE);
       assertThat(listed).allMatch(shard -> shard.problems().isEmpty());
     } finally {
-      shards.stop(1_000);
+      opened().stop(1_000);
     }
   }
 
@@ -299,18 +297,12 @@ class ShardsTest {
   }
 
   private Shards open(Engines engines) {
-    return open(CONFIG, engines, failStop);
+    opened = OneShard.open(data, Map.of("storage.flush-after", "1MiB"), engines, failStop);
+    return opened.shards();
   }
 
-  /** One shard, led by this process alone. */
-  static Shards open(NodeConfig config, Engines engines, FailStop failStop) {
-    ProcessId self = TestMetadata.process(1);
-    Shards shards =
-        Shards.open(
-            List.of(0), config, engines, failStop, new NodeMetrics(), ReplicaLinks.NONE, self);
-    shards.all().get(0).onMetadata(TestMetadata.alone(self, 1));
-    shards.awaitServing(() -> {});
-    return shards;
+  private OneShard opened() {
+    return Objects.requireNonNull(opened);
   }
 
   private static void put(Shard shard, int valueBytes) {

@@ -9,11 +9,11 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 
 /** One shard with a real log, and a store that the test provides. */
-class TestEngines implements Engines {
+public class TestEngines implements Engines {
   private final Path logDirectory;
   private final KeyValueStore store;
 
-  TestEngines(Path logDirectory, KeyValueStore store) {
+  public TestEngines(Path logDirectory, KeyValueStore store) {
     this.logDirectory = logDirectory;
     this.store = store;
   }

@@ -1,5 +1,7 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
+import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.storage.KeyValueStore;

@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.cairn.storage.KeyValueStore;

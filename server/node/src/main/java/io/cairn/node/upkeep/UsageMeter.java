@@ -1,6 +1,10 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.ReplicaFeedSource;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement.ShardUsage;

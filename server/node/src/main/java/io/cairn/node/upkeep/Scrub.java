@@ -1,11 +1,13 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.ShardFolders;
-import io.cairn.node.shard.FileCheck.Place;
-import io.cairn.node.thread.NodeThread;
+import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.Pace;
+import io.cairn.node.upkeep.FileCheck.Place;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
@@ -29,9 +31,9 @@ import org.slf4j.LoggerFactory;
  * damage in data that nobody reads is found while other replicas are still sound. The progress is
  * kept in the shard's folder, and a restart continues from there.
  */
-public final class Scrub implements AutoCloseable {
+final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
-  private static final long LOOK_MILLIS = 1_000;
+  static final long LOOK_MILLIS = 1_000;
   private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long RETRY_MILLIS = 600_000;
 
@@ -44,7 +46,6 @@ public final class Scrub implements AutoCloseable {
   private final Shards shards;
   private final ShardFolders folders;
   private final long periodMillis;
-  private final NodeThread thread;
   private final Pace pace;
   private volatile boolean closed;
 
@@ -57,19 +58,15 @@ public final class Scrub implements AutoCloseable {
    */
   private final Map<KeyValueStore, Long> recheckMillis = new WeakHashMap<>();
 
-  public Scrub(Shards shards, ShardFolders folders, NodeConfig.Storage config) {
+  Scrub(Shards shards, ShardFolders folders, NodeConfig.Storage config) {
     this.shards = shards;
     this.folders = folders;
     periodMillis = config.scrubEveryMillis();
     pace = new Pace(config.scrubBytesPerSecond(), () -> closed);
-    thread = new NodeThread("cairn-scrub", shards.failStop());
-    if (periodMillis > 0) {
-      thread.every(LOOK_MILLIS, this::scrubDue);
-    }
   }
 
   /** Takes the longest overdue first, so that a node that often restarts gets to all of them. */
-  private void scrubDue() {
+  void scrubDue() {
     record Due(Shard shard, KeyValueStore store, Progress progress) {}
     List<Due> due = new ArrayList<>();
     for (Shard shard : shards.held()) {
@@ -172,9 +169,8 @@ public final class Scrub implements AutoCloseable {
     return progress;
   }
 
-  @Override
-  public void close() {
+  /** Makes a running scrub save its progress and return. Any thread. */
+  void cancel() {
     closed = true;
-    thread.close();
   }
 }

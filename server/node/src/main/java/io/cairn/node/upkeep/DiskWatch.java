@@ -1,14 +1,17 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.thread.FailStop;
-import io.cairn.node.thread.NodeThread;
+import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreStatistics;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,50 +39,39 @@ public final class DiskWatch {
           + " quota is used up. Writes and splits wait until files are deleted there.";
 
   /** Short enough to notice a hang before a leader blames its followers for it. */
-  private static final long PROBE_MILLIS = 500;
+  static final long PROBE_MILLIS = 500;
 
   /** A busy node's syncs and reads may also wait this long for threads, or for each other. */
   private static final long QUEUE_MILLIS = 750;
 
   private static final long HANG_MILLIS = 2_000;
   private static final long CRAWLING_STOP_MILLIS = 20_000;
+  private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, false, 0);
 
   private final Collection<Shard> shards;
   private final Engines engines;
   private final Set<Integer> stalled = new HashSet<>(); // only for the thread that checks syncs
   private volatile boolean lacksInodes;
-  private volatile DiskHealth health =
-      new DiskHealth(Shards.TICK_MILLIS, DiskHealth.SICK_AFTER_MILLIS);
-  private volatile String name = "The disk";
-  private volatile boolean isAlone;
+  private final DataDirectory directory;
+  private final DiskHealth health;
+  private final String name;
+  private final boolean isAlone;
   private final List<LongSupplier> waits = new CopyOnWriteArrayList<>();
 
-  DiskWatch(Collection<Shard> shards, Engines engines) {
+  DiskWatch(Collection<Shard> shards, Engines engines, DataDirectory directory, NodeConfig config) {
     this.shards = shards;
     this.engines = engines;
-  }
-
-  /** Begins to judge the disk. Returns the action that ends this, and may wait for the disk. */
-  public Runnable start(DataDirectory directory, NodeConfig config, FailStop failStop) {
+    this.directory = directory;
     name = "The disk of " + directory.path();
     isAlone = config.cluster() == null;
     health =
         new DiskHealth(
             Shards.TICK_MILLIS,
             Math.max(DiskHealth.SICK_AFTER_MILLIS, config.log().slowSyncMillis() * 3 / 5));
-    DiskProbe probe = new DiskProbe(directory.path(), () -> folders(directory));
-    NodeThread probing = new NodeThread("cairn-probe", failStop);
-    NodeThread judging = new NodeThread("cairn-disk", failStop);
-    probing.every(PROBE_MILLIS, probe::run);
-    judging.every(Shards.TICK_MILLIS, () -> judge(probe.waitMillis()));
-    return () -> {
-      probing.close();
-      probe.close();
-      judging.close();
-    };
   }
 
-  private List<Path> folders(DataDirectory directory) {
+  /** Returns the folders that the {@link DiskProbe} syncs. */
+  List<Path> folders() {
     List<Path> folders = new ArrayList<>(List.of(directory.journal(), directory.clusterMetadata()));
     held()
         .findFirst()
@@ -93,7 +85,7 @@ public final class DiskWatch {
     waits.add(waitMillis);
   }
 
-  private void judge(long probedMillis) {
+  void judge(long probedMillis) {
     long longest = 0;
     for (Shard shard : shards) {
       long syncing = shard.syncingMillis();
@@ -136,9 +128,25 @@ public final class DiskWatch {
     return hangs() || shard.isDiskStalled() || shard.storeProblemOrNull() != null;
   }
 
-  /** Returns zeros while the disk hangs, because the store may hold its lock meanwhile. */
+  /**
+   * Returns zeros while the store is closed, and while the disk hangs, because the store may hold
+   * its lock meanwhile. Reads no data.
+   */
   public StoreStatistics statistics(Shard shard) {
-    return hangs() ? new StoreStatistics(0, 0, 0, false, 0) : shard.storeStatistics();
+    try {
+      return hangs() ? ZEROS : shard.store().statistics();
+    } catch (StoreClosedException closed) {
+      return ZEROS;
+    }
+  }
+
+  /** Returns the {@link KeyValueStore#backlog}, or 0 when {@link #statistics} returns zeros. */
+  public int backlog(Shard shard) {
+    try {
+      return hangs() ? 0 : shard.store().backlog();
+    } catch (StoreClosedException closed) {
+      return 0;
+    }
   }
 
   /** See {@link DiskHealth#excuseOrNull}. */

@@ -1,7 +1,8 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.node.shard.TestEngines;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.storage.InMemoryStore;
 import java.nio.file.Path;

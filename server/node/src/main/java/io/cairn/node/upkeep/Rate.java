@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 /**
  * How fast a counter grows: a mean over about {@value #SECONDS} seconds, which smooths short peaks.

@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;

@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import io.cairn.replication.core.placement.Placement.Disk;
 import io.cairn.replication.core.placement.Placement.ShardUsage;

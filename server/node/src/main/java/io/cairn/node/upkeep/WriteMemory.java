@@ -1,4 +1,4 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;

@@ -1,5 +1,6 @@
-package io.cairn.node.shard;
+package io.cairn.node.upkeep;
 
+import io.cairn.node.shard.Shard;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;

@@ -1,0 +1,162 @@
+package io.cairn.node;
+
+import io.cairn.node.admin.ClusterService;
+import io.cairn.node.admin.NodeView;
+import io.cairn.node.cluster.ClusterNode;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.feed.ChangeFeedService;
+import io.cairn.node.forward.Forwarder;
+import io.cairn.node.kv.KvService;
+import io.cairn.node.kv.commit.Commits;
+import io.cairn.node.kv.expiry.Expiry;
+import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.request.Admission;
+import io.cairn.node.request.Answers;
+import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.upkeep.Upkeep;
+import io.grpc.BindableService;
+import io.grpc.ManagedChannel;
+import io.grpc.protobuf.services.ProtoReflectionService;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Builds the services that clients call, and serves them on the network and within the process. */
+final class NodeServices {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeServices.class);
+  private static final long LAST_ANSWERS_MILLIS = 500;
+
+  /** The services that the rest of the start needs. */
+  record Started(Commits commits, ClusterService admin) {}
+
+  private final NodeConfig config;
+  private final Transport transport;
+  private final Admission admission;
+  private final HealthBoard healthBoard;
+  private final NodeMetrics metrics;
+  private final FailStop failStop;
+  private volatile @Nullable LocalServer localServer;
+
+  NodeServices(
+      NodeConfig config,
+      Transport transport,
+      Admission admission,
+      HealthBoard healthBoard,
+      NodeMetrics metrics,
+      FailStop failStop) {
+    this.config = config;
+    this.transport = transport;
+    this.admission = admission;
+    this.healthBoard = healthBoard;
+    this.metrics = metrics;
+    this.failStop = failStop;
+  }
+
+  /**
+   * Opens the services and begins to listen.
+   *
+   * @param parts gets the action that closes each part, as soon as that is open
+   * @throws IOException if the node cannot listen at its address
+   */
+  Started start(
+      NodeView node,
+      DataDirectory directory,
+      Security security,
+      ClusterNode cluster,
+      Shards shards,
+      Upkeep upkeep,
+      OpenParts parts)
+      throws IOException {
+    ReadPool pool = new ReadPool(config, failStop);
+    parts.add(pool::close);
+    upkeep.disk().watch(pool.diskReads()::waitMillis);
+    Surroundings around =
+        new Surroundings(
+            shards,
+            transport.lanes(),
+            admission,
+            new Answers(
+                directory.identity(),
+                metrics,
+                admission,
+                cluster::clientAddressOrNull,
+                shards.damage()::othersServe));
+    Commits commits = Commits.start(around, pool, config, cluster.commitLinks());
+    parts.add(commits::close);
+    KvService kv = new KvService(around, pool, metrics, config, commits);
+    ChangeFeedService feed =
+        new ChangeFeedService(around, directory.identity(), config, metrics, failStop);
+    parts.add(Expiry.start(shards, transport.lanes(), metrics)::close);
+    ClusterService service = new ClusterService(node, shards, upkeep, transport.lanes(), metrics);
+    parts.add(service::close);
+    upkeep.startScrub();
+    parts.add(upkeep::stopScrub);
+    localServer =
+        new LocalServer(
+            services(kv, feed, service), kv.localCalls(), config.limits().maxMessageBytes());
+    parts.add(this::stopCalls);
+    Forwarder.Self self =
+        new Forwarder.Self(
+            directory.identity().nodeId(),
+            this::newChannel,
+            TlsFiles.ofCalls(security.tlsOrNull()));
+    Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
+    parts.add(forwarder::close);
+    parts.add(kv::endPipelines);
+    parts.add(feed::close);
+    transport.start(
+        services(
+            kv.forwarding(forwarder, config.limits().maxScans()),
+            feed.forwarding(forwarder),
+            service),
+        security);
+    return new Started(commits, service);
+  }
+
+  @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
+  private List<BindableService> services(
+      BindableService kv, BindableService feed, ClusterService cluster) {
+    return List.of(
+        kv,
+        feed,
+        cluster,
+        healthBoard.service(),
+        ProtoReflectionServiceV1.newInstance(),
+        ProtoReflectionService.newInstance());
+  }
+
+  ManagedChannel newChannel() {
+    return Objects.requireNonNull(localServer, "not started").newChannel();
+  }
+
+  void awaitAnswers(long timeoutMillis) {
+    try {
+      if (!admission.awaitEmpty(timeoutMillis)) {
+        LOG.warn(
+            "Requests of {} bytes were still under way after {} ms and are cut off",
+            admission.inFlightBytes(),
+            timeoutMillis);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Any thread may call it, also during the start. */
+  void stopCalls() {
+    transport.stopCalls(LAST_ANSWERS_MILLIS);
+    LocalServer local = localServer;
+    if (local != null) {
+      local.stopCalls(LAST_ANSWERS_MILLIS);
+    }
+  }
+}

@@ -1,0 +1,220 @@
+package io.cairn.node.shard;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.cairn.node.thread.FailStop;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardKeys;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.Replica;
+import io.cairn.replication.core.replica.ReplicaOptions;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.Start;
+import io.cairn.storage.StoreClosedException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of a shard's replica on this node: a {@link RunningReplica}, or a placeholder that
+ * refuses all requests. Exchanges the two, and gives each the shard's keys and the newest metadata.
+ * Any thread.
+ */
+final class ReplicaSlot {
+  private final int number;
+  private final ProcessId self;
+  private final CountDownLatch serving;
+
+  /** Null while this node does not hold the shard. */
+  private volatile @Nullable RunningReplica running;
+
+  /**
+   * The log of the running replica, or of the last one. Null if this node has never held the shard.
+   */
+  private volatile @Nullable ReplicaLog log;
+
+  /** The running replica's state machine, or a placeholder without log and store. */
+  private volatile Replica replica;
+
+  private volatile ClusterMetadata metadata = ClusterMetadata.empty();
+
+  /** The last metadata that was offered to the replica; null if the replica is new. */
+  private volatile @Nullable ClusterMetadata told;
+
+  private ShardKeys keys = ShardKeys.ALL; // guarded by this
+
+  ReplicaSlot(int number, ProcessId self, CountDownLatch serving) {
+    this.number = number;
+    this.self = self;
+    this.serving = serving;
+    replica = withoutLog();
+  }
+
+  private Replica withoutLog() {
+    return new Replica(self, number, ReplicaOptions.withoutWindow(), Start.empty());
+  }
+
+  @Nullable RunningReplica runningOrNull() {
+    return running;
+  }
+
+  /**
+   * @throws StoreClosedException if this node does not hold the shard, or no longer
+   */
+  RunningReplica held() {
+    RunningReplica own = running;
+    if (own == null) {
+      throw new StoreClosedException("this node does not hold shard " + number);
+    }
+    return own;
+  }
+
+  Replica replica() {
+    return replica;
+  }
+
+  /** See {@link Shard#log}. */
+  ReplicaLog log() {
+    ReplicaLog own = log;
+    return own == null ? held().log : own;
+  }
+
+  ClusterMetadata metadata() {
+    return metadata;
+  }
+
+  /** From now on this node holds the shard. */
+  synchronized void hold(RunningReplica opened) {
+    opened.replica.status().onKeys(keys);
+    told = null;
+    log = opened.log;
+    running = opened;
+    replica = opened.replica;
+  }
+
+  /** Sets the shard's key range before requests for it arrive; see {@link ReplicaStatus#onKeys}. */
+  synchronized void onKeys(ShardKeys newer) {
+    keys = newer;
+    replica.status().onKeys(newer);
+  }
+
+  void start() {
+    held().start();
+  }
+
+  boolean isStarted() {
+    RunningReplica own = running;
+    return own != null && own.isStarted();
+  }
+
+  boolean awaitServing(long timeoutMillis) throws InterruptedException {
+    return serving.await(timeoutMillis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Passes on a newer version of the metadata, unless it changes only other shards. */
+  synchronized void onMetadata(ClusterMetadata newer) {
+    if (newer.version() < metadata.version()) {
+      return; // another thread has overtaken the caller
+    }
+    ClusterMetadata before = told;
+    metadata = newer;
+    told = newer;
+    if (before != null && newer.isSameFor(number, before)) {
+      return;
+    }
+    Input input = new Input.MetadataChanged(newer, System.currentTimeMillis(), System.nanoTime());
+    RunningReplica own = running;
+    if (own == null) {
+      replica.step(input, effect -> {}); // no other thread steps it, and it has nothing to do
+    } else if (before != null && before.keyChanges() != newer.keyChanges()) {
+      own.report(input); // it may be split or merged, and its writes wait
+    } else {
+      own.reportNews(input, metadata.shards().size());
+    }
+  }
+
+  /** Runs the task after the replica has processed all earlier inputs. The task must not block. */
+  void whenTaken(Runnable task) {
+    held().whenTaken(task);
+  }
+
+  /** Returns the first input of a shard that is split from this one, once the replica is free. */
+  CompletableFuture<@Nullable Input> inheritance() {
+    RunningReplica own = held();
+    CompletableFuture<@Nullable Input> inheritance = new CompletableFuture<>();
+    own.whenTaken(() -> inheritance.complete(own.replica.inheritance()));
+    return inheritance;
+  }
+
+  void report(Input input) {
+    held().report(input);
+  }
+
+  /** Ends the threads, which closes the log. Nothing is written to the store afterwards. */
+  void stop() {
+    RunningReplica own = running;
+    if (own != null) {
+      own.stop();
+    }
+  }
+
+  /** Flushes and closes the store. Called after {@link #stop}. */
+  void close() {
+    RunningReplica own = running;
+    if (own != null) {
+      own.close();
+    }
+  }
+
+  /** Replaces the replica, after the log and the store were replaced. */
+  void replace(RunningReplica next) {
+    hold(next);
+    next.start();
+    onMetadata(metadata);
+  }
+
+  /** Closes log and store of a replica that has {@linkplain Input.Withdraw withdrawn}. */
+  void leave() {
+    leaveFor(withoutLog());
+  }
+
+  private void leaveFor(Replica placeholder) {
+    RunningReplica old;
+    synchronized (this) {
+      old = running;
+      placeholder.step(
+          new Input.MetadataChanged(metadata, System.currentTimeMillis(), System.nanoTime()),
+          effect -> {});
+      replica = placeholder;
+      running = null;
+    }
+    if (old != null) {
+      old.stop();
+      old.close();
+    }
+  }
+
+  boolean hasNeverRun() {
+    return log == null;
+  }
+
+  /** Stops the replica. Returns false if it had already stopped for another reason. */
+  boolean stopDamaged(FailStop failStop) {
+    RunningReplica own = held();
+    CountDownLatch taken = new CountDownLatch(1);
+    own.report(new Input.Damaged());
+    own.whenTaken(taken::countDown);
+    while (!Uninterruptibles.awaitUninterruptibly(taken, 100, TimeUnit.MILLISECONDS)
+        && !failStop.hasFailed()) {}
+    return own.replica.status().role() == ReplicaStatus.Role.DAMAGED;
+  }
+
+  /** Closes log and store if they are open. Until they are opened again, clients go elsewhere. */
+  void closeDamaged() {
+    Replica placeholder = withoutLog();
+    placeholder.step(new Input.Damaged(), effect -> {});
+    leaveFor(placeholder);
+  }
+}

@@ -1,0 +1,179 @@
+package io.cairn.node.upkeep;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.shard.HeapBudget;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.storage.KeyValueStore;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The chores that a node does regularly for its shards and its disk, and their latest findings. Any
+ * thread may ask for those.
+ */
+public final class Upkeep {
+  /**
+   * The threads, named {@code cairn-flush} and so on. The chores of one thread delay each other, so
+   * {@code TICK}, {@code WATCHDOG} and {@code DISK} get none that may wait for the disk.
+   */
+  private enum On {
+    FLUSH,
+    DAMAGE,
+    WATCHDOG,
+    TICK,
+    USAGE,
+    UPKEEP,
+    RECLAIM,
+    PROBE,
+    DISK,
+    SCRUB
+  }
+
+  /**
+   * @param pauseMillis before each run; 0 if the chore is turned off
+   */
+  private record Chore(On thread, long pauseMillis, Runnable task) {}
+
+  private final Shards shards;
+  private final HeapBudget heap;
+  private final UsageMeter meter;
+  private final DiskWatch disk;
+  private final DiskProbe probe;
+  private final Scrub scrub;
+  private final FileBudget files = FileBudget.ofThisProcess();
+  private final KeyCounts keyCounts = new KeyCounts(System::nanoTime);
+  private final Map<On, NodeThread> threads = new ConcurrentHashMap<>();
+  private final List<Chore> chores;
+
+  public Upkeep(Shards shards, DataDirectory directory, NodeConfig config) {
+    this.shards = shards;
+    heap = HeapBudget.ofThisProcess(config);
+    meter = new UsageMeter(shards.engines());
+    disk = new DiskWatch(shards.known(), shards.engines(), directory, config);
+    probe = new DiskProbe(directory.path(), disk::folders);
+    scrub = new Scrub(shards, directory.shards(), config.storage());
+    chores = table(config);
+  }
+
+  private List<Chore> table(NodeConfig config) {
+    Flusher flusher = new Flusher();
+    WriteMemory memory = new WriteMemory(config.storage().writeMemoryBytes());
+    Reclaimer reclaimer = new Reclaimer();
+    long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
+    long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
+    return List.of(
+        new Chore(On.FLUSH, 200, shards.engines()::deleteMore),
+        new Chore(On.FLUSH, 200, () -> flusher.maybeFlush(shards.known())),
+        new Chore(On.FLUSH, 200, () -> memory.maybeFlush(stores())),
+        new Chore(On.DAMAGE, 200, shards.damage()::collect),
+        new Chore(On.WATCHDOG, watchMillis, disk::checkSyncs),
+        new Chore(On.TICK, Shards.TICK_MILLIS, shards::tick),
+        new Chore(On.USAGE, 1_000, () -> meter.measure(shards.held(), shards.table().metadata())),
+        new Chore(On.UPKEEP, 500, () -> keyCounts.update(shards.held())),
+        new Chore(On.UPKEEP, 5_000, disk::checkInodes),
+        new Chore(On.UPKEEP, 5_000, () -> files.check(stores())),
+        new Chore(On.RECLAIM, 1_000, () -> reclaimer.maybeReclaim(shards.held(), freeBytes())),
+        new Chore(On.PROBE, DiskWatch.PROBE_MILLIS, probe::run),
+        new Chore(On.DISK, Shards.TICK_MILLIS, () -> disk.judge(probe.waitMillis())),
+        new Chore(On.SCRUB, scrubMillis, scrub::scrubDue));
+  }
+
+  private List<KeyValueStore> stores() {
+    return shards.known().stream().map(Shard::storeOrNull).filter(Objects::nonNull).toList();
+  }
+
+  private long freeBytes() {
+    return usage().disk().freeBytes();
+  }
+
+  /** Starts all chores but the scrub. */
+  public void start() {
+    EnumSet.complementOf(EnumSet.of(On.SCRUB)).forEach(this::schedule);
+    thread(On.UPKEEP).execute(() -> files.check(stores()));
+    thread(On.UPKEEP).execute(() -> keyCounts.update(shards.held()));
+  }
+
+  public void startScrub() {
+    schedule(On.SCRUB);
+  }
+
+  private void schedule(On on) {
+    for (Chore chore : chores) {
+      if (chore.thread == on && chore.pauseMillis > 0) {
+        thread(on).every(chore.pauseMillis, chore.task);
+      }
+    }
+  }
+
+  private NodeThread thread(On on) {
+    String name = "cairn-" + on.name().toLowerCase(Locale.ROOT);
+    return threads.computeIfAbsent(on, unused -> new NodeThread(name, shards.failStop()));
+  }
+
+  /** Returns the free space and the sizes of the shards, at most some seconds old. */
+  public Usage usage() {
+    return meter.usage();
+  }
+
+  /** Runs the task each time that the {@link #usage} was measured, about once a second. */
+  public void onMeasured(Runnable task) {
+    meter.onMeasured(task);
+  }
+
+  /** Returns the last estimate of the number of keys in a shard's store. Reads no data. */
+  public long estimatedKeys(int shard) {
+    return keyCounts.of(shard);
+  }
+
+  public DiskWatch disk() {
+    return disk;
+  }
+
+  /** The present problems of the disk and of the shards, one sentence for each cause. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>(disk.problems());
+    Optional.ofNullable(files.problemOrNull()).ifPresent(problems::add);
+    Optional.ofNullable(heap.problemOrNull(shards.held().size())).ifPresent(problems::add);
+    shards.held().forEach(shard -> problems.addAll(shard.problems()));
+    return problems;
+  }
+
+  /** True if the process lacks the open files or the heap for another shard. */
+  public boolean isFull() {
+    return files.problemOrNull() != null || heap.problemOrNull(shards.held().size() + 1) != null;
+  }
+
+  public void stopScrub() {
+    scrub.cancel();
+    thread(On.SCRUB).close();
+  }
+
+  /** {@linkplain Shards#stop Stops the shards}, and the chores that work on them. */
+  public void stopWithShards(long timeoutMillis) {
+    NodeThread reclaiming = thread(On.RECLAIM);
+    shards.stop(
+        timeoutMillis,
+        () -> {
+          EnumSet.complementOf(EnumSet.of(On.RECLAIM, On.PROBE, On.DISK, On.SCRUB))
+              .forEach(on -> thread(on).close());
+          reclaiming.shutdown(); // only closing its store ends its work early
+        },
+        reclaiming::close);
+  }
+
+  /** Comes last, because a stop that hangs asks whether the disk is sick. May wait for the disk. */
+  public void stopDiskWatch() {
+    thread(On.PROBE).close();
+    probe.close();
+    thread(On.DISK).close();
+  }
+}

@@ -1,0 +1,45 @@
+package io.cairn.node.shard;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.upkeep.Upkeep;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.replica.TestMetadata;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** One shard with its chores, led by this process alone. */
+record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
+  /**
+   * Returns once the shard serves.
+   *
+   * @param data an empty folder; the shard's own files are where the engines keep them
+   */
+  static OneShard open(
+      Path data, Map<String, String> settings, Engines engines, FailStop failStop) {
+    Map<String, String> flags = new HashMap<>(settings);
+    flags.put("data-dir", data.toString());
+    NodeConfig config = NodeConfigLoader.load(flags, Map.of(), null).config();
+    ProcessId self = TestMetadata.process(1);
+    Shards shards =
+        Shards.open(
+            List.of(0), config, engines, failStop, new NodeMetrics(), ReplicaLinks.NONE, self);
+    DataDirectory directory = DataDirectory.open(config);
+    Upkeep upkeep = new Upkeep(shards, directory, config);
+    upkeep.start();
+    shards.all().get(0).slot().onMetadata(TestMetadata.alone(self, 1));
+    ShardWaits.awaitServing(shards, () -> {}, upkeep::problems);
+    return new OneShard(shards, upkeep, directory);
+  }
+
+  void stop(long timeoutMillis) {
+    upkeep.stopWithShards(timeoutMillis);
+    upkeep.stopDiskWatch();
+    directory.close();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.node.upkeep;
+
+import org.jspecify.annotations.NullMarked;
