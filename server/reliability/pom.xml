@@ -23,6 +23,7 @@
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-journal</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-simulator</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <!-- No class of it is called. The nodes are processes of its distribution, which is therefore built first. -->
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-cli</artifactId><scope>runtime</scope></dependency>

@@ -1,6 +1,6 @@
 package io.cairn.cli;
 
-import io.cairn.cli.demo.DemoCluster;
+import io.cairn.cli.demo.DemoNodes;
 import io.cairn.cli.node.NodeLogging;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Shell;
@@ -79,7 +79,7 @@ final class ClassDataTraining {
   }
 
   private static CairnNode start(Path dataDirectory, Map<String, String> settings) {
-    Map<String, String> flags = new HashMap<>(DemoCluster.SMALL);
+    Map<String, String> flags = new HashMap<>(DemoNodes.SMALL);
     flags.putAll(settings);
     flags.put("data-dir", dataDirectory.toString());
     flags.put("listen", "127.0.0.1:0");

@@ -1,6 +1,6 @@
 package io.cairn.cli;
 
-import io.cairn.rig.NodeProcess;
+import io.cairn.rig.LocalNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,12 +23,12 @@ final class CairnProcess implements AutoCloseable {
 
   private static final int LIMIT_SECONDS = 120;
 
-  private final NodeProcess process;
+  private final LocalNode process;
   private final String address;
 
-  private CairnProcess(NodeProcess process) {
+  private CairnProcess(LocalNode process) {
     this.process = process;
-    address = process.awaitAddress();
+    address = process.start();
   }
 
   /** The result of a command. */
@@ -111,7 +111,7 @@ final class CairnProcess implements AutoCloseable {
             "127.0.0.1:0",
             "metrics-listen",
             "127.0.0.1:0");
-    return new CairnProcess(new NodeProcess(builder, settings, folder.resolve("node.err")));
+    return new CairnProcess(new LocalNode(() -> builder, settings, folder.resolve("node.err")));
   }
 
   private static List<String> command(List<String> cairn, String... args) {
@@ -124,7 +124,7 @@ final class CairnProcess implements AutoCloseable {
     return address;
   }
 
-  NodeProcess process() {
+  LocalNode process() {
     return process;
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalNode;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.SplitShard;
 import io.grpc.StatusRuntimeException;
@@ -115,14 +116,14 @@ final class Backups implements AutoCloseable {
     Path salvaged = salvage();
     Map<String, String> alone = new HashMap<>(Experiment.ENVIRONMENT);
     alone.remove("CAIRN_SPLIT_KEYS");
-    int port = RunningNode.freePort();
+
     Path data = experiment.directory().resolve("restored");
-    String address = "127.0.0.1:" + port;
-    try (RunningNode node =
-            RunningNode.start(experiment.cairn(), data, experiment.nodeLog(), alone, port);
+    LocalNode node = experiment.node(data, "node.log", alone);
+    String address = node.address();
+    try (node;
         CairnClient copy =
             CairnClient.builder().endpoints(address).deadline(Duration.ofSeconds(60)).build()) {
-      node.awaitServing();
+      Experiment.serve(node);
       restore(salvaged, Instant.now(), address);
       check("the salvage", copy, Long.MAX_VALUE, Long.MAX_VALUE);
       List<String> cuts = run("backup", "list", backups, "--all").lines().toList();

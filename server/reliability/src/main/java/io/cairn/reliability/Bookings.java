@@ -8,6 +8,7 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.Txn;
+import io.cairn.rig.Waits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -49,7 +50,7 @@ final class Bookings {
   }
 
   private void book(CairnClient client, Random random) {
-    RunningNode.pauseMillis(random.nextInt(40));
+    Waits.pauseMillis(random.nextInt(40));
     int from = random.nextInt(ACCOUNTS);
     String payer = FIRST + from;
     String payee = FIRST + (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;

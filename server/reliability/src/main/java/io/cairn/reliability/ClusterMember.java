@@ -1,11 +1,10 @@
 package io.cairn.reliability;
 
 import io.cairn.node.config.CairnVersion;
-import io.cairn.v1.ClusterGrpc;
-import io.cairn.v1.DescribeRequest;
-import io.cairn.v1.DescribeResponse;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.NotInTimeException;
+import io.cairn.rig.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,12 +14,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of a cluster. Each restart is a new process with the same data and the same addresses.
+ * A node of the {@link FaultyCluster}, with its environment and its disk. Its log is checked
+ * between two processes.
  */
 final class ClusterMember implements AutoCloseable {
   private static final String STARTED = "=== started at ";
@@ -28,38 +27,35 @@ final class ClusterMember implements AutoCloseable {
   private static final String LEVELS = "JAVA_TOOL_OPTIONS";
   private static final String LEVELS_FLAG = "-Dcairn.levels=";
 
-  private final int nodeId;
-  private final Path cairn;
+  private final LocalNode node;
   private final Path data;
   private final Path log;
-  private final int clientPort;
   private final Map<String, String> environment;
   private final List<String> complaints = new ArrayList<>();
-  private @Nullable RunningNode node; // guarded by this
   private @Nullable FaultyDisk disk; // guarded by this
 
   /**
    * @param environment the node's configuration
    */
-  ClusterMember(
-      int nodeId,
-      Path cairn,
-      Path data,
-      Path log,
-      int clientPort,
-      Map<String, String> environment) {
-    this.nodeId = nodeId;
-    this.cairn = cairn;
+  ClusterMember(int nodeId, Path cairn, Path data, Path log, Map<String, String> environment) {
+
     this.data = data;
     this.log = log;
-    this.clientPort = clientPort;
+
     this.environment = new HashMap<>(environment);
     this.environment.put(LEVELS, LEVELS_FLAG + "1-" + CairnVersion.release().newestLevel());
+    String address = LocalNodes.freeAddress();
+    this.environment.put("CAIRN_ADVERTISE", address);
+    node =
+        new LocalNode(
+            Program.cairn(cairn).with(this.environment),
+            LocalNodes.single(nodeId, data, address),
+            log);
   }
 
   /** Puts the data on a {@link FaultyDisk}, from the next process on. */
   synchronized void useFaultyDisk() throws IOException, InterruptedException {
-    disk = FaultyDisk.create(log.resolveSibling("faulty-disk-" + nodeId), data);
+    disk = FaultyDisk.create(log.resolveSibling("faulty-disk-" + nodeId()), data);
     environment.putAll(disk.environment());
   }
 
@@ -68,7 +64,16 @@ final class ClusterMember implements AutoCloseable {
   }
 
   int nodeId() {
-    return nodeId;
+    return node.id();
+  }
+
+  /** The node itself. Start it only through this class. */
+  LocalNode node() {
+    return node;
+  }
+
+  void killMinusNine() {
+    node.kill();
   }
 
   /** Changes a setting, from the next process on. */
@@ -98,10 +103,6 @@ final class ClusterMember implements AutoCloseable {
     return data.resolveSibling("");
   }
 
-  String clientAddress() {
-    return "127.0.0.1:" + clientPort;
-  }
-
   Path data() {
     return data;
   }
@@ -122,22 +123,22 @@ final class ClusterMember implements AutoCloseable {
 
   /** Starts the next process without checking the log, for a data directory that cannot be read. */
   synchronized void startAsItIs() throws IOException {
-    if (node != null) {
-      throw new IllegalStateException("node " + nodeId + " runs");
+    if (node.isStarted()) {
+      throw new IllegalStateException("node " + nodeId() + " runs");
     }
     Files.writeString(
         log,
         STARTED + System.nanoTime() + "\n",
         java.nio.file.StandardOpenOption.CREATE,
         java.nio.file.StandardOpenOption.APPEND);
-    node = RunningNode.start(cairn, data, log, environment, clientPort);
+    node.launch();
   }
 
   /** Checks the log of the node, if it is not running. */
   synchronized void checkLog() throws IOException {
-    if (node == null && Files.isDirectory(data.resolve("shards"))) {
+    if (!node.isStarted() && Files.isDirectory(data.resolve("shards"))) {
       for (String complaint : AppliedOnce.check(data)) {
-        complaints.add("node " + nodeId + ": " + complaint);
+        complaints.add("node " + nodeId() + ": " + complaint);
       }
     }
   }
@@ -149,67 +150,22 @@ final class ClusterMember implements AutoCloseable {
     return taken;
   }
 
-  synchronized boolean isRunning() {
-    return node != null;
-  }
-
-  /** True if the process has ended without being asked to. */
-  synchronized boolean hasEndedByItself() {
-    return node != null && !node.process().handle().isAlive();
-  }
-
-  private synchronized RunningNode running() {
-    RunningNode running = node;
-    if (running == null) {
-      throw new IllegalStateException("node " + nodeId + " does not run");
-    }
-    return running;
-  }
-
-  ManagedChannel channel() {
-    return running().channel();
-  }
-
-  void killMinusNine() {
-    running().close();
-    forget();
-  }
-
-  /** Stops the node with SIGTERM. */
-  void stop() {
-    running().process().stop();
-    killMinusNine();
-  }
-
   /**
    * Waits until the process has ended by itself, and checks that it reported the reason.
    *
    * @param reason a part of the expected message
    */
   void awaitRefusal(String reason) throws IOException, InterruptedException {
-    if (!running().process().awaitEnd(REFUSAL_LIMIT_SECONDS)) {
-      throw new FaultyCluster.NotInTimeException(
-          "node " + nodeId + " runs on a directory that it must refuse: " + reason);
+    if (!node.awaitEnd(REFUSAL_LIMIT_SECONDS)) {
+      throw new NotInTimeException(
+          "node " + nodeId() + " runs on a directory that it must refuse: " + reason);
     }
     String all = Files.readString(log);
     if (!all.substring(all.lastIndexOf(STARTED)).contains(reason)) {
-      throw new FaultyCluster.NotInTimeException(
-          "node " + nodeId + " ended, but did not say: " + reason + "; see " + log);
+      throw new NotInTimeException(
+          "node " + nodeId() + " ended, but did not say: " + reason + "; see " + log);
     }
     killMinusNine();
-  }
-
-  private synchronized void forget() {
-    node = null;
-  }
-
-  /** Makes the process hang with SIGSTOP. Its connections stay open. */
-  void pause() {
-    running().process().signal("STOP");
-  }
-
-  void resume() {
-    running().process().signal("CONT");
   }
 
   /** Deletes all data of a stopped node, but not the directory itself. */
@@ -233,30 +189,8 @@ final class ClusterMember implements AutoCloseable {
     Shell.run("cp", "-a", copy + "/.", data.toString());
   }
 
-  /** Returns the metadata that this node knows; null if it does not answer. */
-  @Nullable DescribeResponse describeOrNull() {
-    RunningNode running;
-    synchronized (this) {
-      running = node;
-    }
-    if (running == null) {
-      return null;
-    }
-    try {
-      return ClusterGrpc.newBlockingStub(running.channel())
-          .withDeadlineAfter(1, TimeUnit.SECONDS)
-          .describe(DescribeRequest.getDefaultInstance());
-    } catch (StatusRuntimeException noAnswer) {
-      running.channel().resetConnectBackoff();
-      return null;
-    }
-  }
-
   @Override
-  public synchronized void close() {
-    if (node != null) {
-      node.close();
-      node = null;
-    }
+  public void close() {
+    node.close();
   }
 }

@@ -3,6 +3,7 @@ package io.cairn.reliability;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.replication.simulator.history.OperationRecord;
+import io.cairn.rig.NotInTimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,13 +139,13 @@ final class ClusterRounds implements AutoCloseable {
         if (backups != null) {
           complaints.addAll(backups.check());
         }
-      } catch (FaultyCluster.NotInTimeException unsound) {
+      } catch (NotInTimeException unsound) {
         complaints.add(String.valueOf(unsound.getMessage()));
       }
     }
     for (ClusterMember member : cluster.members()) {
-      if (member.isRunning() && !member.hasEndedByItself()) {
-        member.stop();
+      if (member.node().isStarted() && !member.node().hasEndedByItself()) {
+        member.node().stop();
       }
     }
     for (ClusterMember member : cluster.members()) {
@@ -205,7 +206,7 @@ final class ClusterRounds implements AutoCloseable {
         strike(name, stage);
       }
       stage.pause(500, 1_000);
-    } catch (FaultyCluster.NotInTimeException never) {
+    } catch (NotInTimeException never) {
       violations.add(String.valueOf(never.getMessage()));
     } finally {
       cluster.wires().heal();
@@ -237,7 +238,7 @@ final class ClusterRounds implements AutoCloseable {
           stage.tell(reshaper.summary());
         }
         checked = found.operations();
-      } catch (FaultyCluster.NotInTimeException never) {
+      } catch (NotInTimeException never) {
         violations.add(String.valueOf(never.getMessage()));
         violations.addAll(cluster.endedByThemselves());
       }

@@ -18,7 +18,7 @@ final class DirectoryNemeses {
     static Copied of(Stage stage, String name) throws IOException, InterruptedException {
       ClusterMember member = stage.cluster().any(stage.random());
       if (stage.random().nextBoolean()) {
-        member.stop();
+        member.node().stop();
       } else {
         member.killMinusNine();
       }

@@ -44,7 +44,10 @@ final class DiskNemeses {
       // A node that is just starting would refuse a full disk and end.
       stage
           .cluster()
-          .await("an answer of node " + member.nodeId(), 60, () -> member.describeOrNull() != null);
+          .await(
+              "an answer of node " + member.nodeId(),
+              60,
+              () -> member.node().describeOrNull() != null);
       stage.tell(String.format(Locale.ROOT, "full disk of node %d", member.nodeId()));
       try {
         Shell.run(
@@ -78,7 +81,7 @@ final class DiskNemeses {
       stage.pause(2_000, 6_000); // new processes are slow; wait until there is some load
       stage.tell("power cut of all nodes");
       for (ClusterMember member : cluster.members()) {
-        member.pause();
+        member.node().pause();
       }
       stage.disks().keepAll();
       cluster.members().parallelStream().forEach(ClusterMember::killMinusNine);

@@ -2,58 +2,100 @@ package io.cairn.reliability;
 
 import io.cairn.reliability.Experiment.Report;
 import io.cairn.reliability.sweep.Sweep;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
-/**
- * The program behind {@code server/reliability/run}: {@code Driver BIN/CAIRN FOLDER EXPERIMENT RUNS
- * [SEED]}, or {@code Driver BIN/CAIRN FOLDER cluster DURATION NODES [NEMESIS,... or all [SEED]]}.
- */
+/** The program behind {@code server/reliability/run}, which explains the experiments. */
+@Command(name = "Driver")
 public final class Driver {
+  @Parameters(index = "0", paramLabel = "BIN/CAIRN")
+  Path cairn;
+
+  @Parameters(index = "1", paramLabel = "FOLDER")
+  Path directory;
+
+  @Spec CommandSpec spec;
+
   private Driver() {}
 
-  public static void main(String[] args) throws Exception {
-    Path cairn = Path.of(args[0]).toRealPath();
-    Path directory = Files.createDirectories(Path.of(args[1])).toRealPath();
-    if (args[2].equals("cluster")) {
-      System.exit(cluster(cairn, directory, args) ? 0 : 1);
-    }
-    if (args[2].equals("sweep")) {
-      args[2] = directory.toString();
-      Sweep.main(Arrays.copyOfRange(args, 2, args.length));
-    }
-    int runs = Integer.parseInt(args[3]);
-    long seed = args.length > 4 ? Long.parseLong(args[4]) : new Random().nextLong();
-    Experiment experiment = new Experiment(cairn, directory, new Random(seed), System.out);
-    System.out.printf("%s, %d runs, seed %d, in %s%n", args[2], runs, seed, directory);
-    switch (args[2]) {
-      case "growth" -> System.exit(Growth.run(experiment) ? 0 : 1);
-      case "small-heaps" -> System.exit(SmallHeaps.run(experiment, runs) ? 0 : 1);
-      case "machines" -> System.exit(SixMachines.run(experiment) ? 0 : 1);
-      case "scaling" -> System.exit(Scaling.run(experiment) ? 0 : 1);
-      case "relief" -> System.exit(Relief.run(experiment) ? 0 : 1);
-      default -> {
-        // an experiment with runs
-      }
-    }
-    Report report = run(experiment, args[2], runs);
-    System.out.println(args[2] + ": " + report);
-    System.exit(report.good() ? 0 : 1);
+  public static void main(String[] args) {
+    System.exit(new CommandLine(new Driver()).execute(args));
   }
 
-  private static boolean cluster(Path cairn, Path directory, String[] args) throws Exception {
-    Duration duration = Duration.parse("PT" + args[3]);
-    int nodes = Integer.parseInt(args[4]);
+  @Command(
+      name = "kill",
+      aliases = {
+        "power-cut-ext4",
+        "power-cut-xfs",
+        "failed-sync",
+        "growth",
+        "small-heaps",
+        "machines",
+        "scaling",
+        "relief"
+      })
+  int withRuns(
+      @Parameters(paramLabel = "RUNS") int runs,
+      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> givenSeed)
+      throws Exception {
+    String name = spec.commandLine().getParseResult().originalArgs().get(2);
+    long seed = givenSeed.orElseGet(new Random()::nextLong);
+    Experiment experiment = experiment(seed);
+    System.out.printf("%s, %d runs, seed %d, in %s%n", name, runs, seed, experiment.directory());
+    boolean good =
+        switch (name) {
+          case "kill" -> print(name, Kills.run(experiment, runs));
+          case "power-cut-ext4" -> print(name, PowerCuts.run(experiment, "ext4", runs));
+          case "power-cut-xfs" -> print(name, PowerCuts.run(experiment, "xfs", runs));
+          case "failed-sync" -> print(name, FailedSyncs.run(experiment, runs));
+          case "growth" -> Growth.run(experiment);
+          case "small-heaps" -> SmallHeaps.run(experiment, runs);
+          case "machines" -> SixMachines.run(experiment);
+          case "scaling" -> Scaling.run(experiment);
+          case "relief" -> Relief.run(experiment);
+          default -> throw new IllegalArgumentException("unknown experiment " + name);
+        };
+    return good ? 0 : 1;
+  }
+
+  private static boolean print(String name, Report report) {
+    System.out.println(name + ": " + report);
+    return report.good();
+  }
+
+  @Command
+  void sweep(
+      @Parameters(paramLabel = "STRIDE PARTS [SEED]", hideParamSyntax = true, arity = "2..3")
+          List<String> words)
+      throws Exception {
+    Sweep.main(
+        Stream.concat(Stream.of(folder().toString()), words.stream()).toArray(String[]::new));
+  }
+
+  @Command
+  int cluster(
+      @Parameters(paramLabel = "DURATION") String time,
+      @Parameters(paramLabel = "NODES") int nodes,
+      @Parameters(paramLabel = "NEMESIS,...", arity = "0..1", defaultValue = "all") String faults,
+      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> givenSeed)
+      throws Exception {
+    Duration duration = Duration.parse("PT" + time);
     if (nodes != 3 && nodes != 5) {
       throw new IllegalArgumentException("NODES is " + nodes + ": the cluster has 3 or 5.");
     }
-    List<String> names =
-        new ArrayList<>(List.of((args.length < 6 ? "all" : args[5]).split(",", -1)));
+    List<String> names = new ArrayList<>(List.of(faults.split(",", -1)));
     boolean all = names.remove("all");
     if (all) {
       names.addAll(Nemeses.possible());
@@ -68,30 +110,27 @@ public final class Driver {
       throw new IllegalArgumentException("reshape and backup run beside faults: name one too.");
     }
     names.forEach(Nemeses::named);
-    long seed = args.length > 6 ? Long.parseLong(args[6]) : new Random().nextLong();
+    long seed = givenSeed.orElseGet(new Random()::nextLong);
     System.out.printf(
         "cluster of %d nodes, %s, %s, seed %d, in %s%n",
-        nodes, args[3], String.join(",", names), seed, directory);
+        nodes, time, String.join(",", names), seed, folder());
     if (all && !Disks.areAllowed()) {
       System.out.println(
           "Leaves out slow-disk, full-disk and power-cut: they mount file systems, which only root can do.");
     }
-    Experiment experiment = new Experiment(cairn, directory, new Random(seed), System.out);
     try (ClusterRounds rounds =
-        new ClusterRounds(experiment, nodes, seed, Nemeses.needDisks(names))) {
+        new ClusterRounds(experiment(seed), nodes, seed, Nemeses.needDisks(names))) {
       ClusterReport report = rounds.run(names, reshapes, backsUp, duration);
       System.out.println("cluster: " + report);
-      return report.good();
+      return report.good() ? 0 : 1;
     }
   }
 
-  private static Report run(Experiment experiment, String name, int runs) throws Exception {
-    return switch (name) {
-      case "kill" -> Kills.run(experiment, runs);
-      case "power-cut-ext4" -> PowerCuts.run(experiment, "ext4", runs);
-      case "power-cut-xfs" -> PowerCuts.run(experiment, "xfs", runs);
-      case "failed-sync" -> FailedSyncs.run(experiment, runs);
-      default -> throw new IllegalArgumentException("unknown experiment " + name);
-    };
+  private Experiment experiment(long seed) throws IOException {
+    return new Experiment(cairn.toRealPath(), folder(), new Random(seed), System.out);
+  }
+
+  private Path folder() throws IOException {
+    return Files.createDirectories(directory).toRealPath();
   }
 }

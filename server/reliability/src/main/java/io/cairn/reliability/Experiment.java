@@ -1,5 +1,8 @@
 package io.cairn.reliability;
 
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.Program;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -99,8 +102,18 @@ record Experiment(Path cairn, Path directory, Random random, PrintStream out) {
     writers.awaitAcknowledged(1 + random.nextInt(MAX_WRITES), LOAD_LIMIT_MILLIS);
   }
 
-  Path nodeLog() {
-    return directory.resolve("node.log");
+  /** Creates a standalone node without starting it. */
+  LocalNode node(Path data, String logName, Map<String, String> environment) {
+    return new LocalNode(
+        Program.cairn(cairn).with(environment),
+        LocalNodes.single(1, data, LocalNodes.freeAddress()),
+        directory.resolve(logName));
+  }
+
+  /** Starts a standalone node, and waits until it answers a STRONG read. */
+  static void serve(LocalNode node) {
+    node.launch();
+    node.awaitServing(Content.key(0));
   }
 
   void print(long run, Writers writers, List<String> complaints) {

@@ -1,6 +1,7 @@
 package io.cairn.reliability;
 
 import io.cairn.reliability.Experiment.Report;
+import io.cairn.rig.LocalNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,25 +29,22 @@ final class FailedSyncs {
     Ledger ledger = new Ledger(Experiment.KEYS);
     while (report.runs() < faults) {
       Writers writers;
-      try (RunningNode node =
-          RunningNode.start(experiment.cairn(), data, experiment.nodeLog(), faultyJava)) {
-        node.awaitServing();
+      try (LocalNode node = experiment.node(data, "node.log", faultyJava)) {
+        Experiment.serve(node);
         writers = Writers.start(ledger, node.channel(), experiment.random());
         experiment.load(writers);
-        failSyncs(control, node.process().handle().pid());
+        failSyncs(control, node.handle().pid());
         writers.faultInForce();
-        if (!node.process().awaitEnd(END_LIMIT_SECONDS)) {
+        if (!node.awaitEnd(END_LIMIT_SECONDS)) {
           throw new IllegalStateException(
               "the node still runs " + END_LIMIT_SECONDS + " s after its syncs began to fail");
         }
         writers.stop();
       }
-      try (RunningNode node =
-          RunningNode.start(
-              experiment.cairn(), data, experiment.nodeLog(), Experiment.ENVIRONMENT)) {
-        node.awaitServing();
+      try (LocalNode node = experiment.node(data, "node.log", Experiment.ENVIRONMENT)) {
+        Experiment.serve(node);
         List<String> complaints = Check.andSettle(ledger, node.channel());
-        node.process().stop();
+        node.stop();
         report.add(writers.acknowledged(), complaints);
         report.addWronglyAcknowledged(writers.acknowledgedAfterFault());
         experiment.print(report.runs(), writers, complaints);

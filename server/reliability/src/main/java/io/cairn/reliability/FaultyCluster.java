@@ -1,6 +1,11 @@
 package io.cairn.reliability;
 
-import com.google.protobuf.TextFormat;
+import io.cairn.rig.LocalCluster;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.NotInTimeException;
+import io.cairn.rig.Program;
+import io.cairn.rig.Waits;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeResponse;
@@ -10,6 +15,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -21,13 +27,16 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of node processes on this machine, connected by {@link Wires}. */
+/** A {@link LocalCluster} whose nodes are connected by {@link Wires}. */
 final class FaultyCluster implements AutoCloseable {
   private static final int YIELD_MILLIS = 250;
+  private static final int POLL_MILLIS = 200;
+  private static final Duration VIEW_LIMIT = Duration.ofSeconds(60);
 
   /** The number of shards with which the cluster begins. */
   static final int SHARDS = 3;
@@ -43,7 +52,7 @@ final class FaultyCluster implements AutoCloseable {
   private static final String PEER_LISTEN = "CAIRN_PEER_LISTEN";
 
   private final Path cairn;
-  private final Path directory;
+  private final LocalCluster cluster;
   private final int nodes;
   private final List<ClusterMember> members = new ArrayList<>();
   private volatile long awaitedSinceNanos;
@@ -57,12 +66,13 @@ final class FaultyCluster implements AutoCloseable {
    */
   FaultyCluster(Path cairn, Path directory, List<Path> dataDirectories) throws IOException {
     this.cairn = cairn;
-    this.directory = directory;
+    cluster = new LocalCluster(Program.cairn(cairn), directory, POLL_MILLIS);
     nodes = dataDirectories.size() - 1;
     for (int nodeId = 1; nodeId <= nodes + 1; nodeId++) {
       members.add(newMember(nodeId, nodeId, dataDirectories.get(nodeId - 1)));
     }
     spare = members.remove(nodes);
+    members.forEach(member -> cluster.add(member.node()));
     wires = layWires();
   }
 
@@ -78,26 +88,24 @@ final class FaultyCluster implements AutoCloseable {
    * @param place its number in the {@link Wires}: a node id, or a higher number for a clone
    */
   private ClusterMember newMember(int nodeId, int place, Path data) throws IOException {
-    int clientPort = RunningNode.freePort();
+
     Map<String, String> environment = new HashMap<>(Experiment.ENVIRONMENT);
-    environment.put("CAIRN_NODE_ID", Integer.toString(nodeId));
     environment.put("CAIRN_SPLIT_KEYS", SPLIT_KEYS);
     environment.put("CAIRN_CLUSTER_NAME", "faults");
-    environment.put("CAIRN_ADVERTISE", "127.0.0.1:" + clientPort);
     environment.putAll(small(writeHosts(place)));
     return new ClusterMember(
-        nodeId, cairn, data, directory.resolve("node-" + place + ".log"), clientPort, environment);
+        nodeId, cairn, data, cluster.folder().resolve("node-" + place + ".log"), environment);
   }
 
   /** Chooses the ports between nodes and configures all nodes. No node may run. */
   private Wires layWires() throws IOException {
     Map<Integer, List<Integer>> ports = new TreeMap<>();
     for (ClusterMember member : members) {
-      int peerPort = RunningNode.freePort();
-      ports.put(member.nodeId(), List.of(peerPort, RunningNode.freePort()));
+      int peerPort = LocalNodes.freePort();
+      ports.put(member.nodeId(), List.of(peerPort, LocalNodes.freePort()));
       listenAt(member, member.nodeId(), peerPort);
     }
-    listenAt(spare, spare.nodeId(), RunningNode.freePort());
+    listenAt(spare, spare.nodeId(), LocalNodes.freePort());
     String memberList =
         ports.entrySet().stream()
             .map(e -> memberText(e.getKey(), e.getValue()))
@@ -169,7 +177,7 @@ final class FaultyCluster implements AutoCloseable {
     lines.add("127.0.0.1 localhost " + InetAddress.getLocalHost().getHostName());
     IntStream.rangeClosed(1, nodes)
         .forEach(other -> lines.add(Wires.address(place, other) + " node-" + other));
-    return Files.write(directory.resolve("hosts-" + place), lines);
+    return Files.write(cluster.folder().resolve("hosts-" + place), lines);
   }
 
   List<ClusterMember> members() {
@@ -194,12 +202,12 @@ final class FaultyCluster implements AutoCloseable {
   }
 
   String endpoints() {
-    return members.stream().map(ClusterMember::clientAddress).collect(Collectors.joining(","));
+    return cluster.endpoints();
   }
 
   void startAll() throws IOException {
     for (ClusterMember member : members) {
-      if (!member.isRunning()) {
+      if (!member.node().isStarted()) {
         member.start();
       }
     }
@@ -207,30 +215,15 @@ final class FaultyCluster implements AutoCloseable {
 
   /** Returns the newest metadata that any node knows. Waits until a node knows all shards. */
   DescribeResponse view() {
-    DescribeResponse[] found = new DescribeResponse[1];
-    await(
-        "a node that describes the cluster",
-        60,
-        () -> {
-          found[0] = newestOrNull();
-          return found[0] != null && found[0].getShardsCount() >= SHARDS;
-        });
-    found[0].getShardsList().forEach(shard -> starts.add(shard.getStart().toStringUtf8()));
-    return found[0];
+    return view("a node that describes the cluster", view -> true);
   }
 
-  private @Nullable DescribeResponse newestOrNull() {
-    DescribeResponse newest = null;
-    for (ClusterMember member : members) {
-      DescribeResponse answer = member.describeOrNull();
-      if (answer != null
-          && (newest == null
-              || answer.getVersion() > newest.getVersion()
-              || (answer.getVersion() == newest.getVersion() && newest.getController() == 0))) {
-        newest = answer;
-      }
-    }
-    return newest;
+  private DescribeResponse view(String what, Predicate<DescribeResponse> test) {
+    DescribeResponse found =
+        cluster.awaitView(
+            what, VIEW_LIMIT, view -> view.getShardsCount() >= SHARDS && test.test(view));
+    found.getShardsList().forEach(shard -> starts.add(shard.getStart().toStringUtf8()));
+    return found;
   }
 
   /** Returns the start keys of all shards seen so far, including shards that were merged since. */
@@ -241,27 +234,13 @@ final class FaultyCluster implements AutoCloseable {
 
   /** Waits until the shard has a leader, and returns the leader's node id. */
   int awaitLeader(int shard) {
-    int[] leader = new int[1];
-    await(
-        "a leader of shard " + shard,
-        60,
-        () -> {
-          leader[0] = view().getShards(shard).getLeader();
-          return leader[0] != 0;
-        });
-    return leader[0];
+    return view("a leader of shard " + shard, view -> view.getShards(shard).getLeader() != 0)
+        .getShards(shard)
+        .getLeader();
   }
 
   int awaitController() {
-    int[] controller = new int[1];
-    await(
-        "a controller",
-        60,
-        () -> {
-          controller[0] = view().getController();
-          return controller[0] != 0;
-        });
-    return controller[0];
+    return view("a controller", view -> view.getController() != 0).getController();
   }
 
   /**
@@ -293,7 +272,7 @@ final class FaultyCluster implements AutoCloseable {
    */
   void yieldToStartingNode() {
     if (awaitsStart) {
-      RunningNode.pauseMillis(YIELD_MILLIS);
+      Waits.pauseMillis(YIELD_MILLIS);
     }
   }
 
@@ -321,13 +300,13 @@ final class FaultyCluster implements AutoCloseable {
           || System.nanoTime() - deadline > 0) {
         throw new NotInTimeException("the replicas are not sound and equal: " + found);
       }
-      RunningNode.pauseMillis(1_000);
+      Waits.pauseMillis(1_000);
     }
   }
 
   private boolean isInSync() {
     List<@Nullable DescribeResponse> views = new ArrayList<>();
-    members.forEach(member -> views.add(member.describeOrNull()));
+    members.forEach(member -> views.add(member.node().describeOrNull()));
     awaitsStart = views.stream().anyMatch(view -> view == null || view.getShardsCount() == 0);
     long version = -1;
     for (DescribeResponse view : views) {
@@ -358,58 +337,27 @@ final class FaultyCluster implements AutoCloseable {
 
   /** Waits for a condition. After the time limit the exception contains what all nodes know. */
   void await(String what, int limitSeconds, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(limitSeconds);
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline) {
-        throw new NotInTimeException(
-            "waited " + limitSeconds + " s in vain for " + what + "; " + describeAll());
-      }
-      RunningNode.pauseMillis(200);
-    }
-  }
-
-  private String describeAll() {
-    return members.stream()
-        .map(
-            member -> {
-              DescribeResponse view = member.describeOrNull();
-              return "node "
-                  + member.nodeId()
-                  + ": "
-                  + (view == null
-                      ? "no answer"
-                      : TextFormat.printer().emittingSingleLine(true).printToString(view));
-            })
-        .collect(Collectors.joining("\n  ", "\n  ", ""));
-  }
-
-  /** Thrown if an expected state is not reached in time, although the fault has ended. */
-  static final class NotInTimeException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    NotInTimeException(String message) {
-      super(message);
-    }
+    cluster.await(what, Duration.ofSeconds(limitSeconds), condition);
   }
 
   /** Sends an operator's change to the controller, which may refuse it. */
   void change(ChangeRequest request) {
-    ClusterGrpc.newBlockingStub(member(awaitController()).channel())
+    ClusterGrpc.newBlockingStub(cluster.node(awaitController()).channel())
         .withDeadlineAfter(10, TimeUnit.SECONDS)
         .change(request);
   }
 
   /** Returns a message for each node that ended without being killed or stopped. */
   List<String> endedByThemselves() {
-    return members.stream()
-        .filter(ClusterMember::hasEndedByItself)
-        .map(member -> "node " + member.nodeId() + " ended by itself: see its log")
+    return cluster.nodes().stream()
+        .filter(LocalNode::hasEndedByItself)
+        .map(node -> "node " + node.id() + " ended by itself: see its log")
         .toList();
   }
 
   @Override
   public void close() {
-    members.forEach(ClusterMember::close);
+    cluster.close();
     spare.close();
     wires.close();
   }

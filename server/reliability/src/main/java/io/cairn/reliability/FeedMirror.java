@@ -8,6 +8,7 @@ import io.cairn.client.ChangeBatch;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import io.cairn.replication.simulator.history.ConvergenceChecker.Entry;
+import io.cairn.rig.NotInTimeException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,7 +62,7 @@ final class FeedMirror implements AutoCloseable {
   List<String> check(Map<String, Entry> content, FaultyCluster cluster) {
     try {
       cluster.await("a feed that has everything", 30, () -> isEqual(content));
-    } catch (FaultyCluster.NotInTimeException differs) {
+    } catch (NotInTimeException differs) {
       synchronized (this) {
         violations.add("the feed's copy is " + copy + " instead of " + content);
         if (watch.ended().isCompletedExceptionally()) {

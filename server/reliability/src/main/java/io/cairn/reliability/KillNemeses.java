@@ -110,11 +110,11 @@ final class KillNemeses {
               : stage.cluster().awaitLeader(shard);
       ClusterMember member = stage.cluster().member(nodeId);
       stage.tell(String.format(Locale.ROOT, "SIGSTOP of node %d", nodeId));
-      member.pause();
+      member.node().pause();
       try {
         stage.pause(LONGER_THAN_TIMEOUTS_MILLIS, LONGER_THAN_TIMEOUTS_MILLIS + 3_000);
       } finally {
-        member.resume();
+        member.node().resume();
       }
     }
   }
@@ -130,7 +130,7 @@ final class KillNemeses {
     public void strike(Stage stage) throws Exception {
       stage.tell("rolling restart");
       for (ClusterMember member : stage.cluster().members()) {
-        member.stop();
+        member.node().stop();
         member.start();
         stage.cluster().awaitInSync(60);
       }

@@ -2,6 +2,8 @@ package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
 import io.cairn.reliability.Experiment.Report;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.Waits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,17 +25,17 @@ final class Kills implements AutoCloseable {
   private final Report report = new Report();
   private final Ledger ledger = new Ledger(Experiment.KEYS);
   private final Path data;
-  private final int port;
+  private final LocalNode node;
   private final CairnClient client;
   private @Nullable Writers repeating;
 
   private Kills(Experiment experiment) throws IOException {
     this.experiment = experiment;
     this.data = experiment.directory().resolve("data");
-    this.port = RunningNode.freePort(); // the same after each restart, for the client
+    this.node = experiment.node(data, "node.log", Experiment.ENVIRONMENT);
     this.client =
         CairnClient.builder()
-            .endpoints("127.0.0.1:" + port)
+            .endpoints(node.address())
             .deadline(Duration.ofMinutes(2))
             .maxAttempts(Integer.MAX_VALUE)
             .build();
@@ -53,50 +55,45 @@ final class Kills implements AutoCloseable {
   }
 
   private void killUnderLoad() throws Exception {
-    try (RunningNode node = start()) {
-      List<String> complaints = check(node);
-      Writers once =
-          Writers.start(
-              ledger, WriteCalls.once(node.channel()), experiment.random(), 0, FIRST_REPEATING);
-      Writers repeated =
-          Writers.start(
-              ledger,
-              WriteCalls.repeated(client),
-              experiment.random(),
-              FIRST_REPEATING,
-              Writers.COUNT);
-      repeating = repeated;
-      experiment.load(once);
-      node.process().close();
-      once.stop();
-      complaints.addAll(AppliedOnce.check(data));
-      report.add(once.acknowledged() + repeated.acknowledged(), complaints);
-      experiment.print(report.runs(), once, complaints);
-    }
+    List<String> complaints = startAndCheck();
+    Writers once =
+        Writers.start(
+            ledger, WriteCalls.once(node.channel()), experiment.random(), 0, FIRST_REPEATING);
+    Writers repeated =
+        Writers.start(
+            ledger,
+            WriteCalls.repeated(client),
+            experiment.random(),
+            FIRST_REPEATING,
+            Writers.COUNT);
+    repeating = repeated;
+    experiment.load(once);
+    node.kill();
+    once.stop();
+    complaints.addAll(AppliedOnce.check(data));
+    report.add(once.acknowledged() + repeated.acknowledged(), complaints);
+    experiment.print(report.runs(), once, complaints);
   }
 
   private void killWhileStarting() throws Exception {
-    try (RunningNode node = start()) {
-      RunningNode.pauseMillis(experiment.random().nextInt(1_500));
-      node.process().close();
-    }
+    node.launch();
+    Waits.pauseMillis(experiment.random().nextInt(1_500));
+    node.kill();
   }
 
   private void checkTheEnd() throws Exception {
-    try (RunningNode node = start()) {
-      List<String> complaints = check(node);
-      node.process().stop();
-      complaints.addAll(AppliedOnce.check(data));
-      report.addCheck(complaints);
-    }
+    List<String> complaints = startAndCheck();
+    node.stop();
+    complaints.addAll(AppliedOnce.check(data));
+    report.addCheck(complaints);
   }
 
   /**
-   * Waits until the node is back and has answered the client's interrupted writes, then checks all
-   * keys.
+   * Starts the node and waits until it has answered the client's interrupted writes, then checks
+   * all keys.
    */
-  private List<String> check(RunningNode node) throws Exception {
-    node.awaitServing();
+  private List<String> startAndCheck() throws Exception {
+    Experiment.serve(node);
     List<String> complaints = new ArrayList<>();
     Writers interrupted = repeating;
     if (interrupted != null) {
@@ -109,13 +106,9 @@ final class Kills implements AutoCloseable {
     return complaints;
   }
 
-  private RunningNode start() throws IOException {
-    return RunningNode.start(
-        experiment.cairn(), data, experiment.nodeLog(), Experiment.ENVIRONMENT, port);
-  }
-
   @Override
   public void close() {
     client.close();
+    node.close();
   }
 }

@@ -1,6 +1,10 @@
 package io.cairn.reliability;
 
+import io.cairn.rig.LocalCluster;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,6 +31,7 @@ final class Machines implements AutoCloseable {
   private static final int CLIENT_PORT = 7400;
   private static final int PEER_PORT = 7401;
   private static final int METADATA_PORT = 7402;
+  private static final int POLL_MILLIS = 200;
 
   /** The cgroup's CPU period. It is short, so that a throttled node never pauses for long. */
   private static final int PERIOD_MICROS = 10_000;
@@ -48,6 +53,7 @@ final class Machines implements AutoCloseable {
           "CAIRN_STORAGE_BLOCK_CACHE", "32MiB");
 
   private final Experiment experiment;
+  private final LocalCluster cluster;
   private final Map<String, String> environment = new HashMap<>(SETTINGS);
   private final List<Machine> machines = new ArrayList<>();
 
@@ -65,6 +71,8 @@ final class Machines implements AutoCloseable {
    */
   Machines(Experiment experiment, String splitKeys) throws IOException {
     this.experiment = experiment;
+    cluster =
+        new LocalCluster(Program.cairn(experiment.cairn()), experiment.directory(), POLL_MILLIS);
     environment.put("CAIRN_SPLIT_KEYS", splitKeys);
     environment.put("CAIRN_INSECURE", "true");
     // All nodes share a few processors, so they pause for longer than machines of their own would.
@@ -102,12 +110,12 @@ final class Machines implements AutoCloseable {
     return machines;
   }
 
+  LocalCluster cluster() {
+    return cluster;
+  }
+
   CairnClient client(Duration deadline) {
-    String endpoints =
-        machines.stream()
-            .map(machine -> machine.address + ":" + CLIENT_PORT)
-            .collect(Collectors.joining(","));
-    return CairnClient.builder().endpoints(endpoints).deadline(deadline).build();
+    return CairnClient.builder().endpoints(cluster.endpoints()).deadline(deadline).build();
   }
 
   /** Returns how full the disks are. */
@@ -119,7 +127,7 @@ final class Machines implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    machines.forEach(machine -> machine.node.close());
+    cluster.close();
     IOException first = null;
     for (String[] command : undo) {
       try {
@@ -137,14 +145,12 @@ final class Machines implements AutoCloseable {
   final class Machine {
     private final int nodeId;
     private final String ownName;
-    private final String address;
     private final Path disk;
-    private final RunningNode node;
 
     private Machine(int nodeId, String diskSize) throws IOException {
       this.nodeId = nodeId;
       ownName = name + "-" + nodeId;
-      address = network + nodeId;
+      String address = network + nodeId;
       make("ip netns add " + ownName, "ip netns del " + ownName);
       for (String command :
           List.of(
@@ -161,7 +167,6 @@ final class Machines implements AutoCloseable {
       Shell.run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
       make("mount -o loop " + image + " " + disk, "umount " + disk);
       Map<String, String> settings = new HashMap<>(environment);
-      settings.put("CAIRN_NODE_ID", Integer.toString(nodeId));
       if (nodeId > FOUNDERS) {
         settings.put("CAIRN_PEER_LISTEN", address + ":" + PEER_PORT);
       }
@@ -173,14 +178,17 @@ final class Machines implements AutoCloseable {
         enter.append("echo $$ >").append(group).append("/cgroup.procs && ");
       }
       enter.append("exec nsenter --net=/run/netns/").append(ownName).append(" \"$0\" \"$@\"");
-      node =
-          new RunningNode(
-              List.of("sh", "-c", enter.toString(), experiment.cairn().toString()),
-              disk.resolve("data"),
-              experiment.directory().resolve("node-" + nodeId + ".log"),
-              settings,
-              address,
-              CLIENT_PORT);
+      Program inside =
+          () ->
+              new ProcessBuilder(
+                  "sh", "-c", enter.toString(), experiment.cairn().toString(), "start");
+      LocalNode node =
+          new LocalNode(
+              inside.with(settings),
+              LocalNodes.single(nodeId, disk.resolve("data"), address + ":" + CLIENT_PORT),
+              experiment.directory().resolve("node-" + nodeId + ".log"));
+      cluster.add(node);
+      node.launch();
     }
 
     int nodeId() {

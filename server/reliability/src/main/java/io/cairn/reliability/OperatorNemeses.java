@@ -1,6 +1,7 @@
 package io.cairn.reliability;
 
 import com.google.protobuf.ByteString;
+import io.cairn.rig.NotInTimeException;
 import io.cairn.v1.AddReplicas;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
@@ -51,8 +52,8 @@ final class OperatorNemeses {
                   .contains("nothing to change");
             }
           });
-    } catch (FaultyCluster.NotInTimeException never) {
-      throw new FaultyCluster.NotInTimeException(request + " " + last[0]);
+    } catch (NotInTimeException never) {
+      throw new NotInTimeException(request + " " + last[0]);
     }
   }
 
@@ -186,7 +187,7 @@ final class OperatorNemeses {
           "node " + spare.nodeId() + " without shards",
           60,
           () -> holds(cluster.view(), spare, false));
-      spare.stop();
+      spare.node().stop();
       change(
           cluster,
           ChangeRequest.newBuilder()
@@ -240,10 +241,10 @@ final class OperatorNemeses {
           30,
           () ->
               cluster.members().stream()
-                  .map(ClusterMember::describeOrNull)
+                  .map(member -> member.node().describeOrNull())
                   .allMatch(view -> view != null && view.getLevel() > level));
       if (!old.endsWith(Integer.toString(level + 1))) {
-        first.stop();
+        first.node().stop();
         first.runAtLevels(old);
         first.start();
         first.awaitRefusal("was used at feature level " + (level + 1));
@@ -255,7 +256,7 @@ final class OperatorNemeses {
 
     private static void restart(FaultyCluster cluster, ClusterMember member, String levels)
         throws Exception {
-      member.stop();
+      member.node().stop();
       member.runAtLevels(levels);
       member.start();
       cluster.awaitInSync(90);

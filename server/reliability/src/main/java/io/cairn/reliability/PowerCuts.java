@@ -1,6 +1,7 @@
 package io.cairn.reliability;
 
 import io.cairn.reliability.Experiment.Report;
+import io.cairn.rig.LocalNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,8 +69,8 @@ final class PowerCuts implements AutoCloseable {
     Report report = new Report();
     Ledger ledger = new Ledger(Experiment.KEYS);
     while (report.runs() < cuts) {
-      try (RunningNode node = start(disk, "node.log")) {
-        node.awaitServing();
+      try (LocalNode node = nodeOn(disk, "node.log")) {
+        Experiment.serve(node);
         report.addCheck(Check.andSettle(ledger, node.channel()));
         for (int i = 0; i < 20 && report.runs() < cuts; i++) {
           cutAndCheck(node, ledger, report);
@@ -79,7 +80,7 @@ final class PowerCuts implements AutoCloseable {
     return report;
   }
 
-  private void cutAndCheck(RunningNode node, Ledger ledger, Report report) throws Exception {
+  private void cutAndCheck(LocalNode node, Ledger ledger, Report report) throws Exception {
     Writers writers = Writers.start(ledger, node.channel(), experiment.random());
     experiment.load(writers);
     long[] acknowledged = ledger.acknowledgedNow();
@@ -97,8 +98,8 @@ final class PowerCuts implements AutoCloseable {
         copy.toString(),
         copyDisk.toString());
     try {
-      try (RunningNode after = start(copyDisk, "copy.log")) {
-        after.awaitServing();
+      try (LocalNode after = nodeOn(copyDisk, "copy.log")) {
+        Experiment.serve(after);
         List<String> complaints = Check.ofCopy(ledger, after.channel(), acknowledged, attempted);
         report.add(writers.acknowledged(), complaints);
         experiment.print(report.runs(), writers, complaints);
@@ -109,12 +110,8 @@ final class PowerCuts implements AutoCloseable {
     }
   }
 
-  private RunningNode start(Path mountPoint, String logName) throws Exception {
-    return RunningNode.start(
-        experiment.cairn(),
-        mountPoint.resolve("data"),
-        experiment.directory().resolve(logName),
-        Experiment.ENVIRONMENT);
+  private LocalNode nodeOn(Path mountPoint, String logName) {
+    return experiment.node(mountPoint.resolve("data"), logName, Experiment.ENVIRONMENT);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.cairn.client.VersionedValue;
 import io.cairn.reliability.Recorder.Told;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.simulator.history.Action;
+import io.cairn.rig.Waits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -173,7 +174,7 @@ final class Registers {
     private void use(CairnClient client, long name, Random random, Runnable pace) {
       while (!stopping) {
         once(client, name, random);
-        RunningNode.pauseMillis(PAUSE_MILLIS);
+        Waits.pauseMillis(PAUSE_MILLIS);
         pace.run();
       }
     }

@@ -1,6 +1,7 @@
 package io.cairn.reliability;
 
 import com.google.protobuf.ByteString;
+import io.cairn.rig.NotInTimeException;
 import io.cairn.v1.AddReplicas;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
@@ -77,7 +78,7 @@ final class Reshaper {
       if (moves <= seconds / MOVE_SECONDS) {
         maybeMove(view.getShards(random.nextInt(view.getShardsCount())));
       }
-    } catch (StatusRuntimeException | FaultyCluster.NotInTimeException notNow) {
+    } catch (StatusRuntimeException | NotInTimeException notNow) {
       // A fault prevented the change. The next iteration tries again.
     }
   }

@@ -9,6 +9,7 @@ import io.cairn.replication.simulator.history.ConvergenceChecker.Entry;
 import io.cairn.replication.simulator.history.LinearizabilityChecker;
 import io.cairn.replication.simulator.history.OperationRecord;
 import io.cairn.replication.simulator.history.SessionChecker;
+import io.cairn.rig.NotInTimeException;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.ScanRequest;
@@ -94,7 +95,7 @@ final class RoundCheck {
             readReplicas(cluster, states);
             return ConvergenceChecker.check(states).isOk();
           });
-    } catch (FaultyCluster.NotInTimeException differ) {
+    } catch (NotInTimeException differ) {
       violations.add(ConvergenceChecker.check(states).toString());
     }
     return states.getOrDefault(1, Map.of());
@@ -126,7 +127,7 @@ final class RoundCheck {
     Map<String, Entry> content = new HashMap<>();
     try {
       Iterator<ScanResponse> chunks =
-          KvGrpc.newBlockingStub(member.channel())
+          KvGrpc.newBlockingStub(member.node().channel())
               .withDeadlineAfter(10, TimeUnit.SECONDS)
               .scan(
                   ScanRequest.newBuilder()

@@ -19,7 +19,7 @@ final class Scaling {
   private static final int VALUE_BYTES = 128;
   private static final int WARM_UP_SECONDS = 30;
   private static final int LOAD_SECONDS = 30;
-  private static final int PATIENCE_SECONDS = 300;
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private final Experiment experiment;
   private final Machines machines;
@@ -61,7 +61,7 @@ final class Scaling {
     try (CairnClient client = machines.client(Duration.ofMinutes(1))) {
       client.exists(new byte[] {0}); // answered as soon as the cluster has a leader
       write(client, WARM_UP_SECONDS);
-      awaitSpread(client, nodes);
+      machines.cluster().awaitView("an even spread", PATIENCE, now -> isSpread(now, nodes));
       write(client, WARM_UP_SECONDS);
       for (Machines.Machine machine : machines.all()) {
         machine.limitProcessor(PERCENT);
@@ -93,17 +93,7 @@ final class Scaling {
     return rate;
   }
 
-  /** Waits until replicas and leaders are spread about evenly over the machines. */
-  private static void awaitSpread(CairnClient client, int nodes) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (!isSpread(client.describe(), nodes)) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("the shards are not spread: " + client.describe());
-      }
-      TimeUnit.SECONDS.sleep(1);
-    }
-  }
-
+  /** True if replicas and leaders are spread about evenly over the machines. */
   private static boolean isSpread(DescribeResponse now, int nodes) {
     return IntStream.rangeClosed(1, nodes).allMatch(nodeId -> hasItsShare(now, nodeId, nodes));
   }

@@ -1,5 +1,7 @@
 package io.cairn.reliability;
 
+import io.cairn.rig.NotInTimeException;
+import io.cairn.rig.Waits;
 import io.cairn.v1.DescribeResponse;
 import java.util.concurrent.TimeUnit;
 
@@ -45,7 +47,7 @@ record SickDisk(Symptom symptom, boolean ofController) implements Nemesis {
         boolean isAway = !FaultyCluster.isAlive(cluster.view(), nodeId);
         require(isAway || !wasAway, what + ": it came back while it was sick");
         wasAway = hasHandedOver(cluster.view(), nodeId);
-        RunningNode.pauseMillis(500);
+        Waits.pauseMillis(500);
       }
       require(wasAway, what + ": it has not handed over its work");
       stage.tell(gaps.toString());
@@ -64,7 +66,7 @@ record SickDisk(Symptom symptom, boolean ofController) implements Nemesis {
 
   private static void require(boolean holds, String otherwise) {
     if (!holds) {
-      throw new FaultyCluster.NotInTimeException(otherwise);
+      throw new NotInTimeException(otherwise);
     }
   }
 }

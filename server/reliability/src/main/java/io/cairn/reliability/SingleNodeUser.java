@@ -5,6 +5,7 @@ import io.cairn.reliability.Recorder.Told;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.simulator.history.Action;
 import io.cairn.replication.simulator.history.Answer;
+import io.cairn.rig.Waits;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.GetResponse;
 import io.cairn.v1.KvGrpc;
@@ -53,16 +54,16 @@ final class SingleNodeUser {
         } else {
           get(key);
         }
-        RunningNode.pauseMillis(5);
+        Waits.pauseMillis(5);
         pace.run();
       } catch (IllegalStateException doesNotRun) {
-        RunningNode.pauseMillis(100);
+        Waits.pauseMillis(100);
       }
     }
   }
 
   private KvGrpc.KvBlockingStub stub() {
-    return KvGrpc.newBlockingStub(member.channel()).withDeadlineAfter(2, TimeUnit.SECONDS);
+    return KvGrpc.newBlockingStub(member.node().channel()).withDeadlineAfter(2, TimeUnit.SECONDS);
   }
 
   private void put(String key) {

@@ -24,7 +24,7 @@ final class SixMachines {
   private static final int REPLICAS = 3;
   private static final int VALUE_BYTES = 8_000;
   private static final int PAUSE_MILLIS = 2;
-  private static final int PATIENCE_SECONDS = 300;
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private final Experiment experiment;
   private final Machines machines;
@@ -57,13 +57,13 @@ final class SixMachines {
       Thread writer = new Thread(() -> write(client), "writer");
       writer.start();
       try {
-        comeAndGo(client);
+        comeAndGo();
       } finally {
         ending = true;
         writer.join();
       }
       keys.awaitAnswers();
-      await(client, "writes have ended, and each shard has three replicas", this::isWhole);
+      await("writes have ended, and each shard has three replicas", this::isWhole);
       int missing = keys.missing(client);
       experiment
           .out()
@@ -78,21 +78,19 @@ final class SixMachines {
     }
   }
 
-  private void comeAndGo(CairnClient client) throws Exception {
-    await(client, "five machines have replicas", now -> isSpreadOver(now, ALL - 1));
+  private void comeAndGo() throws Exception {
+    await("five machines have replicas", now -> isSpreadOver(now, ALL - 1));
     TimeUnit.SECONDS.sleep(30);
     machines.start("2G");
-    await(client, "machine 6 has joined", now -> isSpreadOver(now, ALL));
+    await("machine 6 has joined", now -> isSpreadOver(now, ALL));
     TimeUnit.SECONDS.sleep(30);
     Machines.Machine gone = machines.all().get(experiment.random().nextInt(SMALL));
     gone.unplug();
     await(
-        client,
         "others have the replicas of machine " + gone.nodeId() + ", which was cut off",
         now -> replicasOn(now, gone.nodeId()) == 0 && isWhole(now));
     gone.plugIn();
     await(
-        client,
         "machine " + gone.nodeId() + " is back, and has new replicas",
         now -> isSpreadOver(now, ALL));
     TimeUnit.SECONDS.sleep(30);
@@ -138,19 +136,8 @@ final class SixMachines {
   }
 
   /** Waits for a condition, and then prints it. */
-  private void await(CairnClient client, String what, Predicate<DescribeResponse> reached)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    DescribeResponse now = client.describe();
-    while (!reached.test(now)) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException(
-            "after " + PATIENCE_SECONDS + " s not yet: " + what + "\n" + now);
-      }
-      TimeUnit.MILLISECONDS.sleep(200);
-      now = client.describe();
-    }
-    DescribeResponse then = now;
+  private void await(String what, Predicate<DescribeResponse> reached) {
+    DescribeResponse then = machines.cluster().awaitView(what, PATIENCE, reached);
     experiment
         .out()
         .printf(

@@ -1,33 +1,31 @@
 package io.cairn.reliability;
 
 import com.google.protobuf.ByteString;
+import io.cairn.rig.LocalCluster;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ScanOptions;
-import io.cairn.node.config.Address;
-import io.cairn.rig.LocalNodes;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.Program;
+import io.cairn.rig.Waits;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
+import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.SplitShard;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
@@ -46,35 +44,42 @@ final class SmallHeaps implements AutoCloseable {
   private static final int VALUE_BYTES = 100;
   private static final int UNDER_WAY = 2_048;
   private static final int LIMIT_SECONDS = 600;
+  private static final int POLL_MILLIS = 200;
 
   /** They fit the write buffers. As pending writes they would take most of the heap. */
   private static final int UNFLUSHED_WRITES = 400_000;
 
   private final Experiment experiment;
-  private final List<Map<String, String>> settings;
-  private final List<RunningNode> nodes = new ArrayList<>();
+  private final LocalCluster cluster;
   private final CairnClient client;
   private final NewKeys keys = new NewKeys(VALUE_BYTES, UNDER_WAY);
   private final Set<String> eventualKeys = new HashSet<>();
   private final long beganNanos = System.nanoTime();
 
-  private SmallHeaps(Experiment experiment) {
+  private SmallHeaps(Experiment experiment, LocalCluster cluster) {
     this.experiment = experiment;
-    settings = LocalNodes.cluster("heaps", 3, experiment.directory(), Map.of());
-    String endpoints =
-        settings.stream().map(node -> node.get("listen")).collect(Collectors.joining(","));
-    client = CairnClient.builder().endpoints(endpoints).deadline(Duration.ofSeconds(50)).build();
+    this.cluster = cluster;
+    client =
+        CairnClient.builder()
+            .endpoints(cluster.endpoints())
+            .deadline(Duration.ofSeconds(50))
+            .build();
   }
 
   /** Returns true if no confirmed key is missing at the end. */
   static boolean run(Experiment experiment, int shards) throws InterruptedException {
-    try (SmallHeaps run = new SmallHeaps(experiment)) {
-      return run.run(shards);
+    Program small =
+        Program.cairn(experiment.cairn())
+            .with(Map.of("CAIRN_HEAP", "256m", "CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
+    try (LocalCluster cluster = new LocalCluster(small, experiment.directory(), POLL_MILLIS)) {
+      cluster.start("heaps", 3, Map.of());
+      try (SmallHeaps run = new SmallHeaps(experiment, cluster)) {
+        return run.run(shards);
+      }
     }
   }
 
   private boolean run(int shards) throws InterruptedException {
-    startAll();
     await("one shard is in sync", () -> isInSync(1));
     List<String> starts = List.of(NewKeys.splitKeys(shards).split(",", -1));
     await(
@@ -89,9 +94,8 @@ final class SmallHeaps implements AutoCloseable {
     await("all are in sync", () -> isInSync(shards));
 
     overloadOneNode();
-    nodes.remove(0).close();
-
-    startAll();
+    cluster.nodes().forEach(LocalNode::kill);
+    cluster.nodes().forEach(LocalNode::launch);
     await("all are in sync again", () -> isInSync(shards));
     int confirmed = keys.confirmed();
     await("they take writes", () -> write(shards) >= confirmed + 2 * shards);
@@ -106,21 +110,6 @@ final class SmallHeaps implements AutoCloseable {
             + keys.failed()
             + " had failed");
     return lost == 0;
-  }
-
-  private void startAll() {
-    for (Map<String, String> node : settings) {
-      Map<String, String> environment =
-          new HashMap<>(Map.of("CAIRN_HEAP", "256m", "CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
-      node.forEach(
-          (name, value) ->
-              environment.put(
-                  "CAIRN_" + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_"), value));
-      Path data = Path.of(Objects.requireNonNull(node.get("data-dir")));
-      int port = Address.parse(Objects.requireNonNull(node.get("listen"))).port();
-      nodes.add(
-          RunningNode.start(experiment.cairn(), data, Path.of(data + ".log"), environment, port));
-    }
   }
 
   /** Returns the number of all confirmed writes. */
@@ -156,20 +145,16 @@ final class SmallHeaps implements AutoCloseable {
   }
 
   private boolean isInSync(int count) {
-    Collection<ShardDescription> shards = shards().values();
-    return shards.size() >= count
-        && shards.stream()
-            .allMatch(shard -> shard.getLeader() != 0 && shard.getInSyncReplicasCount() == 3);
+    DescribeResponse view = client.describe();
+    return view.getShardsCount() >= count && LocalCluster.isInSync(view, 3);
   }
 
   /** Kills two nodes, and writes to the shards of the third until it takes nothing more. */
   private void overloadOneNode() throws InterruptedException {
     NavigableMap<String, ShardDescription> shards = shards();
     int leader = shards.firstEntry().getValue().getLeader();
-    RunningNode survivor = nodes.remove(leader - 1);
-    nodes.forEach(RunningNode::close);
-    nodes.clear();
-    nodes.add(survivor);
+    LocalNode survivor = cluster.node(leader);
+    cluster.nodes().stream().filter(node -> node != survivor).forEach(LocalNode::kill);
     Iterator<String> unused =
         IntStream.range(1 << 30, Integer.MAX_VALUE) // beyond those of NewKeys
             .mapToObj(number -> HexFormat.of().toHexDigits(Integer.reverse(number)))
@@ -179,7 +164,7 @@ final class SmallHeaps implements AutoCloseable {
     tell("it has confirmed " + eventualKeys.size() + " EVENTUAL puts");
   }
 
-  private boolean areAllOverloaded(RunningNode node, Iterator<String> unused)
+  private boolean areAllOverloaded(LocalNode node, Iterator<String> unused)
       throws InterruptedException {
     KvGrpc.KvFutureStub stub =
         KvGrpc.newFutureStub(node.channel()).withDeadlineAfter(1, TimeUnit.MINUTES);
@@ -222,7 +207,7 @@ final class SmallHeaps implements AutoCloseable {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
     CairnException last = null;
     while (System.nanoTime() - deadline < 0) {
-      if (!nodes.stream().allMatch(node -> node.process().handle().isAlive())) {
+      if (cluster.nodes().stream().anyMatch(LocalNode::hasEndedByItself)) {
         throw new IllegalStateException("a node ended by itself, see its log; awaited: " + what);
       }
       try {
@@ -233,7 +218,7 @@ final class SmallHeaps implements AutoCloseable {
       } catch (CairnException failed) {
         last = failed;
       }
-      RunningNode.pauseMillis(200);
+      Waits.pauseMillis(POLL_MILLIS);
     }
     throw new IllegalStateException("not within " + LIMIT_SECONDS + " s: " + what, last);
   }
@@ -246,7 +231,7 @@ final class SmallHeaps implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.forEach(RunningNode::close);
+
     client.close();
   }
 }

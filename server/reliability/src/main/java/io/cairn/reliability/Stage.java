@@ -1,6 +1,8 @@
 package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.NotInTimeException;
+import io.cairn.rig.Waits;
 import io.cairn.v1.DescribeResponse;
 import java.util.Locale;
 import java.util.Random;
@@ -35,7 +37,7 @@ record Stage(
   }
 
   void pause(int fromMillis, int toMillis) {
-    RunningNode.pauseMillis(fromMillis + random.nextInt(toMillis - fromMillis));
+    Waits.pauseMillis(fromMillis + random.nextInt(toMillis - fromMillis));
   }
 
   /** Returns a node that does not lead the shard. */
@@ -56,7 +58,7 @@ record Stage(
     String key = registers.keyOf(shard);
     while (!registers.put(client, PROBE, key, true)) {
       if (System.nanoTime() - killed > TimeUnit.SECONDS.toNanos(FAILOVER_LIMIT_SECONDS)) {
-        throw new FaultyCluster.NotInTimeException(
+        throw new NotInTimeException(
             "no STRONG write on shard " + shard + " within 60 s of the kill of its leader");
       }
     }
@@ -64,7 +66,7 @@ record Stage(
     long confirmed = System.nanoTime();
     while (!transfers.areUnlocked(client)) {
       if (System.nanoTime() - confirmed > TimeUnit.SECONDS.toNanos(FAILOVER_LIMIT_SECONDS)) {
-        throw new FaultyCluster.NotInTimeException(
+        throw new NotInTimeException(
             "keys are still locked 60 s after the first write to shard " + shard);
       }
     }

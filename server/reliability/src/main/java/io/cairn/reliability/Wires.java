@@ -1,5 +1,6 @@
 package io.cairn.reliability;
 
+import io.cairn.rig.Waits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -214,7 +215,7 @@ final class Wires implements AutoCloseable {
             return;
           }
           if (wire.delayMillis > 0) {
-            RunningNode.pauseMillis(wire.delayMillis);
+            Waits.pauseMillis(wire.delayMillis);
           }
           if (read < 0) {
             target.shutdownOutput();

@@ -31,7 +31,7 @@ final class WriteGaps implements AutoCloseable {
 
   WriteGaps(CairnClient client, ClusterMember member) {
     this.client = client;
-    channel = NettyChannelBuilder.forTarget(member.clientAddress()).usePlaintext().build();
+    channel = NettyChannelBuilder.forTarget(member.node().address()).usePlaintext().build();
   }
 
   /** Begins writes to the shards with these first keys. */

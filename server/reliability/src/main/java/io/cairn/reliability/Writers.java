@@ -2,6 +2,7 @@ package io.cairn.reliability;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.CairnException;
+import io.cairn.rig.Waits;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.util.Map;
@@ -59,7 +60,7 @@ final class Writers {
   void awaitAcknowledged(long writes, int limitMillis) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMillis);
     while (acknowledged() < writes && running.getCount() > 0 && System.nanoTime() < deadline) {
-      RunningNode.pauseMillis(1);
+      Waits.pauseMillis(1);
     }
   }
 

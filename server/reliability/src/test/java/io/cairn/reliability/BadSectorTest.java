@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.rig.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +45,7 @@ class BadSectorTest {
     child.environment().putAll(FaultyDisk.create(directory.resolve("disk"), data).environment());
     Process process = child.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     try {
-      assertThat(process.waitFor()).as(() -> NodeProcess.read(output)).isZero();
+      assertThat(process.waitFor()).as(Files.readString(output)).isZero();
     } finally {
       process.destroyForcibly();
     }

@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.LocalNodes;
+import io.cairn.rig.Program;
+import io.cairn.rig.Waits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +45,7 @@ class SickDiskIT {
       ClusterMember sick = cluster.member(cluster.awaitController());
       try (CairnClient client =
           CairnClient.builder()
-              .endpoints(sick.clientAddress())
+              .endpoints(sick.node().address())
               .deadline(Duration.ofSeconds(LIMIT_SECONDS))
               .build()) {
         sick.disk().delaySyncs(FaultyDisk.HANG);
@@ -52,7 +56,7 @@ class SickDiskIT {
             () -> SickDisk.hasHandedOver(client.describe(), sick.nodeId()));
         FaultyCluster.FIRST_STARTS.forEach(
             start -> client.put((start + "key").getBytes(UTF_8), new byte[1]));
-        assertThat(status(sick.clientAddress()))
+        assertThat(status(sick.node().address()))
             .contains(sick.data() + " is sick", "Every shard can be read and written.");
       }
 
@@ -69,17 +73,19 @@ class SickDiskIT {
     Map<String, String> environment = new HashMap<>(Experiment.ENVIRONMENT);
     environment.putAll(disk.environment());
     environment.put("CAIRN_DRAIN_TIMEOUT", "10ms");
-    try (RunningNode node = RunningNode.start(cairn, data, directory.resolve("log"), environment)) {
-      String address = node.process().awaitAddress();
+    Map<String, String> settings = LocalNodes.single(1, data, LocalNodes.freeAddress());
+    try (LocalNode node =
+        new LocalNode(Program.cairn(cairn).with(environment), settings, directory.resolve("log"))) {
+      String address = node.start();
       disk.delaySyncs(FaultyDisk.HANG);
 
       String status = status(address);
       while (!status.contains("Not writable")) {
-        RunningNode.pauseMillis(1_000);
+        Waits.pauseMillis(1_000);
         status = status(address);
       }
       assertThat(status).contains(data + " is sick");
-      assertThat(node.process().stop()).isIn(1, 137); // 137 if a flush has begun
+      assertThat(node.stop()).isIn(1, 137); // 137 if a flush has begun
     }
   }
 

@@ -3,6 +3,7 @@ package io.cairn.reliability;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.rig.LocalNodes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -33,8 +34,8 @@ class WiresTest {
 
   @BeforeEach
   void connect() throws IOException {
-    port = RunningNode.freePort();
-    int other = RunningNode.freePort();
+    port = LocalNodes.freePort();
+    int other = LocalNodes.freePort();
     wires = Wires.between(Map.of(1, List.of(other), 2, List.of(port)), 2);
     node2 = new ServerSocket(port, 1, InetAddress.getByName(Wires.address(2, 2)));
     caller = new Socket(Wires.address(1, 2), port);

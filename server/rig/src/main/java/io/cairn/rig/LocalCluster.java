@@ -47,6 +47,9 @@ public final class LocalCluster implements AutoCloseable {
    * @param settings further settings of all nodes
    */
   public void start(String name, int size, Map<String, String> settings) {
+    if (size < 1) {
+      throw new IllegalArgumentException("A cluster needs at least one node, not " + size + ".");
+    }
     for (int attempt = 1; ; attempt++) {
       Path data = attempt == 1 ? folder : folder.resolve("attempt-" + attempt);
       List<Map<String, String>> founders = LocalNodes.cluster(name, size, data, settings);

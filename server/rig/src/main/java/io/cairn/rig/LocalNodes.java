@@ -55,6 +55,27 @@ public final class LocalNodes {
     return nodes;
   }
 
+  /** Returns the settings of a single node whose environment has all others. */
+  public static Map<String, String> single(int nodeId, Path data, String address) {
+    return Map.of(
+        "node-id",
+        Integer.toString(nodeId),
+        "data-dir",
+        data.toString(),
+        "listen",
+        address,
+        "metrics-listen",
+        "off");
+  }
+
+  public static String freeAddress() {
+    return HOST + freePort();
+  }
+
+  public static int freePort() {
+    return freePorts(1).get(0);
+  }
+
   /** Returns the settings of a node that joins the cluster of a member, outside its quorum. */
   public static Map<String, String> joining(Map<String, String> member, int nodeId, Path folder) {
     List<Integer> ports = freePorts(2);
@@ -89,7 +110,7 @@ public final class LocalNodes {
   }
 
   /** True if another program listens on a port of these stopped nodes. */
-  public static boolean hasTakenPort(Collection<Map<String, String>> nodes) {
+  static boolean hasTakenPort(Collection<Map<String, String>> nodes) {
     return nodes.stream()
         .flatMap(node -> Stream.of(node.get("listen"), node.get("cluster.members")))
         .filter(Objects::nonNull)

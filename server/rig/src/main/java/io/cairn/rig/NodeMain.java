@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Runs the node of {@link NodeProcess#java}. It ends with the process that started it. */
+/** Runs the node of {@link Program#java}. It ends with the process that started it. */
 final class NodeMain {
   private NodeMain() {}
 

@@ -1,20 +1,21 @@
 package io.cairn.test;
 
+import io.cairn.rig.LocalCluster;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.rig.LocalNodes;
-import io.cairn.v1.ShardDescription;
+import io.cairn.rig.NotInTimeException;
+import io.cairn.rig.Program;
+import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -22,29 +23,18 @@ import java.util.stream.Collectors;
  * data is in a temporary folder. They exit when this process ends, even if it is killed.
  */
 public final class CairnCluster implements AutoCloseable {
-  private static final int START_ATTEMPTS = 3;
-  private static final int PATIENCE_SECONDS = 60;
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final long POLL_MILLIS = 15;
 
-  private final Path folder;
-  private final List<TestNode> nodes = new ArrayList<>();
-  private final List<Map<String, String>> nodeSettings;
-
-  /** For the cluster's own questions. Tests get another client, which they may close. */
-  private final CairnClient client;
-
+  private final LocalCluster cluster;
+  private final List<TestNode> nodes;
   private CairnClient usersClient; // guarded by this
   private DistributedKVStore store; // guarded by this
 
-  private CairnCluster(int size, Map<String, String> settings) {
-    folder = newFolder();
-    Map<String, String> all = new HashMap<>(TestNode.SMALL);
-    all.putAll(settings);
-    nodeSettings = LocalNodes.cluster("test", size, folder, all);
-    for (Map<String, String> own : nodeSettings) {
-      nodes.add(new TestNode(nodes.size() + 1, own, folder));
-    }
-    client = CairnClient.connect(endpoints());
+  private CairnCluster(LocalCluster cluster) {
+    this.cluster = cluster;
+    nodes = cluster.nodes().stream().map(TestNode::new).toList();
+    awaitInSync();
     usersClient = CairnClient.connect(endpoints());
     store = DistributedKVStore.over(usersClient);
   }
@@ -61,18 +51,18 @@ public final class CairnCluster implements AutoCloseable {
    * @param settings of each node; names and values are those of the configuration file
    */
   public static CairnCluster start(int nodes, Map<String, String> settings) {
-    for (int attempt = 1; ; attempt++) {
-      CairnCluster cluster = new CairnCluster(nodes, settings);
-      try {
-        cluster.startAll();
-        return cluster;
-      } catch (RuntimeException | Error failed) {
-        cluster.close();
-        // Another program may have taken a port meanwhile.
-        if (attempt == START_ATTEMPTS || !LocalNodes.hasTakenPort(cluster.nodeSettings)) {
-          throw failed;
-        }
-      }
+    Map<String, String> all = new HashMap<>(TestNode.SMALL);
+    all.putAll(settings);
+    Path folder = newFolder();
+    LocalCluster cluster =
+        new LocalCluster(Program.java(TestNode.JVM, folder), folder, POLL_MILLIS);
+    try {
+      cluster.start("test", nodes, all);
+      return new CairnCluster(cluster);
+    } catch (RuntimeException | Error failed) {
+      cluster.close();
+      LocalNodes.delete(folder);
+      throw failed;
     }
   }
 
@@ -100,7 +90,7 @@ public final class CairnCluster implements AutoCloseable {
   }
 
   private void reopenIfClosed() {
-    if (usersClient.isClosed() && !client.isClosed()) {
+    if (usersClient.isClosed() && !cluster.isClosed()) {
       usersClient = CairnClient.connect(endpoints());
       store = DistributedKVStore.over(usersClient);
     }
@@ -108,12 +98,16 @@ public final class CairnCluster implements AutoCloseable {
 
   /** The addresses of all nodes, for {@link DistributedKVStore#connect}. */
   public String endpoints() {
-    return nodes.stream().map(TestNode::address).collect(Collectors.joining(","));
+    return cluster.endpoints();
+  }
+
+  Path folder() {
+    return cluster.folder();
   }
 
   /** All nodes, including those that are not running. */
   public List<TestNode> nodes() {
-    return List.copyOf(nodes);
+    return nodes;
   }
 
   /**
@@ -121,15 +115,12 @@ public final class CairnCluster implements AutoCloseable {
    * of the first shard.
    */
   public TestNode leader() {
-    TestNode[] found = new TestNode[1];
-    await(
-        "a leader",
-        () -> {
-          int leader = client.describe().getShards(0).getLeader();
-          found[0] = leader == 0 ? null : nodes.get(leader - 1);
-          return leader != 0 && found[0].isRunning();
-        });
-    return found[0];
+    return nodes.get(await("a leader", this::hasRunningLeader).getShards(0).getLeader() - 1);
+  }
+
+  private boolean hasRunningLeader(DescribeResponse view) {
+    int leader = view.getShards(0).getLeader();
+    return leader != 0 && cluster.node(leader).isRunning();
   }
 
   /** The nodes that run and do not lead. */
@@ -143,34 +134,22 @@ public final class CairnCluster implements AutoCloseable {
    * in sync, so that any of them may fail next.
    */
   public void startAll() {
-    List<TestNode> missing = nodes.stream().filter(node -> !node.isRunning()).toList();
-    missing.forEach(TestNode::launch);
-    missing.forEach(TestNode::awaitServing);
+    cluster.startAll();
     awaitInSync();
   }
 
   /** Waits until all nodes have everything that was confirmed. */
   public void awaitInSync() {
-    await(
-        "all nodes to be in sync",
-        () -> {
-          List<ShardDescription> shards = client.describe().getShardsList();
-          return !shards.isEmpty()
-              && shards.stream()
-                  .allMatch(
-                      shard ->
-                          shard.getLeader() != 0 && shard.getInSyncReplicasCount() == nodes.size());
-        });
+    await("all nodes to be in sync", view -> LocalCluster.isInSync(view, nodes.size()));
   }
 
-  private void await(String what, BooleanSupplier condition) {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - deadlineNanos > 0 || Thread.currentThread().isInterrupted()) {
-        throw new IllegalStateException(
-            "Timed out after " + PATIENCE_SECONDS + " s waiting for " + what + ".\n" + logs());
-      }
-      LockSupport.parkNanos(POLL_NANOS);
+  private DescribeResponse await(String what, Predicate<DescribeResponse> test) {
+    try {
+      return cluster.awaitView(what, PATIENCE, test);
+    } catch (NotInTimeException late) {
+      throw new IllegalStateException(
+          "Timed out after " + PATIENCE.toSeconds() + " s waiting for " + what + ".\n" + logs(),
+          late);
     }
   }
 
@@ -184,9 +163,8 @@ public final class CairnCluster implements AutoCloseable {
   /** Kills all nodes and deletes their data. */
   @Override
   public void close() {
-    client.close();
+    cluster.close();
     client().close();
-    nodes.forEach(TestNode::kill);
-    LocalNodes.delete(folder);
+    LocalNodes.delete(folder());
   }
 }

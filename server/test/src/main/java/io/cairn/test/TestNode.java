@@ -1,13 +1,8 @@
 package io.cairn.test;
 
-import io.cairn.rig.NodeProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
+import io.cairn.rig.LocalNode;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A node that a test can kill, pause and start again. It keeps its data and its address. Not
@@ -26,7 +21,7 @@ public final class TestNode {
    * JVM options for a short-lived process: the quick compiler and the serial collector. Temporary
    * files of libraries go to the cluster's folder, which is deleted afterwards.
    */
-  private static final List<String> JVM =
+  static final List<String> JVM =
       List.of(
           "-Xmx256m",
           "-XX:TieredStopAtLevel=1",
@@ -39,128 +34,62 @@ public final class TestNode {
           "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
           "-Dproject.build.directory=/dev/null");
 
-  private final int id;
-  private final Map<String, String> settings;
-  private final Path folder;
-  private final Path log;
-  private @Nullable NodeProcess process;
+  private final LocalNode node;
 
-  /** A process that kills this node if the test's process ends while the node is paused. */
-  private @Nullable Process guard;
-
-  /**
-   * @param folder for the data of all nodes
-   */
-  TestNode(int id, Map<String, String> settings, Path folder) {
-    this.id = id;
-    this.settings = settings;
-    this.folder = folder;
-    log = folder.resolve("node-" + id + ".log");
+  TestNode(LocalNode node) {
+    this.node = node;
   }
 
   /** Its number in the cluster, from 1. */
   public int id() {
-    return id;
+    return node.id();
   }
 
   /** The address for clients. */
   public String address() {
-    return Objects.requireNonNull(settings.get("listen"));
+    return node.address();
   }
 
   /** The process id, for operating system tools. */
   public long pid() {
-    return Objects.requireNonNull(process, "the node does not run").handle().pid();
-  }
-
-  Path folder() {
-    return folder;
+    return node.handle().pid();
   }
 
   /** True if its process runs and is not paused. */
   public boolean isRunning() {
-    return process != null && process.handle().isAlive() && guard == null;
+    return node.isRunning();
   }
 
   /** Starts the node, or resumes it if it is paused. Returns when it accepts calls. */
   public void start() {
-    launch();
-    awaitServing();
-  }
-
-  /** Starts the process if there is none; {@link #awaitServing} must follow. */
-  void launch() {
-    resume();
-    if (!isRunning()) {
-      process = new NodeProcess(NodeProcess.java(JVM, folder), settings, log);
-    }
-  }
-
-  /** Waits until the process has printed that it accepts calls. */
-  void awaitServing() {
-    try {
-      Objects.requireNonNull(process).awaitAddress();
-    } catch (IllegalStateException ended) {
-      throw new IllegalStateException("Cairn node " + id + " did not start:\n" + log(), ended);
-    }
+    node.start();
   }
 
   /** Kills the process with SIGKILL. Returns when it is gone. */
   public void kill() {
-    if (process != null) {
-      process.close();
-      process = null;
-    }
-    endGuard();
+    node.kill();
   }
 
   /** Stops the node gracefully: it hands over the leadership first. Returns when it has ended. */
   public void stop() {
-    running().stop();
-    kill();
+    if (!isRunning()) {
+      throw new IllegalStateException("Cairn node " + id() + " does not run.");
+    }
+    node.stop();
   }
 
   /** Pauses the process with SIGSTOP. It hangs, and its connections stay open. */
   public void pause() {
-    NodeProcess running = running();
-    String pid = Long.toString(pid());
-    try {
-      guard =
-          new ProcessBuilder(
-                  "sh", "-c", "read -r end; kill -KILL $0; rm -rf \"$1\"", pid, folder.toString())
-              .start();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
-    running.signal("STOP");
+    node.pause();
   }
 
   /** Resumes a paused process with SIGCONT. */
   public void resume() {
-    if (guard != null) {
-      Objects.requireNonNull(process).signal("CONT");
-      endGuard();
-    }
-  }
-
-  private void endGuard() {
-    Process ended = guard;
-    if (ended != null) {
-      ended.destroyForcibly();
-      guard = null;
-    }
-  }
-
-  private NodeProcess running() {
-    NodeProcess running = process;
-    if (running == null || !isRunning()) {
-      throw new IllegalStateException("Cairn node " + id + " does not run.");
-    }
-    return running;
+    node.resume();
   }
 
   /** Returns the log output of all processes of this node. */
   public String log() {
-    return NodeProcess.read(log);
+    return node.log();
   }
 }

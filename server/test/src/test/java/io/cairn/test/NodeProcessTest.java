@@ -29,7 +29,7 @@ class NodeProcessTest {
       paused.nodes().get(0).pause();
       for (CairnCluster cluster : List.of(running, paused)) {
         TestNode node = cluster.nodes().get(0);
-        System.out.println(node.pid() + " " + node.folder());
+        System.out.println(node.pid() + " " + cluster.folder());
       }
       System.in.read();
     }

@@ -1,11 +1,11 @@
 package io.cairn.cli.demo;
 
-import io.cairn.cli.demo.DemoCluster.DemoNode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
+import io.cairn.rig.LocalNode;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import java.nio.ByteBuffer;
@@ -23,7 +23,7 @@ import java.util.HexFormat;
  */
 record DemoCheck(long keys, String digest, int lostStrong, int lostEventual) {
 
-  static DemoCheck of(DemoNode node, DemoLoad strong, DemoLoad eventual) {
+  static DemoCheck of(LocalNode node, DemoLoad strong, DemoLoad eventual) {
     MessageDigest digest = sha256();
     BitSet strongLeft = strong.confirmed();
     BitSet eventualLeft = eventual.confirmed();
@@ -56,7 +56,7 @@ record DemoCheck(long keys, String digest, int lostStrong, int lostEventual) {
   }
 
   /** Returns a client that asks only this node. */
-  static CairnClient clientOf(DemoNode node) {
+  static CairnClient clientOf(LocalNode node) {
     return CairnClient.builder()
         .channel(
             () ->

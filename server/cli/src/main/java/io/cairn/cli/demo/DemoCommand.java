@@ -1,6 +1,6 @@
 package io.cairn.cli.demo;
 
-import io.cairn.cli.demo.DemoCluster.DemoNode;
+import io.cairn.rig.LocalCluster;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DataOut;
@@ -10,6 +10,8 @@ import io.cairn.cli.ui.PageServer;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.replication.core.placement.Placement;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.LocalNodes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +19,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -92,7 +96,8 @@ public final class DemoCommand extends BaseCommand {
         dataDirectory == null
             ? Files.createTempDirectory("cairn-demo-")
             : Files.createDirectories(dataDirectory).toAbsolutePath();
-    DemoCluster cluster = new DemoCluster(launcher, folder);
+    LocalCluster cluster =
+        new LocalCluster(DemoNodes.program(launcher), folder, DemoNodes.POLL_MILLIS);
     // Also runs after Ctrl-C, so that no process and no folder is left behind.
     Thread cleaner =
         new Thread(() -> cleanUp(cluster, dataDirectory == null), "cairn-demo-clean-up");
@@ -100,12 +105,28 @@ public final class DemoCommand extends BaseCommand {
     if (grow) {
       requireSpaceForMoves(folder);
     }
-    boolean nothingLost = run(cluster, folder, writing);
+    boolean nothingLost;
+    try {
+      nothingLost = run(cluster, folder, writing);
+    } catch (IllegalStateException failed) {
+      throw explain(failed, cluster);
+    }
     if (nothingLost && keep) {
       Runtime.getRuntime().removeShutdownHook(cleaner);
       tellHowToGoOn(cluster, folder);
     }
     return nothingLost ? ExitCode.OK : ExitCode.FAILED;
+  }
+
+  private static RuntimeException explain(IllegalStateException failed, LocalCluster cluster) {
+    if (cluster.isClosed()) {
+      return CliException.failed("The demo was interrupted.");
+    }
+    if (failed instanceof LocalNode.NotStartedException notStarted) {
+      LocalNode node = cluster.node(notStarted.nodeId());
+      return CliException.failed("Node " + node.id() + " did not start:\n" + node.log().strip());
+    }
+    return failed;
   }
 
   private static void requireSpaceForMoves(Path folder) throws IOException {
@@ -119,11 +140,11 @@ public final class DemoCommand extends BaseCommand {
     }
   }
 
-  private boolean run(DemoCluster cluster, Path folder, Duration writing)
+  private boolean run(LocalCluster cluster, Path folder, Duration writing)
       throws IOException, InterruptedException {
     DemoStory story = new DemoStory(shell().out());
     story.tell("Starting three nodes, each a process of its own. Their data is in " + folder + ".");
-    cluster.start();
+    cluster.start("demo", DemoNodes.SIZE, DemoNodes.SMALL);
     try (CairnClient client =
             CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
         // A separate client watches the cluster, so that the writing client does not learn of new
@@ -164,22 +185,24 @@ public final class DemoCommand extends BaseCommand {
     return CairnClient.builder().endpoints(address).maxAttempts(1).build();
   }
 
-  private void tellHowToGoOn(DemoCluster cluster, Path folder) {
+  private void tellHowToGoOn(LocalCluster cluster, Path folder) {
+    List<LocalNode> nodes = cluster.nodes().stream().filter(LocalNode::isStarted).toList();
+    String endpoints = nodes.stream().map(LocalNode::address).collect(Collectors.joining(","));
     DataOut out = shell().out();
     out.println("");
     out.println("The nodes continue to run. Their data is in " + folder + ". Try:");
-    out.println("  export CAIRN_ENDPOINTS=" + cluster.endpoints());
+    out.println("  export CAIRN_ENDPOINTS=" + endpoints);
     out.println("  cairn cluster status");
     out.println("  cairn ui");
     out.println("  cairn put greeting hello; cairn get greeting");
     out.println("  cairn cluster transfer --to 1");
-    for (DemoNode node : cluster.all()) {
+    for (LocalNode node : nodes) {
       out.println(
           String.format(
               Locale.ROOT,
               "  kill %d      # stops node %d properly; with -9, at once",
-              node.pid(),
-              node.nodeId()));
+              node.handle().pid(),
+              node.id()));
     }
     out.println("  rm -r " + folder + "      # afterwards");
     out.println(
@@ -205,14 +228,10 @@ public final class DemoCommand extends BaseCommand {
     return launcher;
   }
 
-  private static void cleanUp(DemoCluster cluster, boolean delete) {
-    cluster.end();
-    if (delete) {
-      try {
-        cluster.delete();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+  private static void cleanUp(LocalCluster cluster, boolean delete) {
+    cluster.close();
+    if (delete && !LocalNodes.delete(cluster.folder())) {
+      throw new UncheckedIOException(new IOException("some files are left in " + cluster.folder()));
     }
   }
 }

@@ -1,8 +1,7 @@
 package io.cairn.cli.demo;
 
+import io.cairn.rig.LocalCluster;
 import io.cairn.cli.cluster.ClusterView;
-import io.cairn.cli.demo.DemoCluster.DemoNode;
-import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
@@ -10,11 +9,11 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
+import io.cairn.rig.LocalNode;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SetSetting;
 import io.cairn.v1.ShardDescription;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -38,10 +37,10 @@ import java.util.stream.Collectors;
 final class DemoGrowth {
 
   private static final long LINE_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long POLL_MILLIS = 50;
+
   private static final int REPLICAS = 3;
 
-  private final DemoCluster cluster;
+  private final LocalCluster cluster;
   private final CairnClient observer;
   private final DemoLoad load;
   private final DemoStory story;
@@ -50,7 +49,7 @@ final class DemoGrowth {
   private long toldNanos = System.nanoTime();
 
   DemoGrowth(
-      DemoCluster cluster,
+      LocalCluster cluster,
       CairnClient observer,
       DemoLoad load,
       DemoStory story,
@@ -63,7 +62,7 @@ final class DemoGrowth {
   }
 
   /** Runs the scenario for about this duration, or longer if replicas are still moving. */
-  void playFor(Duration duration) throws IOException, InterruptedException {
+  void playFor(Duration duration) throws InterruptedException {
     await("three nodes in sync", now -> now.getShardsCount() > 0 && isWhole(now));
     story.tell("Three nodes hold one shard. Writes begin: STRONG, 1 KiB each.");
     story.add(
@@ -96,15 +95,15 @@ final class DemoGrowth {
             .build());
   }
 
-  private void join(int nodeId) throws IOException, InterruptedException {
+  private void join(int nodeId) {
     story.tell("Node " + nodeId + " is started. Nobody tells the cluster what to do with it.");
-    cluster.add(nodeId);
+    cluster.join();
     await("a replica on node " + nodeId, now -> held(now).getOrDefault(nodeId, 0) > 0);
     show();
   }
 
   /** Kills the node with the most replicas, other than the controller. */
-  private void lose() throws InterruptedException {
+  private void lose() {
     DescribeResponse now = observer.describe();
     int lost =
         held(now).entrySet().stream()
@@ -113,7 +112,7 @@ final class DemoGrowth {
             .orElseThrow()
             .getKey();
     load.forgetGaps();
-    cluster.lose(lost);
+    cluster.node(lost).close();
     story.tell("kill -9 of node " + lost + ", which never comes back.");
     await("no replica on node " + lost, then -> !held(then).containsKey(lost));
     story.tell(
@@ -176,15 +175,8 @@ final class DemoGrowth {
                     && shard.getInSyncReplicasCount() == REPLICAS);
   }
 
-  private void await(String what, Predicate<DescribeResponse> reached) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + patience.toNanos();
-    while (!reached.test(observer.describe())) {
-      if (System.nanoTime() - deadlineNanos > 0) {
-        throw CliException.failed(
-            "Waited " + patience.toSeconds() + " s in vain for " + what + ".");
-      }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
+  private void await(String what, Predicate<DescribeResponse> reached) {
+    DemoNodes.await(observer, patience, what, reached);
   }
 
   /**
@@ -239,7 +231,7 @@ final class DemoGrowth {
         .orElse(KeyRange.from(start));
   }
 
-  private long read(DemoNode node, KeyRange range, MessageDigest digest, BitSet left) {
+  private long read(LocalNode node, KeyRange range, MessageDigest digest, BitSet left) {
     long keys = 0;
     try (CairnClient client = DemoCheck.clientOf(node);
         CloseableIterator<KeyValue> entries =

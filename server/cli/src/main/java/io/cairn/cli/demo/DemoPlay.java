@@ -1,13 +1,14 @@
 package io.cairn.cli.demo;
 
+import io.cairn.rig.LocalCluster;
 import io.cairn.cli.cluster.ClusterView;
-import io.cairn.cli.demo.DemoCluster.DemoNode;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.Waits;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * The demo's failover scenario, under write load: the leader is killed, another node takes over,
@@ -26,7 +28,7 @@ final class DemoPlay {
   private static final long POLL_MILLIS = 5;
   private static final int WARM_WRITES = 500;
 
-  private final DemoCluster cluster;
+  private final LocalCluster cluster;
   private final CairnClient observer;
   private final DemoLoad strong;
   private final DemoLoad eventual;
@@ -41,7 +43,7 @@ final class DemoPlay {
   private long returnNanos;
 
   DemoPlay(
-      DemoCluster cluster,
+      LocalCluster cluster,
       CairnClient observer,
       DemoLoad strong,
       DemoLoad eventual,
@@ -56,12 +58,12 @@ final class DemoPlay {
   }
 
   /** Returns when all three nodes are in sync. */
-  void awaitServing() throws InterruptedException {
+  void awaitServing() {
     DescribeResponse agreed = awaitAllInSync();
-    for (DemoNode node : cluster.all()) {
-      story.add("node " + node.nodeId() + ": process " + node.pid() + " on " + node.address());
+    for (LocalNode node : cluster.nodes()) {
+      story.add("node " + node.id() + ": process " + node.handle().pid() + " on " + node.address());
     }
-    ShardDescription shard = DemoCluster.shard(agreed);
+    ShardDescription shard = DemoNodes.shard(agreed);
     story.tell(
         String.format(
             Locale.ROOT,
@@ -71,21 +73,16 @@ final class DemoPlay {
   }
 
   /** Returns after 500 confirmed writes of each level, because new processes are slow at first. */
-  void awaitFlow() throws InterruptedException {
+  void awaitFlow() {
     story.tell("Writes begin. A STRONG one is confirmed when all nodes in sync have it on disk,");
     story.add("an EVENTUAL one when the leader has.");
-    long deadlineNanos = System.nanoTime() + patience.toNanos();
     toldNanos = System.nanoTime();
-    while (strong.confirmedCount() < WARM_WRITES || eventual.confirmedCount() < WARM_WRITES) {
-      if (System.nanoTime() - deadlineNanos > 0) {
-        throw notConfirmed();
-      }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
+    awaitWrites(
+        () -> strong.confirmedCount() >= WARM_WRITES && eventual.confirmedCount() >= WARM_WRITES);
   }
 
   /** Kills the leader after a third of the time, and restarts it after two thirds. */
-  void playFor(Duration duration) throws IOException, InterruptedException {
+  void playFor(Duration duration) throws InterruptedException {
     long third = duration.toNanos() / 3;
     showFor(third);
     long killNanos = System.nanoTime();
@@ -112,7 +109,7 @@ final class DemoPlay {
     int strongNow = strong.confirmedCount();
     int eventualNow = eventual.confirmedCount();
     long nanos = now - toldNanos;
-    ShardDescription shard = DemoCluster.shard(observer.describe());
+    ShardDescription shard = DemoNodes.shard(observer.describe());
     story.tell(
         "leader %s, in sync %s; confirmed: STRONG %s, EVENTUAL %s"
             .formatted(
@@ -125,14 +122,14 @@ final class DemoPlay {
     eventualTold = eventualNow;
   }
 
-  private void kill() throws InterruptedException {
+  private void kill() {
     DescribeResponse before = observer.describe();
-    killed = DemoCluster.shard(before).getLeader();
+    killed = DemoNodes.shard(before).getLeader();
     int confirmed = strong.confirmedCount();
     boolean controller = before.getController() == killed;
     strong.forgetGaps();
     long killNanos = System.nanoTime();
-    cluster.node(killed).killMinusNine();
+    cluster.node(killed).kill();
     story.tell(
         String.format(
             Locale.ROOT,
@@ -141,12 +138,14 @@ final class DemoPlay {
             controller ? " (and the controller, so two elections)" : "",
             Units.count(confirmed)));
     ShardDescription after =
-        DemoCluster.shard(
-            DemoCluster.await(
+        DemoNodes.shard(
+            DemoNodes.await(
                 observer,
                 patience,
                 "another leader",
-                shard -> shard.getLeader() != 0 && shard.getLeader() != killed));
+                now ->
+                    DemoNodes.shard(now).getLeader() != 0
+                        && DemoNodes.shard(now).getLeader() != killed));
     story.tell(
         String.format(
             Locale.ROOT,
@@ -161,26 +160,22 @@ final class DemoPlay {
   }
 
   /** Waits until the new leader has confirmed a STRONG write. */
-  private void awaitConfirmation() throws InterruptedException {
+  private void awaitConfirmation() {
     int confirmed = strong.confirmedCount();
-    long deadlineNanos = System.nanoTime() + patience.toNanos();
-    while (strong.confirmedCount() == confirmed) {
-      if (System.nanoTime() - deadlineNanos > 0) {
-        throw notConfirmed();
-      }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    awaitWrites(() -> strong.confirmedCount() > confirmed);
+  }
+
+  private void awaitWrites(BooleanSupplier areConfirmed) {
+    if (!Waits.until(patience, POLL_MILLIS, areConfirmed)) {
+      throw CliException.failed(
+          "Writes were not confirmed for " + patience.toSeconds() + " s. " + strong.firstFailure());
     }
   }
 
-  private CliException notConfirmed() {
-    return CliException.failed(
-        "Writes were not confirmed for " + patience.toSeconds() + " s. " + strong.firstFailure());
-  }
-
-  private void comeBack() throws IOException, InterruptedException {
+  private void comeBack() {
     story.tell("Node " + killed + " is started again, with its data.");
     long beginNanos = System.nanoTime();
-    cluster.restart(killed);
+    cluster.node(killed).start();
     awaitAllInSync();
     returnNanos = System.nanoTime() - beginNanos;
     story.tell(
@@ -191,24 +186,24 @@ final class DemoPlay {
             DemoStory.seconds(returnNanos)));
   }
 
-  private DescribeResponse awaitAllInSync() throws InterruptedException {
-    return DemoCluster.await(
+  private DescribeResponse awaitAllInSync() {
+    return DemoNodes.await(
         observer,
         patience,
         "three nodes in sync",
-        shard -> shard.getLeader() != 0 && shard.getInSyncReplicasCount() == DemoCluster.SIZE);
+        now -> LocalCluster.isInSync(now, DemoNodes.SIZE));
   }
 
   /**
    * Reads everything back from each node. Returns true if no confirmed STRONG write is missing and
    * all nodes hold the same data.
    */
-  boolean check() throws InterruptedException {
+  boolean check() {
     awaitAllInSync();
     story.tell("Writes have ended. Reading everything back from each node.");
     List<DemoCheck> checks = new ArrayList<>();
     Set<String> digests = new HashSet<>();
-    for (DemoNode node : cluster.all()) {
+    for (LocalNode node : cluster.nodes()) {
       DemoCheck check = DemoCheck.of(node, strong, eventual);
       checks.add(check);
       digests.add(check.digest());
@@ -216,7 +211,7 @@ final class DemoPlay {
           String.format(
               Locale.ROOT,
               "node %d: %s keys, SHA-256 %s...",
-              node.nodeId(),
+              node.id(),
               Units.count(check.keys()),
               check.digest().substring(0, 16)));
     }

@@ -1,0 +1,64 @@
+package io.cairn.cli.demo;
+
+import io.cairn.cli.shell.CliException;
+import io.cairn.client.CairnClient;
+import io.cairn.rig.Program;
+import io.cairn.rig.Waits;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.ShardDescription;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** The settings of the demo's nodes, and the waits that its scenarios share. */
+public final class DemoNodes {
+  static final int SIZE = 3;
+  static final long POLL_MILLIS = 20;
+
+  /**
+   * Settings for small files, because all nodes share one disk and allocate their logs in advance.
+   */
+  public static final Map<String, String> SMALL =
+      Map.of(
+          "log.segment-size", "16MiB",
+          "limits.max-unapplied", "16MiB",
+          "log.disk-reserve", "64MiB",
+          "storage.block-cache", "32MiB");
+
+  private DemoNodes() {}
+
+  /** The nodes share this machine: little memory, and only the compiler that starts quickly. */
+  static Program program(Path launcher) {
+    return () -> {
+      ProcessBuilder command = Program.cairn(launcher).command();
+      Map<String, String> environment = command.environment();
+      environment.putIfAbsent("CAIRN_HEAP", "256m");
+      environment.merge(
+          "CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1", (users, own) -> own + " " + users);
+      return command;
+    };
+  }
+
+  static ShardDescription shard(DescribeResponse cluster) {
+    return cluster.getShardsCount() == 0
+        ? ShardDescription.getDefaultInstance()
+        : cluster.getShards(0);
+  }
+
+  /** Waits until the client sees the cluster in a state, and returns that state. */
+  static DescribeResponse await(
+      CairnClient client, Duration limit, String what, Predicate<DescribeResponse> reached) {
+    DescribeResponse[] last = new DescribeResponse[1];
+    BooleanSupplier isReached =
+        () -> {
+          last[0] = client.describe();
+          return reached.test(last[0]);
+        };
+    if (!Waits.until(limit, POLL_MILLIS, isReached)) {
+      throw CliException.failed("Waited " + limit.toSeconds() + " s in vain for " + what + ".");
+    }
+    return last[0];
+  }
+}
