@@ -219,11 +219,13 @@ final class FaultyCluster implements AutoCloseable {
   }
 
   private DescribeResponse view(String what, Predicate<DescribeResponse> test) {
-    DescribeResponse found =
-        cluster.awaitView(
-            what, VIEW_LIMIT, view -> view.getShardsCount() >= SHARDS && test.test(view));
-    found.getShardsList().forEach(shard -> starts.add(shard.getStart().toStringUtf8()));
-    return found;
+    return cluster.awaitView(
+        what,
+        VIEW_LIMIT,
+        view -> {
+          view.getShardsList().forEach(shard -> starts.add(shard.getStart().toStringUtf8()));
+          return view.getShardsCount() >= SHARDS && test.test(view);
+        });
   }
 
   /** Returns the start keys of all shards seen so far, including shards that were merged since. */

@@ -1,10 +1,14 @@
 package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.ConfirmedKeys;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Operations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Fills three machines whose disks have 2 GB. Then starts three more, without any other command,
@@ -13,6 +17,10 @@ import java.util.concurrent.TimeUnit;
 final class Growth {
   private static final String DISK_SIZE = "2G";
   private static final int VALUE_BYTES = 8_000;
+  private static final int UNDER_WAY = 64;
+
+  /** New lanes start after so many puts, because a lane that keeps failing gives up. */
+  private static final int ROUND_PUTS = 100 * UNDER_WAY;
 
   /**
    * The cluster counts as full after this time without a confirmed write. Moving replicas takes
@@ -22,7 +30,7 @@ final class Growth {
 
   private final Experiment experiment;
   private final Machines machines;
-  private final NewKeys keys = new NewKeys(VALUE_BYTES, 64);
+  private final ConfirmedKeys keys = new ConfirmedKeys();
 
   private Growth(Experiment experiment, Machines machines) {
     this.experiment = experiment;
@@ -47,7 +55,7 @@ final class Growth {
       startThree();
       int second = write(client, first);
       tell(second == first ? "six nodes took as much again" : "six nodes are full", second);
-      int lost = keys.missing(client);
+      int lost = NewKeys.missing(keys, client);
       experiment.out().println(lost + " confirmed keys are missing");
       return second == first && lost == 0;
     }
@@ -68,21 +76,20 @@ final class Growth {
 
   /** Writes new keys until the wanted number is confirmed, or the cluster is full. */
   private int write(CairnClient client, int wanted) throws InterruptedException {
-    int before = keys.confirmed();
+    int before = keys.count();
     long begunNanos = System.nanoTime();
-    while (keys.confirmed() - before < wanted && !isFull(begunNanos)) {
-      keys.write(client);
+    BooleanSupplier isWanted = () -> keys.count() - before < wanted && !isFull(begunNanos);
+    Operations puts = NewKeys.puts(keys, client, VALUE_BYTES);
+    while (isWanted.getAsBoolean()) {
+      Lanes.runWhile(UNDER_WAY, number -> number < ROUND_PUTS && isWanted.getAsBoolean(), puts);
     }
-    keys.awaitAnswers();
-    return Math.min(wanted, keys.confirmed() - before);
+    if (keys.count() - before < wanted) {
+      experiment.out().println("no more is taken: " + keys.lastFailureOrNull());
+    }
+    return Math.min(wanted, keys.count() - before);
   }
 
   private boolean isFull(long begunNanos) {
-    boolean isFull =
-        Math.min(keys.nanosSinceConfirmed(), System.nanoTime() - begunNanos) > FULL_AFTER_NANOS;
-    if (isFull) {
-      experiment.out().println("no more is taken: " + keys.lastFailure());
-    }
-    return isFull;
+    return Math.min(keys.nanosSinceConfirmed(), System.nanoTime() - begunNanos) > FULL_AFTER_NANOS;
   }
 }

@@ -1,7 +1,7 @@
 package io.cairn.reliability;
 
-import io.cairn.rig.LocalCluster;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
 import io.cairn.rig.Program;

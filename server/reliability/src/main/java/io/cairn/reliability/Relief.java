@@ -1,16 +1,20 @@
 package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.Waits;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Operations;
+import io.cairn.rig.load.Spread;
+import io.cairn.rig.load.Timeline;
 import io.cairn.v1.ShardDescription;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Semaphore;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 
 /**
  * Measures what a split by load gains. STRONG gets keep the leader of the only shard busy, on three
@@ -25,11 +29,6 @@ final class Relief {
   /** The first and the last seconds are compared. No split comes as early as this. */
   private static final int COMPARED_SECONDS = 15;
 
-  private final Semaphore free = new Semaphore(IN_FLIGHT);
-  private final AtomicLong found = new AtomicLong();
-  private final AtomicLong failed = new AtomicLong();
-  private final List<byte[]> keys = new ArrayList<>();
-
   private Relief() {}
 
   /** Returns true if the shard was split, more gets were answered afterwards, and none failed. */
@@ -39,34 +38,43 @@ final class Relief {
         machines.start("1G");
       }
       try (CairnClient client = machines.client(Duration.ofMinutes(1))) {
-        return new Relief().measure(experiment, machines, client);
+        return measure(experiment, machines, client);
       }
     }
   }
 
-  private boolean measure(Experiment experiment, Machines machines, CairnClient client)
+  private static boolean measure(Experiment experiment, Machines machines, CairnClient client)
       throws Exception {
-    for (int number = 0; number < KEYS; number++) {
-      byte[] key = String.format(Locale.ROOT, "%016d", number).getBytes(StandardCharsets.US_ASCII);
-      keys.add(key);
-      free.acquire();
-      var unused = client.async().put(key, new byte[128]).whenComplete((v, e) -> free.release());
-    }
-    free.acquire(IN_FLIGHT);
-    free.release(IN_FLIGHT);
+    List<byte[]> keys =
+        IntStream.range(0, KEYS)
+            .mapToObj(number -> String.format(Locale.ROOT, "%016d", number))
+            .map(key -> key.getBytes(StandardCharsets.US_ASCII))
+            .toList();
+    Lanes.run(
+        IN_FLIGHT,
+        KEYS,
+        (number, answer) -> answer.from(client.async().put(keys.get((int) number), new byte[128])));
     // Pushes the keys from the write buffer into files. A split does so too, and files are slower.
     for (int mebibytes = 0; mebibytes < 24; mebibytes++) {
       client.put(new byte[] {'f'}, new byte[1 << 20]);
     }
-    for (int second = 0; second < 5; second++) { // warms up, too briefly to count as busy
-      getForASecond(client);
-    }
+    Operations gets =
+        (number, answer) ->
+            answer.from(
+                client.async().get(keys.get(ThreadLocalRandom.current().nextInt(KEYS))),
+                Objects::nonNull);
+    Lanes lanes = new Lanes(IN_FLIGHT, number -> true, gets).start();
+    Waits.pauseMillis(5_000); // warms up, too briefly to count as busy
+
     for (Machines.Machine machine : machines.all()) {
       machine.limitProcessor(PERCENT);
     }
     List<Long> rates = new ArrayList<>();
     for (int second = 1; second <= SECONDS; second++) {
-      rates.add(getForASecond(client));
+      Timeline timeline = lanes.measure();
+      Waits.pauseMillis(1_000);
+      timeline.end(System.nanoTime());
+      rates.add(Math.round(timeline.perSecond()));
       experiment
           .out()
           .printf(
@@ -76,8 +84,10 @@ final class Relief {
               rates.get(second - 1),
               shards(client));
     }
-    long before = median(rates.subList(0, COMPARED_SECONDS));
-    long after = median(rates.subList(SECONDS - COMPARED_SECONDS, SECONDS));
+    lanes.stop();
+    lanes.awaitEnd();
+    long before = Math.round(Spread.of(rates.subList(0, COMPARED_SECONDS)).median());
+    long after = Math.round(Spread.of(rates.subList(SECONDS - COMPARED_SECONDS, SECONDS)).median());
     experiment
         .out()
         .printf(
@@ -86,34 +96,12 @@ final class Relief {
             before,
             after,
             (double) after / before,
-            failed.get());
-    return client.describe().getShardsCount() > 1 && after > before && failed.get() == 0;
+            lanes.failures());
+    return client.describe().getShardsCount() > 1 && after > before && lanes.failures() == 0;
   }
 
   private static String shards(CairnClient client) {
     return "leaders "
         + client.describe().getShardsList().stream().map(ShardDescription::getLeader).toList();
-  }
-
-  private static long median(List<Long> rates) {
-    return rates.stream().sorted().toList().get(rates.size() / 2);
-  }
-
-  private long getForASecond(CairnClient client) throws InterruptedException {
-    long before = found.get();
-    long begun = System.nanoTime();
-    while (System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(1)) {
-      free.acquire();
-      var unused =
-          client
-              .async()
-              .get(keys.get(ThreadLocalRandom.current().nextInt(KEYS)))
-              .whenComplete(
-                  (value, failure) -> {
-                    (value != null ? found : failed).incrementAndGet();
-                    free.release();
-                  });
-    }
-    return Math.round((found.get() - before) * 1e9 / (System.nanoTime() - begun));
   }
 }

@@ -1,12 +1,14 @@
 package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.ConfirmedKeys;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Operations;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
@@ -17,13 +19,14 @@ final class Scaling {
   private static final int SHARDS = 24;
   private static final int PERCENT = 20;
   private static final int VALUE_BYTES = 128;
+  private static final int UNDER_WAY = 1_024;
   private static final int WARM_UP_SECONDS = 30;
   private static final int LOAD_SECONDS = 30;
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private final Experiment experiment;
   private final Machines machines;
-  private final NewKeys keys = new NewKeys(VALUE_BYTES, 1_024);
+  private final ConfirmedKeys keys = new ConfirmedKeys();
 
   private Scaling(Experiment experiment, Machines machines) {
     this.experiment = experiment;
@@ -82,15 +85,8 @@ final class Scaling {
 
   /** Returns how many writes a second were confirmed. */
   private long write(CairnClient client, int seconds) throws InterruptedException {
-    int before = keys.confirmed();
-    long begun = System.nanoTime();
-    while (System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(seconds)) {
-      keys.write(client);
-    }
-    double elapsed = (System.nanoTime() - begun) / 1e9;
-    long rate = Math.round((keys.confirmed() - before) / elapsed);
-    keys.awaitAnswers();
-    return rate;
+    Operations puts = NewKeys.puts(keys, client, VALUE_BYTES);
+    return Math.round(Lanes.runFor(UNDER_WAY, Duration.ofSeconds(seconds), puts).perSecond());
   }
 
   /** True if replicas and leaders are spread about evenly over the machines. */

@@ -1,6 +1,10 @@
 package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.ConfirmedKeys;
+import io.cairn.rig.load.LoopClock;
+import io.cairn.rig.load.PacedLoop;
+import io.cairn.rig.load.Schedule;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SetSetting;
@@ -23,14 +27,14 @@ final class SixMachines {
   private static final int SMALL = 5;
   private static final int REPLICAS = 3;
   private static final int VALUE_BYTES = 8_000;
-  private static final int PAUSE_MILLIS = 2;
+  private static final int UNDER_WAY = 64;
+  private static final Schedule PACE = new Schedule.Ticks(1, TimeUnit.MILLISECONDS.toNanos(2));
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private final Experiment experiment;
   private final Machines machines;
-  private final NewKeys keys = new NewKeys(VALUE_BYTES, 64);
+  private final ConfirmedKeys keys = new ConfirmedKeys();
   private final long begunNanos = System.nanoTime();
-  private volatile boolean ending;
 
   private SixMachines(Experiment experiment, Machines machines) {
     this.experiment = experiment;
@@ -54,27 +58,25 @@ final class SixMachines {
       set(client, "repair-after", "10s");
     }
     try (CairnClient client = machines.client(Duration.ofSeconds(10))) {
-      Thread writer = new Thread(() -> write(client), "writer");
-      writer.start();
+      PacedLoop writer = new PacedLoop(PACE, UNDER_WAY, LoopClock.real());
+      writer.start("writer", NewKeys.puts(keys, client, VALUE_BYTES));
       try {
         comeAndGo();
       } finally {
-        ending = true;
-        writer.join();
+        writer.finish();
       }
-      keys.awaitAnswers();
       await("writes have ended, and each shard has three replicas", this::isWhole);
-      int missing = keys.missing(client);
+      int missing = NewKeys.missing(keys, client);
       experiment
           .out()
           .printf(
               Locale.ROOT,
               "%d keys were confirmed, %d of them are missing, %d writes failed%s%n",
-              keys.confirmed(),
+              keys.count(),
               missing,
               keys.failed(),
-              keys.failed() == 0 ? "" : ", the last one: " + keys.lastFailure());
-      return missing == 0 && keys.failed() == 0 && keys.confirmed() > 0;
+              keys.failed() == 0 ? "" : ", the last one: " + keys.lastFailureOrNull());
+      return missing == 0 && keys.failed() == 0 && keys.count() > 0;
     }
   }
 
@@ -94,17 +96,6 @@ final class SixMachines {
         "machine " + gone.nodeId() + " is back, and has new replicas",
         now -> isSpreadOver(now, ALL));
     TimeUnit.SECONDS.sleep(30);
-  }
-
-  private void write(CairnClient client) {
-    try {
-      while (!ending) {
-        keys.write(client);
-        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private static void set(CairnClient client, String name, String value) {
@@ -150,7 +141,7 @@ final class SixMachines {
                 .map(machine -> Long.toString(replicasOn(then, machine.nodeId())))
                 .collect(Collectors.joining(", ")),
             machines.disks(),
-            keys.confirmed(),
+            keys.count(),
             keys.failed());
   }
 }

@@ -1,14 +1,16 @@
 package io.cairn.reliability;
 
 import com.google.protobuf.ByteString;
-import io.cairn.rig.LocalCluster;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ScanOptions;
+import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.Program;
 import io.cairn.rig.Waits;
+import io.cairn.rig.load.ConfirmedKeys;
+import io.cairn.rig.load.Lanes;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DescribeResponse;
@@ -52,7 +54,7 @@ final class SmallHeaps implements AutoCloseable {
   private final Experiment experiment;
   private final LocalCluster cluster;
   private final CairnClient client;
-  private final NewKeys keys = new NewKeys(VALUE_BYTES, UNDER_WAY);
+  private final ConfirmedKeys keys = new ConfirmedKeys();
   private final Set<String> eventualKeys = new HashSet<>();
   private final long beganNanos = System.nanoTime();
 
@@ -85,27 +87,29 @@ final class SmallHeaps implements AutoCloseable {
     await(
         shards + " shards",
         () -> {
-          write(256);
-          return splitAt(starts);
+          Lanes writes = startWrites(256);
+          try {
+            return splitAt(starts);
+          } finally {
+            writes.awaitEnd();
+          }
         });
-    int before = keys.confirmed();
+    int before = keys.count();
     await("the write buffers are filled", () -> write(20_000) >= before + UNFLUSHED_WRITES);
-    keys.awaitAnswers();
     await("all are in sync", () -> isInSync(shards));
 
     overloadOneNode();
     cluster.nodes().forEach(LocalNode::kill);
     cluster.nodes().forEach(LocalNode::launch);
     await("all are in sync again", () -> isInSync(shards));
-    int confirmed = keys.confirmed();
+    int confirmed = keys.count();
     await("they take writes", () -> write(shards) >= confirmed + 2 * shards);
-    keys.awaitAnswers();
     await("the EVENTUAL puts are there", this::hasEventualKeys); // some are offered to new leaders
-    int lost = keys.missing(client);
+    int lost = NewKeys.missing(keys, client);
     tell(
         lost
             + " of "
-            + keys.confirmed()
+            + keys.count()
             + " confirmed STRONG puts are missing; "
             + keys.failed()
             + " had failed");
@@ -114,10 +118,13 @@ final class SmallHeaps implements AutoCloseable {
 
   /** Returns the number of all confirmed writes. */
   private int write(int count) throws InterruptedException {
-    for (int i = 0; i < count; i++) {
-      keys.write(client);
-    }
-    return keys.confirmed();
+    startWrites(count).awaitEnd();
+    return keys.count();
+  }
+
+  private Lanes startWrites(int count) {
+    return new Lanes(UNDER_WAY, number -> number < count, NewKeys.puts(keys, client, VALUE_BYTES))
+        .start();
   }
 
   /** Asks to halve some shards that contain such keys. Returns true if none is left. */

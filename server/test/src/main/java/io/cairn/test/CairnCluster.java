@@ -1,8 +1,8 @@
 package io.cairn.test;
 
-import io.cairn.rig.LocalCluster;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNodes;
 import io.cairn.rig.NotInTimeException;
 import io.cairn.rig.Program;

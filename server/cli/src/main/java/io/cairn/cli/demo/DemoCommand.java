@@ -1,6 +1,5 @@
 package io.cairn.cli.demo;
 
-import io.cairn.rig.LocalCluster;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DataOut;
@@ -10,6 +9,7 @@ import io.cairn.cli.ui.PageServer;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.replication.core.placement.Placement;
+import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.cairn.cli.demo;
 
-import io.cairn.rig.LocalCluster;
 import io.cairn.cli.cluster.ClusterView;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
@@ -9,6 +8,7 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
+import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;

@@ -1,10 +1,10 @@
 package io.cairn.cli.demo;
 
-import io.cairn.rig.LocalCluster;
 import io.cairn.cli.cluster.ClusterView;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.Waits;
 import io.cairn.v1.DescribeResponse;
