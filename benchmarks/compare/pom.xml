@@ -28,6 +28,7 @@
     <lettuce.netty.version>4.2.13.Final</lettuce.netty.version>
     <rheakv.version>1.3.14</rheakv.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
     <slf4j.version>2.0.20</slf4j.version>
     <errorprone.version>2.42.0</errorprone.version>

@@ -10,6 +10,12 @@
   <name>Cairn compared: the load, the rounds, the report</name>
 
   <dependencies>
+    <dependency>
+      <!-- Only for the package io.cairn.rig.load. A peer's client must not get Cairn's libraries. -->
+      <groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>0.1.0-SNAPSHOT</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version><optional>true</optional></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId></dependency>

@@ -3,6 +3,11 @@ package io.cairn.benchmarks;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Operations;
+import io.cairn.rig.load.ProcessorTime;
+import io.cairn.rig.load.Turn;
+import io.cairn.rig.load.Turns;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,6 +34,7 @@ final class BackupCosts {
   private static final int VALUE_BYTES = 1000;
   private static final int PUT_KEYS = 100_000;
   private static final int PUT_BYTES = 128;
+  private static final int IN_FLIGHT = 256;
 
   private final PrintStream out;
 
@@ -43,7 +49,7 @@ final class BackupCosts {
       String backups = files.resolve("backups").toString();
       writeRows(Path.of(rows), megabytes * 1_000_000L / VALUE_BYTES);
       out.printf(Locale.ROOT, "%,d MB in values of %,d bytes%n", megabytes, VALUE_BYTES);
-      try (LocalCluster cluster = LocalCluster.start(3, true)) {
+      try (Testbed cluster = Testbed.start(3, true)) {
         measure(cluster, files, "import", rows);
         Files.delete(Path.of(rows));
         for (int round = 0; round < rounds; round++) {
@@ -52,7 +58,7 @@ final class BackupCosts {
           measure(cluster, files, "backup", "create", backups, "--keep", "1ms");
         }
       }
-      try (LocalCluster cluster = LocalCluster.start(3, true)) {
+      try (Testbed cluster = Testbed.start(3, true)) {
         measure(cluster, files, "restore", backups, "--lower-versions");
       }
     }
@@ -77,14 +83,14 @@ final class BackupCosts {
     return Long.toString(1_000_000_000_000_000L + number).getBytes(US_ASCII);
   }
 
-  private void measure(LocalCluster cluster, TemporaryDirectory files, String... args)
+  private void measure(Testbed cluster, TemporaryDirectory files, String... args)
       throws IOException, InterruptedException {
     long began = System.nanoTime();
     Path log = files.resolve("command.log");
     Process process = start(cluster, log, args);
     long peakKib = 0;
     Duration own = Duration.ZERO;
-    long nodesNanos = -NodeUsage.workNanos(cluster.processes());
+    ProcessorTime ofNodes = new ProcessorTime(cluster.handles());
     try {
       while (!process.waitFor(50, TimeUnit.MILLISECONDS)) {
         peakKib = Math.max(peakKib, peakKib(process));
@@ -97,7 +103,7 @@ final class BackupCosts {
       throw new IOException("cairn " + args[0] + " has failed: " + Files.readString(log));
     }
     double seconds = (System.nanoTime() - began) / 1e9;
-    nodesNanos += NodeUsage.workNanos(cluster.processes());
+    long nodesNanos = ofNodes.usedSince().workNanos();
     out.printf(
         Locale.ROOT,
         "%-8s %7.1f s, at most %d MiB resident; processor: %.1f s its own, %.1f s of the nodes%n",
@@ -110,17 +116,17 @@ final class BackupCosts {
 
   private static long peakKib(Process process) {
     try {
-      return NodeUsage.status(process.toHandle(), "VmHWM");
+      return Testbed.status(process.toHandle(), "VmHWM");
     } catch (UncheckedIOException ended) {
       return 0;
     }
   }
 
-  private static Process start(LocalCluster cluster, Path log, String... args) throws IOException {
+  private static Process start(Testbed cluster, Path log, String... args) throws IOException {
     List<String> command = new ArrayList<>(List.of(CAIRN.toString()));
     command.addAll(List.of(args));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("CAIRN_ENDPOINTS", cluster.endpoints());
+    builder.environment().put("CAIRN_ENDPOINTS", cluster.processes().endpoints());
     builder.environment().put("CAIRN_CDS", "off"); // else the first command starts a second Java
     if (args[0].equals("backup") || args[0].equals("restore")) {
       builder.environment().put("CAIRN_JAVA_OPTS", "-Xmx" + HEAP);
@@ -131,41 +137,33 @@ final class BackupCosts {
   /**
    * Measures puts without and with {@code follow}, in turns. Each process first runs for two turns.
    */
-  void runFollow(int rounds, int turnSeconds) throws IOException, InterruptedException {
-    try (TemporaryDirectory files = new TemporaryDirectory();
-        LocalCluster cluster = LocalCluster.start(3, true);
-        CairnClient client =
-            CairnClient.builder()
-                .endpoints(cluster.endpoints())
-                .deadline(Duration.ofMinutes(1))
-                .build()) {
-      putsPerSecond(client, 4 * turnSeconds);
-      long before = putsPerSecond(client, turnSeconds);
-      for (int round = 0; round < rounds; round++) {
-        Path log = files.resolve("follow.log");
-        String backups = files.resolve("backups-" + round).toString();
-        Process follow = start(cluster, log, "backup", "follow", backups, "--cut-every", "2s");
-        long with;
-        long cuts;
-        try {
-          putsPerSecond(client, 2 * turnSeconds);
-          cuts = -cutsIn(log);
-          with = putsPerSecond(client, turnSeconds);
-          cuts += cutsIn(log);
-        } finally {
-          follow.destroyForcibly().waitFor();
-        }
-        long after = putsPerSecond(client, turnSeconds);
-        out.printf(
-            Locale.ROOT,
-            "puts a second: %,d before, %,d with follow (%d cuts), %,d after: it costs %.0f %%%n",
-            before,
-            with,
-            cuts,
-            after,
-            100 - 200.0 * with / (before + after));
-        before = after;
-      }
+  void runFollow(int rounds, Duration turn) throws IOException, InterruptedException {
+    try (Testbed cluster = Testbed.start(3, true);
+        CairnClient client = cluster.client().deadline(Duration.ofMinutes(1)).build()) {
+      Operations puts = puts(client);
+      Lanes.runFor(IN_FLIGHT, turn.multipliedBy(4), puts);
+      Turns turns =
+          new Turns()
+              .add("puts", () -> cluster.turn(IN_FLIGHT, turn, puts))
+              .add("puts with follow", () -> turnWithFollow(cluster, turn, puts));
+      out.print(turns.run(rounds).report());
+    }
+  }
+
+  private Turn turnWithFollow(Testbed cluster, Duration turn, Operations puts)
+      throws IOException, InterruptedException {
+    Path files = Files.createTempDirectory(cluster.processes().folder(), "follow-");
+    Path log = files.resolve("follow.log");
+    String backups = files.resolve("backups").toString();
+    Process follow = start(cluster, log, "backup", "follow", backups, "--cut-every", "2s");
+    try {
+      Lanes.runFor(IN_FLIGHT, turn.multipliedBy(2), puts);
+      long cutsBefore = cutsIn(log);
+      Turn measured = cluster.turn(IN_FLIGHT, turn, puts);
+      out.println("  cuts in a turn with follow: " + (cutsIn(log) - cutsBefore));
+      return measured;
+    } finally {
+      follow.destroyForcibly().waitFor();
     }
   }
 
@@ -174,26 +172,14 @@ final class BackupCosts {
     return Files.readAllLines(log).stream().filter(line -> line.startsWith("Cut ")).count();
   }
 
-  private long putsPerSecond(CairnClient client, int seconds) throws InterruptedException {
+  private static Operations puts(CairnClient client) {
     byte[][] values = new byte[4096][PUT_BYTES];
     SplittableRandom random = new SplittableRandom(1);
     for (byte[] value : values) {
       random.nextBytes(value);
     }
-    SteadyPuts puts =
-        new SteadyPuts(
-            Long.MAX_VALUE / 2,
-            put ->
-                client
-                    .async()
-                    .put(key(put * 7919 % PUT_KEYS), values[(int) (put % values.length)]));
-    List<SteadyPuts.Second> all = puts.run(seconds, second -> {});
-    if (puts.firstFailureOrNull() != null) {
-      long failed = all.stream().mapToLong(SteadyPuts.Second::failed).sum();
-      out.println(
-          failed + " puts failed and do not count; the first: " + puts.firstFailureOrNull());
-    }
-    long confirmed = all.stream().mapToLong(SteadyPuts.Second::confirmed).sum();
-    return Math.round(confirmed * 1e9 / all.stream().mapToLong(SteadyPuts.Second::nanos).sum());
+    return (put, answer) ->
+        answer.from(
+            client.async().put(key(put * 7919 % PUT_KEYS), values[(int) (put % values.length)]));
   }
 }

@@ -6,6 +6,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import io.cairn.client.WriteOption;
+import io.cairn.rig.load.Lanes;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.WatchRequest;
@@ -71,14 +72,14 @@ public class BesideBenchmark {
   private final Dataset dataset = new Dataset();
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final LongAdder reported = new LongAdder();
-  private LocalCluster cluster;
+  private Testbed cluster;
   private CairnClient client;
   private AsyncCairnClient async;
   private @Nullable Watch watch;
 
   @Setup
   public void start() throws IOException, InterruptedException {
-    cluster = LocalCluster.start(1, false);
+    cluster = Testbed.start(1, false);
     client = CairnClient.connect("127.0.0.1:" + cluster.leaderPort());
     async = client.async();
     puts(Dataset.KEYS);
@@ -120,15 +121,14 @@ public class BesideBenchmark {
 
   private void letExpire() throws InterruptedException {
     long dueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(EXPIRY_SECONDS);
-    LongAdder next = new LongAdder();
-    InFlight.<Long>run(
+
+    Lanes.run(
         EXPIRING_LANES,
-        EXPIRING_KEYS / EXPIRING_LANES,
-        observer -> {
-          next.increment();
-          byte[] key = ByteBuffer.allocate(16).putLong(next.sum()).putLong(random()).array();
+        EXPIRING_KEYS,
+        (number, answer) -> {
+          byte[] key = ByteBuffer.allocate(16).putLong(number).putLong(random()).array();
           Duration left = Duration.ofNanos(Math.max(1_000_000, dueNanos - System.nanoTime()));
-          InFlight.tell(async.put(key, dataset.value(), WriteOption.expireAfter(left)), observer);
+          answer.from(async.put(key, dataset.value(), WriteOption.expireAfter(left)));
         });
     while (System.nanoTime() - dueNanos < 0) {
       LockSupport.parkNanos(dueNanos - System.nanoTime());
@@ -151,13 +151,13 @@ public class BesideBenchmark {
   }
 
   private void puts(int count) throws InterruptedException {
-    InFlight.<Long>run(
+    Lanes.run(
         LANES,
-        count / LANES,
-        observer -> {
+        count,
+        (number, answer) -> {
           Planted.maybeSlowDown();
           byte[] key = dataset.key(ThreadLocalRandom.current().nextInt(Dataset.KEYS));
-          InFlight.tell(async.put(key, dataset.value()), observer);
+          answer.from(async.put(key, dataset.value()));
         });
   }
 

@@ -1,14 +1,17 @@
 package io.cairn.benchmarks;
 
-import io.cairn.benchmarks.SteadyPuts.Second;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Timeline;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /**
  * Loads new keys in random order, with values of 1 KiB that cannot be compressed. Nodes and client
@@ -16,6 +19,7 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 final class BulkLoad {
   private static final int VALUE_BYTES = 1_024;
+  private static final int IN_FLIGHT = 256;
 
   /** Odd, so that multiplying by it gives each number another key. */
   private static final long SCATTER = 0x9E3779B97F4A7C15L;
@@ -33,16 +37,28 @@ final class BulkLoad {
    */
   boolean run(int nodes, long values, Map<String, String> settings)
       throws IOException, InterruptedException {
-    try (LocalCluster cluster = LocalCluster.start(nodes, true, settings);
-        CairnClient client = CairnClient.builder().endpoints(cluster.endpoints()).build()) {
+    try (Testbed cluster = Testbed.start(nodes, true, settings);
+        CairnClient client = cluster.client().build()) {
       out.printf(
           "%6s %9s %7s %16s %11s%n", "second", "puts", "failed", "longest stop ms", "memory MiB");
-      SteadyPuts load = new SteadyPuts(values, number -> client.async().put(key(number), value()));
-      List<Second> seconds = load.run(Integer.MAX_VALUE, second -> print(second, cluster));
-      summarize(seconds);
-      out.println("shards at the end: " + cluster.describe().getShardsCount());
+      Lanes load =
+          new Lanes(
+              IN_FLIGHT,
+              number -> number < values,
+              (number, answer) -> answer.from(client.async().put(key(number), value())));
+      Timeline puts = load.measure();
+      long began = System.nanoTime();
+      load.start();
+      boolean ended = false;
+      for (int second = 1; !ended; second++) {
+        ended = load.awaitEnd(Duration.ofSeconds(second).minusNanos(System.nanoTime() - began));
+        print(second, puts.second(second - 1), cluster);
+      }
+      puts.end(System.nanoTime());
+      summarize(puts);
+      out.println("shards at the end: " + client.describe().getShardsCount());
       out.println("most memory of a node, without mapped files: " + mostMemoryMib + " MiB");
-      out.println("the node prints: " + cluster.firstLine("Memory"));
+      out.println("the node prints: " + memoryLine(cluster.processes().node(1)));
       Throwable failure = load.firstFailureOrNull();
       if (failure != null) {
         out.println("first failure: " + failure);
@@ -63,40 +79,46 @@ final class BulkLoad {
     return value.array();
   }
 
-  private void print(Second second, LocalCluster cluster) {
+  private void print(int number, Timeline.Second second, Testbed cluster) {
     long memoryMib =
-        cluster.processes().stream()
-            .mapToLong(node -> NodeUsage.status(node, "RssAnon") >> 10)
+        cluster.handles().stream()
+            .mapToLong(node -> Testbed.status(node, "RssAnon") >> 10)
             .max()
             .orElse(0);
     mostMemoryMib = Math.max(mostMemoryMib, memoryMib);
     out.printf(
         Locale.ROOT,
         "%6d %9d %7d %16d %11d%n",
-        second.number(),
-        second.confirmed(),
+        number,
+        second.answered(),
         second.failed(),
         second.longestStopNanos() / 1_000_000,
         memoryMib);
   }
 
-  private void summarize(List<Second> seconds) {
-    long confirmed = seconds.stream().mapToLong(Second::confirmed).sum();
-    double took = seconds.stream().mapToLong(Second::nanos).sum() / 1e9;
-    long slowest =
-        seconds.subList(0, Math.max(1, seconds.size() - 1)).stream() // the last one is not whole
-            .mapToLong(Second::perSecond)
+  private static String memoryLine(LocalNode node) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(node::awaitLine)
+        .filter(line -> line.startsWith("Memory"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void summarize(Timeline puts) {
+    double slowest =
+        puts.answersBySecond().stream()
+            .mapToDouble(Long::doubleValue)
             .min()
-            .orElse(0);
+            .orElse(puts.perSecond());
     out.printf(
         Locale.ROOT,
         "%d puts in %.0f s: %.0f a second%nfailed calls: %d%nlongest stop: %.2f s%n"
             + "slowest second, relative to the mean: %.2f%n",
-        confirmed,
-        took,
-        confirmed / took,
-        seconds.stream().mapToLong(Second::failed).sum(),
-        seconds.stream().mapToLong(Second::longestStopNanos).max().orElse(0) / 1e9,
-        slowest * took / confirmed);
+        puts.answered(),
+        puts.nanos() / 1e9,
+        puts.perSecond(),
+        puts.failed(),
+        puts.longestStopNanos() / 1e9,
+        slowest / puts.perSecond());
   }
 }

@@ -4,8 +4,7 @@ import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import io.cairn.client.Txn;
-import io.cairn.client.TxnResult;
-import io.cairn.client.Written;
+import io.cairn.rig.load.Lanes;
 import java.io.IOException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +50,7 @@ public class ClientBenchmark {
 
   private final byte[][] keys = new byte[Dataset.KEYS][];
   private byte[] value;
-  private LocalCluster cluster;
+  private Testbed cluster;
   private CairnClient client;
   private AsyncCairnClient async;
 
@@ -62,17 +61,17 @@ public class ClientBenchmark {
       keys[i] = dataset.key(i);
     }
     value = dataset.value();
-    cluster = LocalCluster.start(nodes, processes);
+    cluster = Testbed.start(nodes, processes);
     client =
         CairnClient.builder()
             .endpoints("127.0.0.1:" + cluster.leaderPort())
             .pipelining(pipelining)
             .build();
     async = client.async();
-    InFlight.<Long>run(
+    Lanes.run(
         PRELOAD_LANES,
-        Dataset.KEYS / PRELOAD_LANES,
-        observer -> InFlight.tell(async.put(randomKey(), value), observer));
+        Dataset.KEYS,
+        (number, answer) -> answer.from(async.put(randomKey(), value)));
   }
 
   @TearDown
@@ -84,12 +83,12 @@ public class ClientBenchmark {
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void put() throws InterruptedException {
-    InFlight.<Long>run(
+    Lanes.run(
         inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> {
           Planted.maybeSlowDown();
-          InFlight.tell(async.put(randomKey(), value), observer);
+          answer.from(async.put(randomKey(), value));
         });
   }
 
@@ -98,12 +97,12 @@ public class ClientBenchmark {
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void conditionalPut() throws InterruptedException {
     Condition unchanged = Condition.value(value);
-    InFlight.<Written>run(
+    Lanes.run(
         inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> {
           Planted.maybeSlowDown();
-          InFlight.tell(async.putIf(randomKey(), value, unchanged), observer);
+          answer.from(async.putIf(randomKey(), value, unchanged));
         });
   }
 
@@ -111,13 +110,13 @@ public class ClientBenchmark {
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void transaction() throws InterruptedException {
-    InFlight.<TxnResult>run(
+    Lanes.run(
         inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> {
           Planted.maybeSlowDown();
           byte[] key = randomKey();
-          InFlight.tell(async.txn(new Txn().ifValue(key, value).put(key, value)), observer);
+          answer.from(async.txn(new Txn().ifValue(key, value).put(key, value)));
         });
   }
 
@@ -126,21 +125,21 @@ public class ClientBenchmark {
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void incrementOneKey() throws InterruptedException {
     byte[] counter = {'n'};
-    InFlight.<Long>run(
+    Lanes.run(
         inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> InFlight.tell(async.increment(counter, 1), observer));
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> answer.from(async.increment(counter, 1)));
   }
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void get() throws InterruptedException {
-    InFlight.<Object>run(
+    Lanes.run(
         inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> {
           Planted.maybeSlowDown();
-          InFlight.tell(async.get(randomKey()), observer);
+          answer.from(async.get(randomKey()));
         });
   }
 

@@ -1,16 +1,8 @@
 package io.cairn.benchmarks;
 
-import com.google.protobuf.ByteString;
+import io.cairn.rig.load.Lanes;
 import io.cairn.v1.Consistency;
-import io.cairn.v1.GetRequest;
-import io.cairn.v1.GetResponse;
-import io.cairn.v1.KvGrpc;
-import io.cairn.v1.PutRequest;
-import io.cairn.v1.PutResponse;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -38,7 +30,6 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 6, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class ClusterBenchmark {
-  private static final int PRELOAD_LANES = 256;
 
   /** Fewer keys than in other benchmarks, because three nodes take long to store them. */
   private static final int KEYS = 20_000;
@@ -53,81 +44,37 @@ public class ClusterBenchmark {
   @Param("false")
   boolean processes;
 
-  private final ByteString[] keys = new ByteString[KEYS];
-  private ByteString value;
-  private LocalCluster cluster;
-  private ManagedChannel channel;
-  private KvGrpc.KvStub stub;
+  private Testbed cluster;
+  private UnaryCalls calls;
 
   @Setup
   public void start() throws IOException, InterruptedException {
-    Dataset dataset = new Dataset();
-    for (int i = 0; i < keys.length; i++) {
-      keys[i] = ByteString.copyFrom(dataset.key(i));
-    }
-    value = ByteString.copyFrom(dataset.value());
-    cluster = LocalCluster.start(nodes, processes);
-    channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.leaderPort())
-            .usePlaintext()
-            .directExecutor()
-            .build();
-    stub = KvGrpc.newStub(channel);
-    InFlight.<PutResponse>run(
-        PRELOAD_LANES,
-        KEYS / PRELOAD_LANES,
-        observer -> stub.put(randomPut(Consistency.CONSISTENCY_STRONG), observer));
+    cluster = Testbed.start(nodes, processes);
+    calls = new UnaryCalls(cluster.leaderPort(), KEYS, key -> "");
+    calls.preload();
   }
 
   @TearDown
   public void stop() {
-    channel.shutdownNow();
+    calls.close();
     cluster.close();
   }
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void strongPut() throws InterruptedException {
-    put(Consistency.CONSISTENCY_STRONG);
+    Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.puts(Consistency.CONSISTENCY_STRONG));
   }
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void eventualPut() throws InterruptedException {
-    put(Consistency.CONSISTENCY_EVENTUAL);
-  }
-
-  private void put(Consistency level) throws InterruptedException {
-    InFlight.<PutResponse>run(
-        inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
-          Planted.maybeSlowDown();
-          stub.put(randomPut(level), observer);
-        });
+    Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.puts(Consistency.CONSISTENCY_EVENTUAL));
   }
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void strongGet() throws InterruptedException {
-    InFlight.<GetResponse>run(
-        inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
-          Planted.maybeSlowDown();
-          stub.get(GetRequest.newBuilder().setKey(randomKey()).build(), observer);
-        });
-  }
-
-  private ByteString randomKey() {
-    return keys[ThreadLocalRandom.current().nextInt(keys.length)];
-  }
-
-  private PutRequest randomPut(Consistency level) {
-    return PutRequest.newBuilder()
-        .setKey(randomKey())
-        .setValue(value)
-        .setConsistency(level)
-        .build();
+    Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.gets());
   }
 }

@@ -5,6 +5,16 @@ import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.replication.core.placement.Placement;
+import io.cairn.rig.LocalCluster;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.Waits;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Latencies;
+import io.cairn.rig.load.LoopClock;
+import io.cairn.rig.load.Operations;
+import io.cairn.rig.load.PacedLoop;
+import io.cairn.rig.load.Schedule;
+import io.cairn.rig.load.Timeline;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;
@@ -17,7 +27,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -25,15 +34,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Measures what programs notice while their cluster changes: while a shard is divided, a leader
@@ -49,7 +54,7 @@ final class ClusterChanges {
   /** Rebalancing counts as finished after this time without a move. */
   private static final long SETTLED_SECONDS = 15;
 
-  private static final long PATIENCE_SECONDS = 900;
+  private static final Duration PATIENCE = Duration.ofMinutes(15);
 
   /** The first shard has half of the data. The others have the rest. */
   private static final int OTHER_SHARDS = 7;
@@ -74,13 +79,13 @@ final class ClusterChanges {
   }
 
   void run() throws IOException, InterruptedException {
-    String splitKeys =
-        IntStream.range(0, OTHER_SHARDS)
-            .mapToObj(i -> key(keys / 2 + i * (keys / 2 / OTHER_SHARDS)))
-            .collect(Collectors.joining(","));
-    try (LocalCluster cluster = LocalCluster.start(3, true, Map.of("split-keys", splitKeys));
-        CairnClient client = CairnClient.builder().endpoints(cluster.endpoints()).build()) {
-      fill(cluster);
+    Map<String, String> shards =
+        Testbed.shards(OTHER_SHARDS + 1, i -> key(keys / 2 + (i - 1) * (keys / 2 / OTHER_SHARDS)));
+    try (Testbed bed = Testbed.start(3, true, shards);
+        CairnClient client = bed.client().build();
+        CairnClient operator = bed.client().deadline(PATIENCE).build()) {
+      LocalCluster cluster = bed.processes();
+      fill(operator);
       out.printf(
           Locale.ROOT,
           "%d calls a second, half of them puts, on %d MB in %d shards%n"
@@ -98,10 +103,10 @@ final class ClusterChanges {
       AsyncCairnClient async = client.async();
       measure("the nodes warm up", async, () -> TimeUnit.SECONDS.sleep(REST_SECONDS));
       measure("nothing changes", async, () -> TimeUnit.SECONDS.sleep(REST_SECONDS));
-      measure("the large shard is divided", async, () -> divide(cluster));
-      measure("a leader is moved", async, () -> moveLeader(cluster));
-      measure("a fourth node joins", async, () -> join(cluster));
-      measure("it leaves", async, () -> leave(cluster));
+      measure("the large shard is divided", async, () -> divide(operator));
+      measure("a leader is moved", async, () -> moveLeader(operator));
+      measure("a fourth node joins", async, () -> join(cluster, operator));
+      measure("it leaves", async, () -> leave(operator, cluster.nodes().size()));
       measure("all restart, one by one", async, () -> restart(cluster));
     }
   }
@@ -110,123 +115,77 @@ final class ClusterChanges {
     return String.format(Locale.ROOT, "%09d", number);
   }
 
-  private void fill(LocalCluster cluster) throws InterruptedException {
-    try (CairnClient client =
-        CairnClient.builder()
-            .endpoints(cluster.endpoints())
-            .deadline(Duration.ofSeconds(PATIENCE_SECONDS))
-            .build()) {
-      int lanes = 64;
-      int[] next = new int[1];
-      Random random = new Random(1);
-      InFlight.<Long>run(
-          lanes,
-          keys / lanes,
-          observer -> {
-            byte[] value = new byte[VALUE_BYTES];
-            int number;
-            synchronized (next) {
-              number = next[0]++;
-              random.nextBytes(value); // cannot be compressed
-            }
-            InFlight.tell(
-                client.async().put(key(number).getBytes(StandardCharsets.UTF_8), value), observer);
-          });
-    }
-  }
-
-  // The load
-
-  /** The calls of a phase. */
-  private final class Calls {
-    private final long[] nanos = new long[(int) PATIENCE_SECONDS * callsASecond];
-    private int count;
-    private final Map<String, Integer> failures = new TreeMap<>();
-
-    synchronized void add(long took, @Nullable Throwable failure) {
-      if (failure != null) {
-        failures.merge(
-            failure instanceof CairnException known ? known.reason().name() : failure.toString(),
-            1,
-            Integer::sum);
-      }
-      if (count < nanos.length) {
-        nanos[count++] = took;
-      }
-    }
-
-    synchronized String row(String name, double seconds) {
-      long[] sorted = Arrays.copyOf(nanos, count);
-      Arrays.sort(sorted);
-      return String.format(
-          Locale.ROOT,
-          "%-32s %8.1f %8d %8d %8.2f %8.2f %11.1f%s",
-          name,
-          seconds,
-          failures.values().stream().mapToInt(Integer::intValue).sum(),
-          Arrays.stream(sorted).filter(took -> took > SLOW_NANOS).count(),
-          sorted[count / 2] / 1e6,
-          sorted[(int) (count * 0.99)] / 1e6,
-          sorted[count - 1] / 1e6,
-          failures.isEmpty() ? "" : "  " + failures);
-    }
+  private void fill(CairnClient client) throws InterruptedException {
+    Lanes.run(
+        64,
+        keys,
+        (number, answer) -> {
+          byte[] value = new byte[VALUE_BYTES];
+          new Random(number).nextBytes(value); // cannot be compressed
+          answer.from(
+              client.async().put(key((int) number).getBytes(StandardCharsets.UTF_8), value));
+        });
   }
 
   private void measure(String name, AsyncCairnClient client, Change change)
       throws IOException, InterruptedException {
-    Calls calls = new Calls();
-    Semaphore stopped = new Semaphore(0);
-    Thread load = new Thread(() -> load(client, calls, stopped), "load");
-    long began = System.nanoTime();
-    load.start();
+    Map<String, Integer> failures = new ConcurrentSkipListMap<>();
+    PacedLoop load =
+        new PacedLoop(new Schedule.Open(callsASecond), Integer.MAX_VALUE, LoopClock.real());
+    Timeline calls = load.start("load", calls(client, failures));
     try {
       change.run();
     } finally {
-      stopped.release();
-      load.join();
+      load.finish();
     }
-    out.println(calls.row(name, (System.nanoTime() - began) / 1e9));
+    Latencies latencies = calls.latencies();
+    out.printf(
+        Locale.ROOT,
+        "%-32s %8.1f %8d %8d %8.2f %8.2f %11.1f%s%n",
+        name,
+        calls.nanos() / 1e9,
+        calls.failed() + failures.values().stream().mapToInt(Integer::intValue).sum(),
+        latencies.countAbove(SLOW_NANOS),
+        latencies.percentileNanos(50) / 1e6,
+        latencies.percentileNanos(99) / 1e6,
+        latencies.maxNanos() / 1e6,
+        failures.isEmpty() ? "" : "  " + failures);
   }
 
   /**
-   * Sends calls at a constant rate. Latency is measured from the time a call was due, even if it
-   * starts late.
+   * Counts failures by reason. They are timed like answers, because the program has waited for them
+   * too.
    */
-  private void load(AsyncCairnClient client, Calls calls, Semaphore stopped) {
-    long pause = TimeUnit.SECONDS.toNanos(1) / callsASecond;
+  private Operations calls(AsyncCairnClient client, Map<String, Integer> failures) {
     byte[] value = new byte[VALUE_BYTES];
-    Semaphore answered = new Semaphore(0);
-    int sent = 0;
-    long due = System.nanoTime();
-    for (; !stopped.tryAcquire(); due += pause) {
-      LockSupport.parkNanos(due - System.nanoTime());
-      if (System.nanoTime() - due < 0) {
-        due -= pause; // woken early
-        continue;
-      }
-      long from = due;
+    return (number, answer) -> {
       byte[] key = key(ThreadLocalRandom.current().nextInt(keys)).getBytes(StandardCharsets.UTF_8);
-      var unused =
-          (sent++ % 2 == 0 ? client.put(key, value) : client.get(key))
-              .whenComplete(
-                  (answer, failure) -> {
-                    calls.add(System.nanoTime() - from, failure);
-                    answered.release();
-                  });
-    }
-    answered.acquireUninterruptibly(sent);
+      CompletionStage<?> call = number % 2 == 0 ? client.put(key, value) : client.get(key);
+      call.whenComplete(
+          (result, failure) -> {
+            if (failure != null) {
+              failures.merge(
+                  failure instanceof CairnException known
+                      ? known.reason().name()
+                      : failure.toString(),
+                  1,
+                  Integer::sum);
+            }
+            answer.succeeded();
+          });
+    };
   }
 
   // What happens
 
-  private void divide(LocalCluster cluster) throws InterruptedException {
+  private void divide(CairnClient operator) throws InterruptedException {
     String middle = key(keys / 4);
-    cluster.change(
+    operator.change(
         ChangeRequest.newBuilder()
             .setSplitShard(SplitShard.newBuilder().setAt(ByteString.copyFromUtf8(middle)))
             .build());
     await(
-        cluster,
+        operator,
         now ->
             now.getShardsList().stream()
                 .anyMatch(
@@ -235,32 +194,33 @@ final class ClusterChanges {
     TimeUnit.SECONDS.sleep(5); // covers the new shard's first calls and background work
   }
 
-  private void moveLeader(LocalCluster cluster) throws InterruptedException {
-    ShardDescription before = cluster.describe().getShards(0);
+  private void moveLeader(CairnClient operator) throws InterruptedException {
+    ShardDescription before = operator.describe().getShards(0);
     TransferLeadership.Builder move =
         TransferLeadership.newBuilder()
             .addShards(before.getShard())
             .setTo(before.getLeader() % 3 + 1);
-    cluster.change(ChangeRequest.newBuilder().setTransfer(move).build());
-    await(cluster, now -> now.getShards(0).getEpoch() > before.getEpoch());
+    operator.change(ChangeRequest.newBuilder().setTransfer(move).build());
+    await(operator, now -> now.getShards(0).getEpoch() > before.getEpoch());
     TimeUnit.SECONDS.sleep(5); // covers the new leader's first calls
   }
 
-  private void join(LocalCluster cluster) throws IOException, InterruptedException {
-    FileStore disk = Files.getFileStore(cluster.directory());
+  private void join(LocalCluster cluster, CairnClient operator) throws IOException {
+    FileStore disk = Files.getFileStore(cluster.folder());
     if (new Placement.Disk(disk.getTotalSpace(), disk.getUsableSpace()).isTooFullForMoves()) {
       throw new IOException("The disk is too full for any shard to move. Use fewer MB.");
     }
-    int joined = cluster.add();
+    int joined = cluster.join().id();
     Map<Integer, Long> sizes = new HashMap<>();
     Set<List<Integer>> moves = new HashSet<>();
     long[] lastMove = {System.nanoTime()};
     long[] moved = {0};
     await(
-        cluster,
+        operator,
         now -> {
-          cluster
-              .statuses()
+          operator
+              .status()
+              .getShardsList()
               .forEach(shard -> sizes.merge(shard.getShard(), shard.getDataBytes(), Long::max));
           boolean isMoving = false;
           for (ShardDescription shard : now.getShardsList()) {
@@ -282,33 +242,30 @@ final class ClusterChanges {
         (double) moved[0] / share);
   }
 
-  private void leave(LocalCluster cluster) throws InterruptedException {
-    int leaving = cluster.size();
-    cluster.change(
+  private void leave(CairnClient operator, int leaving) {
+    operator.change(
         ChangeRequest.newBuilder().setDrainNode(DrainNode.newBuilder().setNodeId(leaving)).build());
     await(
-        cluster,
+        operator,
         now ->
             now.getShardsList().stream()
                 .noneMatch(
                     shard -> shard.getReplicasList().contains(leaving) || shard.getAdding() > 0));
   }
 
-  private void restart(LocalCluster cluster) throws InterruptedException {
-    for (int nodeId = 1; nodeId <= 3; nodeId++) {
-      cluster.restart(nodeId);
-      await(cluster, now -> cluster.isReady());
+  private static void restart(LocalCluster cluster) {
+    for (LocalNode node : cluster.nodes().subList(0, 3)) {
+      node.stop();
+      node.start();
+      cluster.await(
+          "all nodes ready", PATIENCE, () -> cluster.nodes().stream().allMatch(LocalNode::isReady));
     }
   }
 
-  private static void await(LocalCluster cluster, Predicate<DescribeResponse> wanted)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (!wanted.test(cluster.describe())) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("after " + PATIENCE_SECONDS + " s: " + cluster.describe());
-      }
-      TimeUnit.MILLISECONDS.sleep(200);
+  private static void await(CairnClient operator, Predicate<DescribeResponse> wanted) {
+    if (!Waits.until(PATIENCE, 200, () -> wanted.test(operator.describe()))) {
+      throw new IllegalStateException(
+          "after " + PATIENCE.toSeconds() + " s: " + operator.describe());
     }
   }
 }

@@ -1,22 +1,10 @@
 package io.cairn.benchmarks;
 
-import com.google.protobuf.ByteString;
-import io.cairn.node.CairnNode;
-import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.v1.GetRequest;
-import io.cairn.v1.GetResponse;
-import io.cairn.v1.KvGrpc;
-import io.cairn.v1.PutRequest;
-import io.cairn.v1.PutResponse;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.cairn.rig.load.Lanes;
+import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -42,7 +30,6 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 6, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class EndToEndBenchmark {
-  private static final int PRELOAD_LANES = 256;
 
   @Param({"1", "64", "256"})
   int inFlight;
@@ -51,46 +38,14 @@ public class EndToEndBenchmark {
   @Param("1")
   int shards;
 
-  private final ByteString[] keys = new ByteString[Dataset.KEYS];
-  private ByteString value;
-  private TemporaryDirectory directory;
-  private CairnNode node;
-  private ManagedChannel channel;
-  private KvGrpc.KvStub stub;
+  private Testbed cluster;
+  private UnaryCalls calls;
 
   @Setup
   public void start() throws IOException, InterruptedException {
-    Dataset dataset = new Dataset();
-    for (int i = 0; i < keys.length; i++) {
-      keys[i] =
-          ByteString.copyFromUtf8(firstKey(i % shards)).concat(ByteString.copyFrom(dataset.key(i)));
-    }
-    value = ByteString.copyFrom(dataset.value());
-    directory = new TemporaryDirectory();
-    Map<String, String> settings =
-        Map.of(
-            "data-dir",
-            directory.resolve("data").toString(),
-            "listen",
-            "127.0.0.1:0",
-            "split-keys",
-            IntStream.range(1, shards)
-                .mapToObj(EndToEndBenchmark::firstKey)
-                .collect(Collectors.joining(",")),
-            "metrics-listen",
-            "off");
-    node = CairnNode.start(NodeConfigLoader.load(settings, Map.of(), null).config());
-    channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
-            .usePlaintext()
-            .directExecutor()
-            .build();
-    stub = KvGrpc.newStub(channel);
-    // Puts enough keys for almost every get to find one. This also warms up the node.
-    InFlight.<PutResponse>run(
-        PRELOAD_LANES,
-        Dataset.KEYS / PRELOAD_LANES,
-        observer -> stub.put(putOf(ThreadLocalRandom.current().nextInt(keys.length)), observer));
+    cluster = Testbed.start(1, false, Testbed.shards(shards, EndToEndBenchmark::firstKey));
+    calls = new UnaryCalls(cluster.leaderPort(), Dataset.KEYS, key -> firstKey(key % shards));
+    calls.preload();
   }
 
   /** Returns the prefix of all keys in this shard. */
@@ -100,37 +55,19 @@ public class EndToEndBenchmark {
 
   @TearDown
   public void stop() {
-    channel.shutdownNow();
-    node.close();
-    directory.close();
+    calls.close();
+    cluster.close();
   }
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void put() throws InterruptedException {
-    InFlight.<PutResponse>run(
-        inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
-          Planted.maybeSlowDown();
-          stub.put(putOf(ThreadLocalRandom.current().nextInt(keys.length)), observer);
-        });
+    Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.puts(Consistency.CONSISTENCY_STRONG));
   }
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void get() throws InterruptedException {
-    InFlight.<GetResponse>run(
-        inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
-          Planted.maybeSlowDown();
-          ByteString key = keys[ThreadLocalRandom.current().nextInt(keys.length)];
-          stub.get(GetRequest.newBuilder().setKey(key).build(), observer);
-        });
-  }
-
-  private PutRequest putOf(int index) {
-    return PutRequest.newBuilder().setKey(keys[index]).setValue(value).build();
+    Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.gets());
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.benchmarks;
 
+import io.cairn.rig.load.Spread;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -140,7 +141,6 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
 
   private static double median(
       List<IterationResult> iterations, ToDoubleFunction<IterationResult> score) {
-    double[] sorted = iterations.stream().mapToDouble(score).sorted().toArray();
-    return sorted[sorted.length / 2];
+    return Spread.of(iterations.stream().map(score::applyAsDouble).toList()).median();
   }
 }

@@ -2,12 +2,12 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.Lanes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -78,14 +78,14 @@ public class LargeDataBenchmark {
   /** A node and a client. */
   @State(Scope.Benchmark)
   public static class Node {
-    private LocalCluster cluster;
+    private Testbed cluster;
     private CairnClient client;
     private AsyncCairnClient async;
 
     @Setup
     public void start(LargeDataBenchmark data) throws IOException, InterruptedException {
       cluster =
-          LocalCluster.start(
+          Testbed.start(
               1,
               false,
               Map.of(
@@ -94,12 +94,10 @@ public class LargeDataBenchmark {
                   "storage.write-buffer", data.writeBufferBytes() + "B"));
       client = CairnClient.builder().endpoints("127.0.0.1:" + cluster.leaderPort()).build();
       async = client.async();
-      AtomicInteger next = new AtomicInteger();
-      InFlight.<Long>run(
+      Lanes.run(
           LOADING_LANES,
-          (data.keys + LOADING_LANES - 1) / LOADING_LANES,
-          observer ->
-              InFlight.tell(async.put(key(next.getAndIncrement() % data.keys), value()), observer));
+          data.keys,
+          (number, answer) -> answer.from(async.put(key((int) number), value())));
     }
 
     @TearDown
@@ -156,12 +154,12 @@ public class LargeDataBenchmark {
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void get(Node node) throws InterruptedException {
-    InFlight.<Object>run(
+    Lanes.run(
         inFlight,
-        RawGrpcEcho.OPERATIONS / inFlight,
-        observer -> {
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> {
           Planted.maybeSlowDown();
-          InFlight.tell(node.async.get(randomKey()), observer);
+          answer.from(node.async.get(randomKey()));
         });
   }
 

@@ -2,6 +2,7 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.rig.load.Lanes;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -36,22 +37,19 @@ public class LatencyBenchmark {
   ConsistencyLevel level;
 
   private final Dataset dataset = new Dataset();
-  private LocalCluster cluster;
+  private Testbed cluster;
   private CairnClient client;
 
   /** Puts every key, so that each get finds a value. */
   @Setup
   public void start() throws IOException, InterruptedException {
-    cluster = LocalCluster.start(nodes, true);
-    client = CairnClient.builder().endpoints(cluster.endpoints()).defaultConsistency(level).build();
-    SteadyPuts fill =
-        new SteadyPuts(
-            Dataset.KEYS, number -> client.async().put(dataset.key((int) number), dataset.value()));
-    fill.run(Integer.MAX_VALUE, second -> {});
-    Throwable failure = fill.firstFailureOrNull();
-    if (failure != null) {
-      throw new IllegalStateException("a put failed", failure);
-    }
+    cluster = Testbed.start(nodes, true);
+    client = cluster.client().defaultConsistency(level).build();
+    Lanes.run(
+        256,
+        Dataset.KEYS,
+        (number, answer) ->
+            answer.from(client.async().put(dataset.key((int) number), dataset.value())));
   }
 
   @TearDown

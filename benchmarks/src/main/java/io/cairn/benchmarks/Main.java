@@ -3,10 +3,12 @@ package io.cairn.benchmarks;
 import io.cairn.benchmarks.compare.ComparisonReport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
@@ -14,6 +16,12 @@ import org.openjdk.jmh.runner.options.CommandLineOptionException;
 import org.openjdk.jmh.runner.options.CommandLineOptions;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 import site.ycsb.DBException;
 
 /**
@@ -21,35 +29,13 @@ import site.ycsb.DBException;
  * YCSB, JMH itself, or the report that compares two builds. All forks get the JVM flags that the
  * libraries need.
  */
+@Command(
+    name = "java -jar benchmarks.jar",
+    synopsisSubcommandLabel = "COMMAND",
+    usageHelpWidth = 120,
+    footer = YcsbCommand.USAGE)
 public final class Main {
-  private static final String USAGE =
-      """
-      usage: java -jar benchmarks.jar budgets [NAME]   measure the guarded set (or the benchmarks whose name holds NAME)
-                                                       and fail when a budget of budgets.txt is broken
-             java -jar benchmarks.jar node-budgets [NAME]
-                                                       the same for the times of whole nodes, which take long
-             java -jar benchmarks.jar long [REGEX]     measure all benchmarks (or those that match) for long
-             java -jar benchmarks.jar jmh [OPTION...]  run JMH itself; -h lists its options
-             java -jar benchmarks.jar shards [1|3 [N...]]
-                                                       measure what N shards cost (1 and 200) on one node or on three
-             java -jar benchmarks.jar spread [N...]    measure puts over N shards (4, 24, 200) on three nodes, relative to
-                                                       one shard; -Dwarm-up=SECONDS (90), -Dturn=SECONDS (10)
-             java -jar benchmarks.jar forward          compare puts that a follower forwards with those sent to the leader;
-                                                       -Dwarm-up=SECONDS (90), -Dseconds=SECONDS (60)
-             java -jar benchmarks.jar load [1|3 [VALUES]] [SETTING=VALUE...]
-                                                       load so many values of 1 KiB (7500000), and report each second
-             java -jar benchmarks.jar changes [MB [CALLS]]
-                                                       measure what programs notice while a shard of so many MB (500) is
-                                                       divided, nodes join and leave, and all are restarted, under so
-                                                       many calls a second (1000)
-             java -jar benchmarks.jar backup [MB]      compare backup with export and restore with import at so many MB
-                                                       (1000; 0: not), then puts with and without `backup follow`, in
-                                                       -Drounds=N (3) of -Dturn=SECONDS (10). Runs server/cli/target/cairn
-             java -jar benchmarks.jar rights [SECONDS] measure puts and gets with rights, relative to those without (30)
-             java -jar benchmarks.jar report BASE.json... -- HEAD.json...
-                                                       compare what JMH wrote with -rf json of two builds, round by round
-      """
-          + YcsbCommand.USAGE;
+  @Spec CommandSpec spec;
 
   private Main() {}
 
@@ -57,95 +43,38 @@ public final class Main {
    * Exits with 1 if a budget is broken or a measured operation failed, and with 2 if it could not
    * measure.
    */
-  @SuppressWarnings("CatchAndPrintStackTrace") // The program ends here.
-  public static void main(String[] args) {
-    int exitCode = 2;
-    try {
-      exitCode = run(List.of(args));
-    } catch (Exception e) {
-      e.printStackTrace();
-    }
-    System.exit(exitCode);
+  public static void main(String[] args) throws IOException {
+    JvmFlags.setProperties();
+    System.exit(commandLine().execute(args));
   }
 
-  private static int run(List<String> args) throws Exception {
-    String command = args.isEmpty() ? "" : args.get(0);
-    List<String> rest = args.subList(Math.min(1, args.size()), args.size());
-    if (command.equals("jmh")) {
-      org.openjdk.jmh.Main.main(JvmFlags.asJmhOptions(rest).toArray(new String[0]));
-      return 0;
-    }
-    if (rest.size() <= 1 && command.matches("(node-)?budgets")) {
-      return checkBudgets(command.equals("node-budgets"), rest.isEmpty() ? "" : rest.get(0))
-          ? 0
-          : 1;
-    }
-    if (rest.size() <= 1 && command.equals("long")) {
-      runLong(rest.isEmpty() ? ".*" : rest.get(0));
-      return 0;
-    }
-    if (command.equals("ycsb")) {
-      return runYcsb(rest);
-    }
-    if (command.equals("shards") && rest.stream().allMatch(each -> each.matches("[1-9]\\d{0,3}"))) {
-      List<Integer> numbers = rest.stream().map(Integer::valueOf).toList();
-      int nodes = numbers.isEmpty() ? 1 : numbers.get(0);
-      if (nodes == 1 || nodes == 3) {
-        JvmFlags.setProperties();
-        new ShardCosts(nodes, System.out)
-            .run(numbers.size() < 2 ? List.of(1, 200) : numbers.subList(1, numbers.size()));
-        return 0;
-      }
-    }
-    if (command.equals("spread") && rest.stream().allMatch(each -> each.matches("[1-9]\\d{0,3}"))) {
-      JvmFlags.setProperties();
-      List<Integer> shards =
-          rest.isEmpty() ? List.of(4, 24, 200) : rest.stream().map(Integer::valueOf).toList();
-      SpreadPuts puts =
-          new SpreadPuts(
-              Integer.getInteger("warm-up", 90), Integer.getInteger("turn", 10), System.out);
-      return puts.run(shards) ? 0 : 1;
-    }
-    if (command.equals("forward") && rest.isEmpty()) {
-      JvmFlags.setProperties();
-      new ForwardedPuts()
-          .run(Integer.getInteger("warm-up", 90), Integer.getInteger("seconds", 60), System.out);
-      return 0;
-    }
-    if (command.equals("load")
-        && (String.join(" ", rest) + " ").matches("([13] ([1-9]\\d{0,9} )?)?(\\S+=\\S* )* ?")) {
-      return runLoad(rest);
-    }
-    if (command.equals("changes")
-        && rest.size() <= 2
-        && rest.stream().allMatch(each -> each.matches("[1-9]\\d{0,4}"))) {
-      JvmFlags.setProperties();
-      int megabytes = rest.isEmpty() ? 500 : Integer.parseInt(rest.get(0));
-      int calls = rest.size() < 2 ? 1_000 : Integer.parseInt(rest.get(1));
-      new ClusterChanges(megabytes, calls, System.out).run();
-      return 0;
-    }
-    if (command.equals("backup") && String.join(" ", rest).matches("\\d{0,6}")) {
-      return runBackup(rest.isEmpty() ? 1000 : Integer.parseInt(rest.get(0)));
-    }
-    if (command.equals("rights") && String.join(" ", rest).matches("([1-9]\\d{0,3})?")) {
-      RightsCost.run(rest.isEmpty() ? 30 : Integer.parseInt(rest.get(0)), System.out);
-      return 0;
-    }
-    int separator = rest.indexOf("--");
-    if (command.equals("report") && separator >= 0) {
-      ComparisonReport.ofFiles(
-              paths(rest.subList(0, separator)), paths(rest.subList(separator + 1, rest.size())))
-          .print(System.out);
-      return 0;
-    }
-    System.err.print(USAGE);
-    return 2;
+  /** No command has options here, so those of JMH and YCSB, and "--", reach it as they are. */
+  static CommandLine commandLine() {
+    return new CommandLine(new Main())
+        .setUnmatchedOptionsArePositionalParams(true)
+        .setEndOfOptionsDelimiter("\0")
+        .setExpandAtFiles(false)
+        .setExitCodeExceptionMapper(failure -> 2);
+  }
+
+  @Command(
+      name = "budgets",
+      description = "[NAME]: fail if a budget of budgets.txt (whose name holds NAME) is broken.")
+  int budgets(@Parameters(paramLabel = "NAME", arity = "0..1", defaultValue = "") String part)
+      throws Exception {
+    return checkBudgets(false, part) ? 0 : 1;
+  }
+
+  @Command(
+      name = "node-budgets",
+      description = "[NAME]: like budgets, for the times of whole nodes, which take long.")
+  int nodeBudgets(@Parameters(paramLabel = "NAME", arity = "0..1", defaultValue = "") String part)
+      throws Exception {
+    return checkBudgets(true, part) ? 0 : 1;
   }
 
   private static boolean checkBudgets(boolean ofNodes, String part) throws Exception {
     boolean isPlanted = Planted.Kind.asked() != Planted.Kind.NONE;
-    JvmFlags.setProperties();
     JmhMeasurer first = ofNodes ? JmhMeasurer.warm() : JmhMeasurer.brief();
     // Brief measurements alone must detect a deliberate slowdown.
     JmhMeasurer inDoubt = ofNodes || isPlanted ? first : JmhMeasurer.thorough();
@@ -163,51 +92,134 @@ public final class Main {
     return budgets;
   }
 
-  private static List<Path> paths(List<String> names) {
-    return names.stream().map(Path::of).toList();
+  @Command(
+      name = "shards",
+      description = "[1|3 [N...]]: measure what N shards (1 and 200) cost on one node or three.")
+  void shards(
+      @Parameters(paramLabel = "1|3", arity = "0..1", defaultValue = "1") int nodes,
+      @Parameters(paramLabel = "N", arity = "0..*") @Nullable List<Integer> shards)
+      throws IOException, InterruptedException {
+    new ShardCosts(oneOrThree(nodes), System.out).run(shardCounts(shards, List.of(1, 200)));
   }
 
-  private static int runLoad(List<String> args) throws IOException, InterruptedException {
-    JvmFlags.setProperties();
+  @Command(
+      name = "spread",
+      description =
+          "[N...]: measure puts over N shards (4, 24, 200) on three nodes, relative to one shard.%n"
+              + "-Dwarm-up=SECONDS (90), -Dturn=SECONDS (10), -Drounds=N (3)")
+  int spread(@Parameters(paramLabel = "N", arity = "0..*") @Nullable List<Integer> shards)
+      throws IOException, InterruptedException {
+    List<Integer> counts = shardCounts(shards, List.of(4, 24, 200));
+    int rounds = within(Integer.getInteger("rounds", 3), 1, 9_999);
+    return SpreadPuts.run(counts, seconds("warm-up", 90), seconds("turn", 10), rounds, System.out)
+        ? 0
+        : 1;
+  }
+
+  @Command(
+      name = "forward",
+      description =
+          "Compare puts that a follower forwards with those sent to the leader.%n"
+              + "-Dwarm-up=SECONDS (90), -Dseconds=SECONDS (60)")
+  int forward() throws IOException, InterruptedException {
+    return ForwardedPuts.run(seconds("warm-up", 90), seconds("seconds", 60), System.out) ? 0 : 1;
+  }
+
+  @Command(
+      name = "load",
+      description = "[1|3 [VALUES]] [SETTING=VALUE...]: load so many values of 1 KiB (7500000).")
+  int load(@Parameters(paramLabel = "ARGUMENT", arity = "0..*") @Nullable List<String> words)
+      throws IOException, InterruptedException {
     List<Long> numbers = new ArrayList<>();
     Map<String, String> settings = new HashMap<>();
-    for (String arg : args) {
-      int equals = arg.indexOf('=');
-      if (equals < 0) {
-        numbers.add(Long.valueOf(arg));
+    for (String word : orNone(words)) {
+      int equals = word.indexOf('=');
+      if (equals > 0) {
+        settings.put(word.substring(0, equals), word.substring(equals + 1));
       } else {
-        settings.put(arg.substring(0, equals), arg.substring(equals + 1));
+        require(
+            settings.isEmpty() && numbers.size() < 2 && word.matches("[1-9]\\d{0,9}"),
+            "Unexpected argument: " + word);
+        numbers.add(Long.valueOf(word));
       }
     }
-    int nodes = numbers.isEmpty() ? 1 : numbers.get(0).intValue();
+    int nodes = numbers.isEmpty() ? 1 : oneOrThree(numbers.get(0));
     long values = numbers.size() < 2 ? 7_500_000 : numbers.get(1);
     return new BulkLoad(System.out).run(nodes, values, settings) ? 0 : 1;
   }
 
-  private static int runBackup(int megabytes) throws IOException, InterruptedException {
-    JvmFlags.setProperties();
+  @Command(
+      name = "changes",
+      description =
+          "[MB [CALLS]]: measure what programs notice while nodes join, leave and restart.%n"
+              + "A shard of MB (500) is divided first. The load is CALLS a second (1000).")
+  void changes(
+      @Parameters(paramLabel = "MB", arity = "0..1", defaultValue = "500") int megabytes,
+      @Parameters(paramLabel = "CALLS", arity = "0..1", defaultValue = "1000") int calls)
+      throws IOException, InterruptedException {
+    new ClusterChanges(within(megabytes, 1, 99_999), within(calls, 1, 99_999), System.out).run();
+  }
+
+  @Command(
+      name = "backup",
+      description =
+          "[MB]: compare backup with export and restore with import at so many MB (1000; 0: not).%n"
+              + "Then puts with and without `backup follow`, in -Drounds=N (3) of -Dturn=SECONDS (10).%n"
+              + "Runs server/cli/target/cairn.")
+  void backup(@Parameters(paramLabel = "MB", arity = "0..1", defaultValue = "1000") int megabytes)
+      throws IOException, InterruptedException {
     BackupCosts costs = new BackupCosts(System.out);
     int rounds = Integer.getInteger("rounds", 3);
-    if (megabytes > 0) {
+    if (within(megabytes, 0, 999_999) > 0) {
       costs.runCommands(megabytes, Math.max(1, rounds));
     }
     if (rounds > 0) {
-      costs.runFollow(rounds, Integer.getInteger("turn", 10));
+      costs.runFollow(rounds, seconds("turn", 10));
     }
-    return 0;
   }
 
-  private static int runYcsb(List<String> args) throws Exception {
-    JvmFlags.setProperties();
+  @Command(
+      name = "rights",
+      description = "[SECONDS]: measure puts and gets with rights, relative to those without (30).")
+  int rights(@Parameters(paramLabel = "SECONDS", arity = "0..1", defaultValue = "30") int seconds)
+      throws IOException, InterruptedException {
+    return RightsCost.run(Duration.ofSeconds(within(seconds, 1, 9_999)), System.out) ? 0 : 1;
+  }
+
+  @Command(
+      name = "report",
+      description =
+          "BASE.json... -- HEAD.json...: compare JMH's -rf json of two builds, by rounds.")
+  void report(@Parameters(paramLabel = "FILE", arity = "1..*") List<Path> files)
+      throws IOException {
+    int separator = files.indexOf(Path.of("--"));
+    require(separator >= 0, "-- must separate the files of the two builds.");
+    ComparisonReport.ofFiles(
+            files.subList(0, separator), files.subList(separator + 1, files.size()))
+        .print(System.out);
+  }
+
+  @Command(name = "ycsb", description = "Run YCSB, as follows.")
+  int ycsb(@Parameters(paramLabel = "ARGUMENT", arity = "0..*") @Nullable List<String> words)
+      throws Exception {
     try {
-      return new YcsbCommand(args).run(System.out) ? 0 : 1;
+      return new YcsbCommand(orNone(words)).run(System.out) ? 0 : 1;
     } catch (YcsbCommand.UsageException | DBException e) {
       System.err.println(e.getMessage());
       return 2;
     }
   }
 
-  private static void runLong(String regex)
+  @Command(name = "jmh", description = "[OPTION...]: run JMH itself; -h lists its options.")
+  void jmh(@Parameters(paramLabel = "OPTION", arity = "0..*") @Nullable List<String> options)
+      throws IOException {
+    org.openjdk.jmh.Main.main(JvmFlags.asJmhOptions(orNone(options)).toArray(new String[0]));
+  }
+
+  @Command(
+      name = "long",
+      description = "[REGEX]: measure all benchmarks (or those that match) for long.")
+  void longRun(@Parameters(paramLabel = "REGEX", arity = "0..1", defaultValue = ".*") String regex)
       throws IOException, RunnerException, CommandLineOptionException {
     new Runner(
             new OptionsBuilder()
@@ -222,5 +234,34 @@ public final class Main {
                 .jvmArgsAppend(JvmFlags.read().toArray(new String[0]))
                 .build())
         .run();
+  }
+
+  private static Duration seconds(String property, int otherwise) {
+    return Duration.ofSeconds(Integer.getInteger(property, otherwise));
+  }
+
+  private static List<String> orNone(@Nullable List<String> words) {
+    return words == null ? List.of() : words;
+  }
+
+  private List<Integer> shardCounts(@Nullable List<Integer> given, List<Integer> otherwise) {
+    return given == null ? otherwise : given.stream().map(n -> within(n, 1, 9_999)).toList();
+  }
+
+  private int oneOrThree(long nodes) {
+    require(nodes == 1 || nodes == 3, "The number of nodes is 1 or 3.");
+    return (int) nodes;
+  }
+
+  private int within(int number, int min, int max) {
+    require(
+        number >= min && number <= max, number + " is not between " + min + " and " + max + ".");
+    return number;
+  }
+
+  private void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new ParameterException(spec.commandLine(), otherwise);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.benchmarks;
 
+import io.cairn.rig.load.Lanes;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -116,11 +117,13 @@ public class RawGrpcEcho {
   }
 
   private void run(MethodDescriptor<byte[], byte[]> method) throws InterruptedException {
-    InFlight.<byte[]>run(
+    Lanes.run(
         inFlight,
-        OPERATIONS / inFlight,
-        observer ->
+        OPERATIONS,
+        (number, answer) ->
             ClientCalls.asyncUnaryCall(
-                channel.newCall(method, CallOptions.DEFAULT), message, observer));
+                channel.newCall(method, CallOptions.DEFAULT),
+                message,
+                new UnaryCalls.Observer<>(answer)));
   }
 }

@@ -41,13 +41,13 @@ public class ScanBenchmark {
   @Param("false")
   boolean processes;
 
-  private LocalCluster cluster;
+  private Testbed cluster;
   private CairnClient client;
 
   @Setup
   public void start() throws IOException, InterruptedException {
     Dataset dataset = new Dataset();
-    cluster = LocalCluster.start(1, processes);
+    cluster = Testbed.start(1, processes);
     client = CairnClient.builder().endpoints("127.0.0.1:" + cluster.leaderPort()).build();
     AsyncCairnClient async = client.async();
     List<CompletableFuture<Long>> puts = new ArrayList<>();

@@ -2,21 +2,23 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.ProcessorTime;
+import io.cairn.rig.load.Spread;
+import io.cairn.rig.load.Timeline;
 import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -26,6 +28,7 @@ import java.util.stream.IntStream;
 final class ShardCosts {
   private static final int KEYS_OF_A_SHARD = 1_000;
   private static final int IN_FLIGHT = 64;
+  private static final byte[] VALUE = new byte[Dataset.VALUE_BYTES];
 
   /** Three nodes with hundreds of shards need a while to start on one machine. */
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -74,17 +77,16 @@ final class ShardCosts {
   }
 
   private void measure(int shards) throws IOException, InterruptedException {
-    String splitKeys =
-        IntStream.range(1, shards).mapToObj(ShardCosts::firstKey).collect(Collectors.joining(","));
-    try (LocalCluster cluster = LocalCluster.start(nodes, true, Map.of("split-keys", splitKeys))) {
+    try (Testbed cluster =
+        Testbed.start(nodes, true, Testbed.shards(shards, ShardCosts::firstKey))) {
       try (CairnClient client = client(cluster)) {
         AsyncCairnClient async = client.async();
         secondsUntilAllTakePuts(async, shards);
         TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
-        Duration before = processorTime(cluster);
+        ProcessorTime before = new ProcessorTime(cluster.handles());
         TimeUnit.SECONDS.sleep(REST_SECONDS);
-        Duration used = processorTime(cluster).minus(before);
-        double atRest = used.toMillis() / 10.0 / REST_SECONDS / nodes;
+        ProcessorTime.Used used = before.usedSince();
+        double atRest = (used.workNanos() + used.compilerNanos()) / 1e7 / REST_SECONDS / nodes;
         out.printf(
             Locale.ROOT,
             "%6d %9.1f%% %8d %10d %8d",
@@ -93,10 +95,9 @@ final class ShardCosts {
             status(cluster, "Threads"),
             status(cluster, "VmRSS") / 1024,
             megabytesOnDisk(cluster));
-        IntSupplier any = () -> ThreadLocalRandom.current().nextInt(shards);
-        putFor(async, any, nodes * WARM_UP_SECONDS); // the nodes' JITs share the processors
-        long inAll = putsPerSecond(async, any);
-        long inOne = putsPerSecond(async, () -> 0);
+        putFor(async, shards, nodes * WARM_UP_SECONDS); // the nodes' JITs share the processors
+        long inAll = putsPerSecond(async, shards);
+        long inOne = putsPerSecond(async, 1);
         out.printf(Locale.ROOT, " %14d %15d", inAll, inOne);
         if (nodes > 1) {
           failOver(cluster, async, shards);
@@ -104,32 +105,30 @@ final class ShardCosts {
           out.printf(" %11s %13s", "-", "-");
         }
       }
-      double[] starts = new double[STARTS];
+      List<Double> starts = new ArrayList<>();
       for (int i = 0; i < STARTS; i++) {
         if (i > 0) {
           try (CairnClient client = client(cluster)) {
-            putFor(
-                client.async(),
-                () -> ThreadLocalRandom.current().nextInt(shards),
-                LOAD_SECONDS / 2);
+            putFor(client.async(), shards, LOAD_SECONDS / 2);
           }
         }
         long began = System.nanoTime();
-        cluster.killAndStartAgain();
+        cluster.processes().nodes().forEach(LocalNode::kill);
+        cluster.processes().startAll();
         cluster.leaderPort();
-        starts[i] = (System.nanoTime() - began) / 1e9;
+        starts.add((System.nanoTime() - began) / 1e9);
       }
-      Arrays.sort(starts);
-      out.printf(Locale.ROOT, " %14.1f %13d%n", starts[STARTS / 2], status(cluster, "Threads"));
+      out.printf(
+          Locale.ROOT, " %14.1f %13d%n", Spread.of(starts).median(), status(cluster, "Threads"));
     }
   }
 
   /**
    * Kills the node that leads the most shards without being the controller; then the controller.
    */
-  private void failOver(LocalCluster cluster, AsyncCairnClient client, int shards)
+  private void failOver(Testbed cluster, AsyncCairnClient client, int shards)
       throws InterruptedException {
-    DescribeResponse before = cluster.describe();
+    DescribeResponse before = describe(cluster);
     int victim =
         IntStream.rangeClosed(1, nodes)
             .filter(nodeId -> nodeId != before.getController())
@@ -137,24 +136,30 @@ final class ShardCosts {
             .max(Comparator.comparing(nodeId -> led(before, nodeId)))
             .orElseThrow();
     if (led(before, victim) > 0) {
-      cluster.kill(victim);
+      cluster.processes().node(victim).kill();
       out.printf(Locale.ROOT, " %11.2f", secondsUntilAllTakePuts(client, shards));
-      cluster.startAgain(victim);
+      cluster.processes().node(victim).start();
       cluster.leaderPort();
-      putFor(client, () -> ThreadLocalRandom.current().nextInt(shards), WARM_UP_SECONDS);
+      putFor(client, shards, WARM_UP_SECONDS);
     } else {
       out.printf(" %11s", "-");
     }
-    cluster.kill(cluster.describe().getController());
+    cluster.processes().node(describe(cluster).getController()).kill();
     out.printf(Locale.ROOT, " %13.2f", secondsUntilAllTakePuts(client, shards));
+  }
+
+  private static DescribeResponse describe(Testbed cluster) {
+    return cluster
+        .processes()
+        .awaitView("a controller", PATIENCE, view -> view.getController() > 0);
   }
 
   private static long led(DescribeResponse cluster, int nodeId) {
     return cluster.getShardsList().stream().filter(shard -> shard.getLeader() == nodeId).count();
   }
 
-  private static CairnClient client(LocalCluster cluster) {
-    return CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
+  private static CairnClient client(Testbed cluster) {
+    return cluster.client().deadline(PATIENCE).build();
   }
 
   /** Returns the prefix of all keys in this shard. */
@@ -168,57 +173,43 @@ final class ShardCosts {
   private static double secondsUntilAllTakePuts(AsyncCairnClient client, int shards)
       throws InterruptedException {
     long began = System.nanoTime();
-    AtomicInteger next = new AtomicInteger();
-    put(client, next::getAndIncrement, shards, 1);
+    Lanes.run(shards, shards, (shard, answer) -> answer.from(put(client, (int) shard)));
     return (System.nanoTime() - began) / 1e9;
   }
 
-  private static void put(AsyncCairnClient client, IntSupplier shard, int lanes, int each)
-      throws InterruptedException {
-    byte[] value = new byte[128];
-    InFlight.<Long>run(
-        lanes,
-        each,
-        observer -> {
-          String key =
-              firstKey(shard.getAsInt()) + ThreadLocalRandom.current().nextInt(KEYS_OF_A_SHARD);
-          InFlight.tell(client.put(key.getBytes(StandardCharsets.UTF_8), value), observer);
-        });
+  private static CompletionStage<?> put(AsyncCairnClient client, int shard) {
+    String key = firstKey(shard) + ThreadLocalRandom.current().nextInt(KEYS_OF_A_SHARD);
+    return client.put(key.getBytes(StandardCharsets.UTF_8), VALUE);
   }
 
-  private static long putsPerSecond(AsyncCairnClient client, IntSupplier shard)
+  private static long putsPerSecond(AsyncCairnClient client, int shards)
       throws InterruptedException {
-    putFor(client, shard, WARM_UP_SECONDS);
-    return putFor(client, shard, LOAD_SECONDS) / LOAD_SECONDS;
+    putFor(client, shards, WARM_UP_SECONDS);
+    return Math.round(putFor(client, shards, LOAD_SECONDS).perSecond());
   }
 
-  private static long putFor(AsyncCairnClient client, IntSupplier shard, long seconds)
+  /** Puts into the first {@code shards} shards. */
+  private static Timeline putFor(AsyncCairnClient client, int shards, long seconds)
       throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    long puts = 0;
-    while (System.nanoTime() - end < 0) {
-      put(client, shard, IN_FLIGHT, 50);
-      puts += IN_FLIGHT * 50;
+    Timeline puts =
+        Lanes.runFor(
+            IN_FLIGHT,
+            Duration.ofSeconds(seconds),
+            (number, answer) ->
+                answer.from(put(client, ThreadLocalRandom.current().nextInt(shards))));
+    if (puts.failed() > 0) {
+      throw new IllegalStateException("a put failed", puts.firstFailureOrNull());
     }
     return puts;
   }
 
-  // What the processes use
-
-  private static Duration processorTime(LocalCluster cluster) {
-    return cluster.processes().stream()
-        .map(process -> process.info().totalCpuDuration().orElseThrow())
-        .reduce(Duration.ZERO, Duration::plus);
-  }
-
   /** Returns a field of Linux's {@code /proc/PID/status}, averaged over the nodes. */
-  private long status(LocalCluster cluster, String name) {
-    return cluster.processes().stream().mapToLong(node -> NodeUsage.status(node, name)).sum()
-        / nodes;
+  private long status(Testbed cluster, String name) {
+    return cluster.handles().stream().mapToLong(node -> Testbed.status(node, name)).sum() / nodes;
   }
 
-  private long megabytesOnDisk(LocalCluster cluster) throws IOException {
-    Process du = new ProcessBuilder("du", "-sm", cluster.directory().toString()).start();
+  private long megabytesOnDisk(Testbed cluster) throws IOException {
+    Process du = new ProcessBuilder("du", "-sm", cluster.processes().folder().toString()).start();
     try (var output = du.inputReader(StandardCharsets.UTF_8)) {
       return Long.parseLong(output.readLine().replaceAll("\\D.*", "")) / nodes;
     }

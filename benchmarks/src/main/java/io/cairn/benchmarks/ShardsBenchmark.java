@@ -3,7 +3,7 @@ package io.cairn.benchmarks;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Txn;
-import io.cairn.client.TxnResult;
+import io.cairn.rig.load.Lanes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -40,13 +40,13 @@ public class ShardsBenchmark {
   @Param({"1", "64"})
   int inFlight;
 
-  private LocalCluster cluster;
+  private Testbed cluster;
   private CairnClient client;
   private AsyncCairnClient async;
 
   @Setup
   public void start() throws IOException {
-    cluster = LocalCluster.start(3, false, Map.of("split-keys", "1"));
+    cluster = Testbed.start(3, false, Map.of("split-keys", "1"));
     client = CairnClient.builder().endpoints("127.0.0.1:" + cluster.leaderPort()).build();
     async = client.async();
   }
@@ -65,11 +65,10 @@ public class ShardsBenchmark {
   @OperationsPerInvocation(OPERATIONS)
   public void put() throws InterruptedException {
     byte[] value = {'1'};
-    InFlight.<Long>run(
+    Lanes.run(
         inFlight,
-        OPERATIONS / inFlight,
-        observer ->
-            InFlight.tell(async.put(key(0).getBytes(StandardCharsets.UTF_8), value), observer));
+        OPERATIONS,
+        (number, answer) -> answer.from(async.put(key(0).getBytes(StandardCharsets.UTF_8), value)));
   }
 
   @Benchmark
@@ -85,14 +84,14 @@ public class ShardsBenchmark {
   }
 
   private void transfer(int to) throws InterruptedException {
-    InFlight.<TxnResult>run(
+    Lanes.run(
         inFlight,
-        OPERATIONS / inFlight,
-        observer -> {
+        OPERATIONS,
+        (number, answer) -> {
           String payer = key(0);
           String payee = key(to);
           Txn txn = new Txn().increment(payer, payer.equals(payee) ? 0 : -1);
-          InFlight.tell(async.txn(payer.equals(payee) ? txn : txn.increment(payee, 1)), observer);
+          answer.from(async.txn(payer.equals(payee) ? txn : txn.increment(payee, 1)));
         });
   }
 }

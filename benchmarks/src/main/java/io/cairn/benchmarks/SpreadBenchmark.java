@@ -1,6 +1,7 @@
 package io.cairn.benchmarks;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.Lanes;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -31,13 +32,13 @@ public class SpreadBenchmark {
   int shards;
 
   private final byte[] value = new byte[Dataset.VALUE_BYTES];
-  private LocalCluster cluster;
+  private Testbed cluster;
   private CairnClient client;
 
   @Setup
   public void start() throws IOException {
     cluster = SpreadPuts.start(shards, false);
-    client = CairnClient.builder().endpoints(cluster.endpoints()).build();
+    client = cluster.client().build();
     // The first put of each shard makes files and loads classes. All at once, they can take so long
     // on a busy machine that followers drop out.
     for (int i = 0; i < 4 * shards; i++) {
@@ -54,12 +55,12 @@ public class SpreadBenchmark {
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void put() throws InterruptedException {
-    InFlight.<Long>run(
+    Lanes.run(
         IN_FLIGHT,
-        RawGrpcEcho.OPERATIONS / IN_FLIGHT,
-        observer -> {
+        RawGrpcEcho.OPERATIONS,
+        (number, answer) -> {
           Planted.maybeSlowDown();
-          InFlight.tell(client.async().put(SpreadPuts.randomKey(), value), observer);
+          answer.from(client.async().put(SpreadPuts.randomKey(), value));
         });
   }
 }

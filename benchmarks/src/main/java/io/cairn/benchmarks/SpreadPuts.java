@@ -1,15 +1,18 @@
 package io.cairn.benchmarks;
 
-import io.cairn.benchmarks.SteadyPuts.Second;
 import io.cairn.client.CairnClient;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Operations;
+import io.cairn.rig.load.Timeline;
+import io.cairn.rig.load.Turn;
+import io.cairn.rig.load.Turns;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -17,57 +20,55 @@ import java.util.stream.IntStream;
  * two clusters get the same keys, and take turns, so that both meet the same machine.
  */
 final class SpreadPuts {
-  private static final int TURNS = 3;
+  private static final int IN_FLIGHT = 256;
   private static final byte[][] KEYS =
       IntStream.range(0, Dataset.KEYS)
           .mapToObj(number -> key(number).getBytes(StandardCharsets.US_ASCII))
           .toArray(byte[][]::new);
 
-  private final int warmUpSeconds;
-  private final int turnSeconds;
-  private final PrintStream out;
-
-  SpreadPuts(int warmUpSeconds, int turnSeconds, PrintStream out) {
-    this.warmUpSeconds = warmUpSeconds;
-    this.turnSeconds = turnSeconds;
-    this.out = out;
-  }
-
-  /** The sum of a cluster's turns. */
-  private record Tally(long puts, long failed, long nanos, long workNanos) {
-    static final Tally NONE = new Tally(0, 0, 0, 0);
-
-    double perSecond() {
-      return puts * 1e9 / nanos;
-    }
-
-    double workMicros() {
-      return workNanos / 1e3 / puts;
-    }
-  }
+  private SpreadPuts() {}
 
   /** Returns true if no measured put has failed. */
-  boolean run(List<Integer> shardCounts) throws IOException, InterruptedException {
+  static boolean run(
+      List<Integer> shardCounts, Duration warmUp, Duration turn, int rounds, PrintStream out)
+      throws IOException, InterruptedException {
     long failed = 0;
-    try (LocalCluster one = start(1, true);
-        CairnClient toOne = client(one)) {
-      put(toOne, warmUpSeconds);
+    try (Testbed one = start(1, true);
+        CairnClient toOne = one.client().build()) {
+      Lanes.runFor(IN_FLIGHT, warmUp, puts(toOne));
       for (int shards : shardCounts) {
-        try (LocalCluster many = start(shards, true);
-            CairnClient toMany = client(many)) {
-          put(toMany, warmUpSeconds);
-          Tally ofOne = Tally.NONE;
-          Tally ofMany = Tally.NONE;
-          for (int i = 0; i < TURNS; i++) {
-            ofOne = turn(one, toOne, ofOne);
-            ofMany = turn(many, toMany, ofMany);
-          }
-          print(shards, ofOne, ofMany);
-          failed += ofOne.failed + ofMany.failed;
+        try (Testbed many = start(shards, true);
+            CairnClient toMany = many.client().build()) {
+          Lanes.runFor(IN_FLIGHT, warmUp, puts(toMany));
+          Turns turns =
+              new Turns()
+                  .add("1 shard", side(one, toOne, turn, out))
+                  .add(shards + " shards", side(many, toMany, turn, out));
+          out.print(turns.run(rounds).report());
+          failed += turns.failed();
         }
       }
     }
     return failed == 0;
+  }
+
+  /** Each turn prints the current number of shards, because load may split one. */
+  private static Turns.Side side(
+      Testbed cluster, CairnClient client, Duration turn, PrintStream out) {
+    return () -> {
+      int shards = client.describe().getShardsCount();
+      return Turn.measure(
+          cluster.handles(),
+          () -> {
+            Timeline puts = Lanes.runFor(IN_FLIGHT, turn, puts(client));
+            out.printf(
+                Locale.ROOT,
+                "  %4d shards, puts of each second: %s%n",
+                shards,
+                puts.answersBySecond());
+            return puts;
+          });
+    };
   }
 
   private static String key(int number) {
@@ -78,53 +79,14 @@ final class SpreadPuts {
     return KEYS[ThreadLocalRandom.current().nextInt(KEYS.length)];
   }
 
-  static LocalCluster start(int shards, boolean inProcesses) throws IOException {
-    String splitKeys =
-        IntStream.range(1, shards)
-            .mapToObj(shard -> key(shard * KEYS.length / shards))
-            .collect(Collectors.joining(","));
-    return LocalCluster.start(3, inProcesses, Map.of("split-keys", splitKeys));
+  static Testbed start(int shards, boolean inProcesses) throws IOException {
+    return Testbed.start(
+        3, inProcesses, Testbed.shards(shards, shard -> key(shard * KEYS.length / shards)));
   }
 
-  private static CairnClient client(LocalCluster cluster) {
-    return CairnClient.builder().endpoints(cluster.endpoints()).build();
-  }
-
-  private static List<Second> put(CairnClient client, int seconds) throws InterruptedException {
+  private static Operations puts(CairnClient client) {
     byte[] value = new byte[Dataset.VALUE_BYTES];
     ThreadLocalRandom.current().nextBytes(value);
-    return new SteadyPuts(Long.MAX_VALUE / 2, number -> client.async().put(randomKey(), value))
-        .run(seconds, second -> {});
-  }
-
-  private Tally turn(LocalCluster cluster, CairnClient client, Tally before)
-      throws IOException, InterruptedException {
-    long workNanos = NodeUsage.workNanos(cluster.processes());
-    List<Second> seconds = put(client, turnSeconds);
-    workNanos = NodeUsage.workNanos(cluster.processes()) - workNanos;
-    out.printf(
-        Locale.ROOT,
-        "  %4d shards, puts of each second: %s%n",
-        cluster.describe().getShardsCount(),
-        seconds.stream().limit(turnSeconds).map(Second::perSecond).toList());
-    return new Tally(
-        before.puts + seconds.stream().mapToLong(Second::confirmed).sum(),
-        before.failed + seconds.stream().mapToLong(Second::failed).sum(),
-        before.nanos + seconds.stream().mapToLong(Second::nanos).sum(),
-        before.workNanos + workNanos);
-  }
-
-  private void print(int shards, Tally one, Tally many) {
-    out.printf(
-        Locale.ROOT,
-        "%d shards: %.2f of one shard (%.0f and %.0f puts a second); processor time of the nodes"
-            + " for a put: %.1f and %.1f us; %d failed%n",
-        shards,
-        many.perSecond() / one.perSecond(),
-        many.perSecond(),
-        one.perSecond(),
-        many.workMicros(),
-        one.workMicros(),
-        one.failed + many.failed);
+    return (number, answer) -> answer.from(client.async().put(randomKey(), value));
   }
 }

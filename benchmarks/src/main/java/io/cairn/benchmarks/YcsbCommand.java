@@ -154,7 +154,7 @@ final class YcsbCommand {
       return runPhases(out);
     }
     System.err.println("nodes of its own: " + nodes + ", each in a process, on this machine");
-    try (LocalCluster cluster = LocalCluster.start(nodes, true)) {
+    try (Testbed cluster = Testbed.start(nodes, true)) {
       properties.put("cairn.endpoints", "127.0.0.1:" + cluster.leaderPort());
       return runPhases(out);
     }

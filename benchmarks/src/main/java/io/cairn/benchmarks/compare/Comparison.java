@@ -1,5 +1,6 @@
 package io.cairn.benchmarks.compare;
 
+import io.cairn.rig.load.Spread;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,19 +40,19 @@ record Comparison(List<Score> base, List<Score> head) {
   }
 
   double baseMedian() {
-    return Statistics.median(values(base));
+    return Spread.of(values(base)).median();
   }
 
   double headMedian() {
-    return Statistics.median(values(head));
+    return Spread.of(values(head)).median();
   }
 
   double baseBytes() {
-    return Statistics.median(bytes(base));
+    return Spread.of(bytes(base)).median();
   }
 
   double headBytes() {
-    return Statistics.median(bytes(head));
+    return Spread.of(bytes(head)).median();
   }
 
   /** Returns each round's score after the change (head) divided by that before it (base). */
@@ -64,7 +65,7 @@ record Comparison(List<Score> base, List<Score> head) {
   }
 
   double ratio() {
-    return Statistics.median(ratios());
+    return Spread.of(ratios()).median();
   }
 
   /** Reports changes that are larger than the variation between rounds; empty if there are none. */
@@ -74,12 +75,12 @@ record Comparison(List<Score> base, List<Score> head) {
       return verdicts;
     }
     double change = ratio() - 1;
-    if (Math.abs(change) > Math.max(LEAST_CHANGE, Statistics.range(ratios()))) {
+    if (Math.abs(change) > Math.max(LEAST_CHANGE, Spread.of(ratios()).range())) {
       boolean faster = (change > 0) == head.get(0).isThroughput();
       verdicts.add(faster ? "faster" : "slower");
     }
     double more = headBytes() - baseBytes();
-    double spread = Statistics.range(bytes(base)) + Statistics.range(bytes(head));
+    double spread = Spread.of(bytes(base)).range() + Spread.of(bytes(head)).range();
     if (Math.abs(more) > Math.max(LEAST_BYTES, spread)) { // never for NaN
       verdicts.add(more > 0 ? "more bytes" : "fewer bytes");
     }

@@ -5,6 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import io.cairn.rig.load.Spread;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,7 +74,7 @@ record Score(String mode, String unit, double value, double bytes) {
     for (JsonElement fork : forks) {
       fork.getAsJsonArray().forEach(score -> iterations.add(score.getAsDouble()));
     }
-    return Statistics.median(iterations);
+    return Spread.of(iterations).median();
   }
 
   boolean isThroughput() {

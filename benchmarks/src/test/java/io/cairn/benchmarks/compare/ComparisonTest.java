@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import io.cairn.rig.load.Spread;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,9 +14,9 @@ class ComparisonTest {
 
   @Test
   void theMedianOfAnEvenNumberIsBetweenTheTwoInTheMiddle() {
-    assertThat(Statistics.median(List.of(9.0, 1.0, 2.0))).isEqualTo(2);
-    assertThat(Statistics.median(List.of(9.0, 1.0, 2.0, 4.0))).isEqualTo(3);
-    assertThat(Statistics.range(List.of(9.0, 1.0, 2.0))).isEqualTo(8);
+    assertThat(Spread.of(List.of(9.0, 1.0, 2.0)).median()).isEqualTo(2);
+    assertThat(Spread.of(List.of(9.0, 1.0, 2.0, 4.0)).median()).isEqualTo(3);
+    assertThat(Spread.of(List.of(9.0, 1.0, 2.0)).range()).isEqualTo(8);
   }
 
   /** In the second round, the machine was three times as slow for both builds. */

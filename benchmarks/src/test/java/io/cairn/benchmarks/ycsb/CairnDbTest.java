@@ -3,7 +3,7 @@ package io.cairn.benchmarks.ycsb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.benchmarks.LocalCluster;
+import io.cairn.benchmarks.Testbed;
 import io.cairn.client.CairnClient;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -33,14 +33,14 @@ import site.ycsb.StringByteIterator;
 class CairnDbTest {
   private static final String TABLE = "usertable";
 
-  private static LocalCluster node;
+  private static Testbed node;
 
   private final Map<String, ByteIterator> read = new HashMap<>();
   private CairnDb db;
 
   @BeforeAll
   static void startNode() throws Exception {
-    node = LocalCluster.start(1, false);
+    node = Testbed.start(1, false);
   }
 
   @AfterAll
@@ -205,7 +205,7 @@ class CairnDbTest {
   @Test
   void aNodeThatIsGoneIsUnavailable() throws Exception {
     CairnDb ofGone;
-    try (LocalCluster gone = LocalCluster.start(1, false)) {
+    try (Testbed gone = Testbed.start(1, false)) {
       Properties properties = properties();
       properties.setProperty(Settings.ENDPOINTS, "127.0.0.1:" + gone.leaderPort());
       properties.setProperty(Settings.DEADLINE, "300");

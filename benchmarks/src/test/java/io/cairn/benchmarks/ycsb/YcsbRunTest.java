@@ -3,7 +3,7 @@ package io.cairn.benchmarks.ycsb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.benchmarks.LocalCluster;
+import io.cairn.benchmarks.Testbed;
 import io.cairn.benchmarks.ycsb.PhaseResult.OperationResult;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ class YcsbRunTest {
   private static final List<String> QUICK_START =
       List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
 
-  private static LocalCluster node;
+  private static Testbed node;
 
   @TempDir Path directory;
 
@@ -32,7 +32,7 @@ class YcsbRunTest {
 
   @BeforeAll
   static void startNode() throws Exception {
-    node = LocalCluster.start(1, false);
+    node = Testbed.start(1, false);
   }
 
   @AfterAll

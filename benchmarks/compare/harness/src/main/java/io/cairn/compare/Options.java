@@ -4,12 +4,20 @@ import io.cairn.compare.client.Dataset;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * The options of the command line.
@@ -47,18 +55,27 @@ record Options(
   private static final int SMALL_BYTES = 128;
   private static final int LARGE_BYTES = 1024;
 
-  /** The values read so far, with their defaults. */
-  private static final class Draft {
-    private Set<String> stores = new LinkedHashSet<>(STORES);
-    private Set<Integer> nodes = new TreeSet<>(Set.of(1, 3));
-    private Pattern only = Pattern.compile("");
-    private int rounds = 3;
-    private double windowSeconds = 2.5;
-    private double warmUpSeconds = 60;
-    private int keyCount = 50_000;
-    private List<Integer> small = List.of(1, 16, 64, 256);
-    private List<Integer> large = List.of(64);
-  }
+  /** The defaults of the options, except those of the folders. */
+  private static final Map<String, String> DEFAULTS =
+      Map.of(
+          "--stores", String.join(",", STORES),
+          "--nodes", "1,3",
+          "--only", "",
+          "--rounds", "3",
+          "--seconds", "2.5",
+          "--warm-up", "60",
+          "--keys", "50000",
+          "--in-flight", "1,16,64,256",
+          "--in-flight-1k", "64");
+
+  private static final Map<String, String> QUICK_DEFAULTS =
+      Map.of(
+          "--rounds", "1",
+          "--seconds", "1",
+          "--warm-up", "4",
+          "--keys", "10000",
+          "--in-flight", "1,64",
+          "--in-flight-1k", "none");
 
   /**
    * Parses the options.
@@ -67,65 +84,62 @@ record Options(
    * @throws IllegalArgumentException with a sentence for the user
    */
   static Options parse(List<String> arguments, Path home) {
-    Draft draft = new Draft();
-    Path directory = home.resolve("target/data");
-    Path output = home.resolve("target/report");
+    Map<String, String> defaults = new HashMap<>(DEFAULTS);
+    defaults.put("--dir", home.resolve("target/data").toString());
+    defaults.put("--output", home.resolve("target/report").toString());
     if (arguments.contains("--quick")) {
-      draft.rounds = 1;
-      draft.windowSeconds = 1;
-      draft.warmUpSeconds = 4;
-      draft.keyCount = 10_000;
-      draft.small = List.of(1, 64);
-      draft.large = List.of();
+      defaults.putAll(QUICK_DEFAULTS);
     }
-    for (int i = 0; i < arguments.size(); i++) {
-      String name = arguments.get(i);
-      if (name.equals("--quick")) {
-        continue;
-      }
-      if (i + 1 == arguments.size()) {
-        throw new IllegalArgumentException(
-            name.startsWith("--") ? name + " needs a value" : "what is \"" + name + "\"?");
-      }
-      String value = arguments.get(++i);
-      switch (name) {
-        case "--stores" -> draft.stores = stores(value);
-        case "--nodes" -> draft.nodes = new TreeSet<>(numbers(name, value));
-        case "--only" -> draft.only = Pattern.compile(value);
-        case "--rounds" -> draft.rounds = numbers(name, value).get(0);
-        case "--seconds" -> draft.windowSeconds = seconds(name, value);
-        case "--warm-up" -> draft.warmUpSeconds = seconds(name, value);
-        case "--keys" -> draft.keyCount = numbers(name, value).get(0);
-        case "--in-flight" -> draft.small = numbersOrNone(name, value);
-        case "--in-flight-1k" -> draft.large = numbersOrNone(name, value);
-        case "--dir" -> directory = Path.of(value).toAbsolutePath();
-        case "--output" -> output = Path.of(value).toAbsolutePath();
-        default -> throw new IllegalArgumentException("there is no option " + name);
-      }
-    }
-    if (!Set.of(1, 3).containsAll(draft.nodes)) {
+    CommandSpec given = read(arguments, defaults);
+    Set<Integer> nodes = new TreeSet<>(numbers(given, "--nodes"));
+    if (!Set.of(1, 3).containsAll(nodes)) {
       throw new IllegalArgumentException("--nodes is 1, 3 or 1,3");
     }
-    return finished(draft, directory, output);
-  }
-
-  private static Options finished(Draft draft, Path directory, Path output) {
     List<Work> works = new ArrayList<>();
-    draft.small.forEach(inFlight -> works.add(new Work(inFlight, SMALL_BYTES)));
-    draft.large.forEach(inFlight -> works.add(new Work(inFlight, LARGE_BYTES)));
-    long windowMillis = Math.round(draft.windowSeconds * 1_000);
+    numbersOrNone(given, "--in-flight").forEach(count -> works.add(new Work(count, SMALL_BYTES)));
+    numbersOrNone(given, "--in-flight-1k")
+        .forEach(count -> works.add(new Work(count, LARGE_BYTES)));
+    long windowMillis = Math.round(seconds(given, "--seconds") * 1_000);
     return new Options(
-        draft.stores,
-        draft.nodes,
-        draft.only,
-        draft.rounds,
+        stores(text(given, "--stores")),
+        nodes,
+        Pattern.compile(text(given, "--only")),
+        numbers(given, "--rounds").get(0),
         windowMillis,
         Math.min(700, windowMillis / 2),
-        Math.round(draft.warmUpSeconds * 1_000),
-        draft.keyCount,
+        Math.round(seconds(given, "--warm-up") * 1_000),
+        numbers(given, "--keys").get(0),
         works,
-        directory,
-        output);
+        Path.of(text(given, "--dir")).toAbsolutePath(),
+        Path.of(text(given, "--output")).toAbsolutePath());
+  }
+
+  private static CommandSpec read(List<String> arguments, Map<String, String> defaults) {
+    CommandSpec spec = CommandSpec.create().addOption(OptionSpec.builder("--quick").build());
+    defaults.forEach(
+        (name, value) ->
+            spec.addOption(
+                OptionSpec.builder(name).type(String.class).initialValue(value).build()));
+    try {
+      new CommandLine(spec)
+          .setOverwrittenOptionsAllowed(true)
+          .parseArgs(arguments.toArray(String[]::new));
+      return spec;
+    } catch (MissingParameterException wrong) {
+      throw new IllegalArgumentException(
+          ((OptionSpec) wrong.getMissing().get(0)).longestName() + " needs a value", wrong);
+    } catch (UnmatchedArgumentException wrong) {
+      String word = wrong.getUnmatched().get(0);
+      throw new IllegalArgumentException(
+          word.startsWith("--") ? "there is no option " + word : "what is \"" + word + "\"?",
+          wrong);
+    } catch (ParameterException wrong) {
+      throw new IllegalArgumentException(wrong.getMessage(), wrong);
+    }
+  }
+
+  private static String text(CommandSpec given, String name) {
+    return given.findOption(name).getValue();
   }
 
   private static Set<String> stores(String value) {
@@ -136,13 +150,13 @@ record Options(
     return named;
   }
 
-  private static List<Integer> numbersOrNone(String name, String value) {
-    return value.equals("none") ? List.of() : numbers(name, value);
+  private static List<Integer> numbersOrNone(CommandSpec given, String name) {
+    return text(given, name).equals("none") ? List.of() : numbers(given, name);
   }
 
-  private static List<Integer> numbers(String name, String value) {
+  private static List<Integer> numbers(CommandSpec given, String name) {
     List<Integer> numbers = new ArrayList<>();
-    for (String text : value.split(",", -1)) {
+    for (String text : text(given, name).split(",", -1)) {
       try {
         numbers.add(Integer.valueOf(text));
       } catch (NumberFormatException wrong) {
@@ -155,7 +169,8 @@ record Options(
     return numbers;
   }
 
-  private static double seconds(String name, String value) {
+  private static double seconds(CommandSpec given, String name) {
+    String value = text(given, name);
     try {
       double seconds = Double.parseDouble(value);
       if (seconds > 0 && seconds < 3_600) {

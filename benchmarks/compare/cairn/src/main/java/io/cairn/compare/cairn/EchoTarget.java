@@ -1,10 +1,10 @@
 package io.cairn.compare.cairn;
 
-import io.cairn.compare.client.Answer;
 import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
+import io.cairn.rig.load.Answer;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;

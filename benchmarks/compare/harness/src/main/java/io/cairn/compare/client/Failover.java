@@ -1,10 +1,12 @@
 package io.cairn.compare.client;
 
-import java.util.concurrent.Semaphore;
+import io.cairn.rig.load.Answer;
+import io.cairn.rig.load.LoopClock;
+import io.cairn.rig.load.PacedLoop;
+import io.cairn.rig.load.Schedule;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
  * Measures how long nothing can be written after the leader was killed. Sends a strong put every
@@ -25,8 +27,8 @@ final class Failover {
   private final Target target;
   private final Call put;
   private final Dataset data;
-  private final Semaphore free = new Semaphore(MAX_UNDER_WAY);
-  private final AtomicLong acknowledged = new AtomicLong();
+  private final CountDownLatch acknowledged = new CountDownLatch(1);
+  private final CountDownLatch back = new CountDownLatch(1);
 
   /** Time at which the leader was killed; 0 before. */
   private volatile long killedNanos;
@@ -47,13 +49,21 @@ final class Failover {
    * @return microseconds until a put that was sent after the kill was acknowledged
    */
   long killLeader(String processes) throws Exception {
-    long started = System.nanoTime();
-    sendUntil(() -> System.nanoTime() - started > BEFORE_NANOS && acknowledged.get() > 0);
-    String leader = target.leader();
-    long pid = pidOf(leader, processes);
-    killedNanos = System.nanoTime();
-    ProcessHandle.of(pid).orElseThrow().destroyForcibly();
-    sendUntil(() -> backNanos.get() != 0);
+    PacedLoop puts =
+        new PacedLoop(new Schedule.Ticks(1, INTERVAL_NANOS), MAX_UNDER_WAY, LoopClock.real());
+    puts.start(
+        "puts",
+        (number, answer) -> put.start(data, (int) (number % data.size()), new Attempt(answer)));
+    try {
+      TimeUnit.NANOSECONDS.sleep(BEFORE_NANOS);
+      await(acknowledged);
+      long pid = pidOf(target.leader(), processes);
+      killedNanos = System.nanoTime();
+      ProcessHandle.of(pid).orElseThrow().destroyForcibly();
+      await(back);
+    } finally {
+      puts.stop();
+    }
     return TimeUnit.NANOSECONDS.toMicros(backNanos.get() - killedNanos);
   }
 
@@ -67,45 +77,34 @@ final class Failover {
     throw new IllegalStateException("the leader is at " + leader + ", not one of " + processes);
   }
 
-  private void sendUntil(BooleanSupplier enough) throws InterruptedException {
-    long began = System.nanoTime();
-    for (int i = 0; !enough.getAsBoolean(); i++) {
-      if (System.nanoTime() - began > LIMIT_NANOS) {
-        throw new IllegalStateException("no put was acknowledged within a minute");
-      }
-      if (free.tryAcquire(INTERVAL_NANOS, TimeUnit.NANOSECONDS)) {
-        int key = i % data.size();
-        Attempt attempt = new Attempt(System.nanoTime());
-        try {
-          put.start(data.key(key), data.value(key), attempt);
-        } catch (RuntimeException refused) {
-          attempt.failed(refused);
-        }
-      }
-      LockSupport.parkNanos(INTERVAL_NANOS);
+  private static void await(CountDownLatch put) throws InterruptedException {
+    if (!put.await(LIMIT_NANOS, TimeUnit.NANOSECONDS)) {
+      throw new IllegalStateException("no put was acknowledged within a minute");
     }
   }
 
   private final class Attempt implements Answer {
-    private final long sentNanos;
+    private final long sentNanos = System.nanoTime();
+    private final Answer answer;
 
-    Attempt(long sentNanos) {
-      this.sentNanos = sentNanos;
+    Attempt(Answer answer) {
+      this.answer = answer;
     }
 
     @Override
     public void succeeded() {
       long now = System.nanoTime();
-      free.release();
-      acknowledged.incrementAndGet();
+      answer.succeeded();
+      acknowledged.countDown();
       if (killedNanos != 0 && sentNanos - killedNanos > 0) {
         backNanos.compareAndSet(0, now);
+        back.countDown();
       }
     }
 
     @Override
     public void failed(Throwable cause) {
-      free.release();
+      answer.failed(cause);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.compare.client;
 
+import io.cairn.rig.load.Answer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

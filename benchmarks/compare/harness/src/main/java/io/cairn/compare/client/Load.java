@@ -1,15 +1,12 @@
 package io.cairn.compare.client;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Timeline;
 import java.util.function.IntSupplier;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.Recorder;
 
 /** Generates load on a store: puts all keys once, or repeats one operation for a given time. */
 final class Load {
   private static final int FILL_LANES = 256;
-  private static final long HIGHEST_NANOS = 60_000_000_000L;
-  private static final int DIGITS = 3;
 
   private Load() {}
 
@@ -19,19 +16,12 @@ final class Load {
    * @throws IllegalStateException if a put failed
    */
   static void fill(Call put, Dataset data) throws InterruptedException {
-    AtomicInteger next = new AtomicInteger();
     Lanes lanes =
         new Lanes(
             FILL_LANES,
-            put,
-            data,
-            () -> {
-              int index = next.getAndIncrement();
-              return index < data.size() ? index : -1;
-            },
-            recorder());
-    lanes.start();
-    lanes.awaitEnd();
+            number -> number < data.size(),
+            (number, answer) -> put.start(data, (int) number, answer));
+    lanes.start().awaitEnd();
     if (lanes.failures() > 0) {
       throw new IllegalStateException(
           lanes.failures() + " keys could not be put", lanes.firstFailureOrNull());
@@ -53,37 +43,29 @@ final class Load {
       long windowMillis,
       Runnable onWindow)
       throws InterruptedException {
-    Stop stop = new Stop();
-    Recorder latencies = recorder();
     Lanes lanes =
-        new Lanes(inFlight, call, data, () -> stop.asked ? -1 : keys.getAsInt(), latencies);
+        new Lanes(
+            inFlight,
+            number -> true,
+            (number, answer) -> call.start(data, keys.getAsInt(), answer));
+    lanes.measure(); // so that the warm-up compiles the measuring too
     lanes.start();
     Thread.sleep(warmUpMillis);
     onWindow.run();
-    latencies.getIntervalHistogram();
-    long started = System.nanoTime();
+    Timeline window = lanes.measure();
     Thread.sleep(windowMillis);
-    Histogram window = latencies.getIntervalHistogram();
-    double seconds = (System.nanoTime() - started) / 1e9;
-    stop.asked = true;
+    window.end(System.nanoTime());
+    lanes.stop();
     lanes.awaitEnd();
     Throwable failure = lanes.firstFailureOrNull();
     if (failure != null) {
       System.err.println("first of " + lanes.failures() + " failures: " + failure);
     }
     return new Measured(
-        window.getTotalCount(),
-        seconds,
-        window.getValueAtPercentile(50) / 1e3,
-        window.getValueAtPercentile(99) / 1e3,
+        window.answered(),
+        window.nanos() / 1e9,
+        window.latencies().percentileNanos(50) / 1e3,
+        window.latencies().percentileNanos(99) / 1e3,
         lanes.failures());
-  }
-
-  private static Recorder recorder() {
-    return new Recorder(HIGHEST_NANOS, DIGITS);
-  }
-
-  private static final class Stop {
-    private volatile boolean asked;
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.compare.client;
 
+import io.cairn.rig.load.Answer;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Queue;

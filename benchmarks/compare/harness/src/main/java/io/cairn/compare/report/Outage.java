@@ -1,5 +1,6 @@
 package io.cairn.compare.report;
 
+import io.cairn.rig.load.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +21,7 @@ public final class Outage {
     lines.add("|---|---|---|---|---|");
     seconds.forEach(
         (store, all) -> {
-          Statistics of = Statistics.of(all);
+          Spread of = Spread.of(all);
           lines.add(
               String.format(
                   Locale.ROOT,

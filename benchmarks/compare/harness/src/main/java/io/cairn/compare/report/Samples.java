@@ -4,6 +4,7 @@ import io.cairn.compare.Contender;
 import io.cairn.compare.Sample;
 import io.cairn.compare.Section;
 import io.cairn.compare.Work;
+import io.cairn.rig.load.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -34,21 +35,21 @@ public final class Samples {
   }
 
   /** Statistics over the rounds; empty if there are no samples. */
-  Optional<Statistics> statistics(
+  Optional<Spread> statistics(
       Section section, Contender contender, Work work, ToDoubleFunction<Sample> figure) {
     List<Double> values =
         of(section, contender, work).values().stream()
             .map(figure::applyAsDouble)
             .filter(value -> !value.isNaN())
             .toList();
-    return values.isEmpty() ? Optional.empty() : Optional.of(Statistics.of(values));
+    return values.isEmpty() ? Optional.empty() : Optional.of(Spread.of(values));
   }
 
   /**
    * Returns statistics of {@code subject}'s throughput divided by {@code peer}'s in the same round;
    * empty if no round measured both.
    */
-  Optional<Statistics> ratio(Section section, Contender subject, Contender peer, Work work) {
+  Optional<Spread> ratio(Section section, Contender subject, Contender peer, Work work) {
     Map<Integer, Sample> peers = of(section, peer, work);
     List<Double> ratios = new ArrayList<>();
     of(section, subject, work)
@@ -59,7 +60,7 @@ public final class Samples {
                 ratios.add(sample.measured().rate() / other.measured().rate());
               }
             });
-    return ratios.isEmpty() ? Optional.empty() : Optional.of(Statistics.of(ratios));
+    return ratios.isEmpty() ? Optional.empty() : Optional.of(Spread.of(ratios));
   }
 
   /** The number of operations that failed in all rounds. */

@@ -4,6 +4,7 @@ import io.cairn.compare.Contender;
 import io.cairn.compare.Sample;
 import io.cairn.compare.Section;
 import io.cairn.compare.Work;
+import io.cairn.rig.load.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -60,11 +61,11 @@ public final class Tables {
     return lines;
   }
 
-  private static String rate(Statistics rate) {
+  private static String rate(Spread rate) {
     // One round has no spread, so 0 % would be misleading.
     return rate.min() == rate.max()
         ? format("%,.0f", rate.median())
-        : format("%,.0f ± %.0f %%", rate.median(), rate.spreadPercent());
+        : format("%,.0f ± %.0f %%", rate.median(), rate.percent());
   }
 
   private List<String> ratios(Section section) {
@@ -85,7 +86,7 @@ public final class Tables {
     return lines;
   }
 
-  private static String ratio(Statistics ratio) {
+  private static String ratio(Spread ratio) {
     return ratio.min() == ratio.max()
         ? format("%.2f", ratio.median())
         : format("%.2f (%.2f to %.2f)", ratio.median(), ratio.min(), ratio.max());
@@ -101,16 +102,16 @@ public final class Tables {
   }
 
   private Optional<String> cost(Section section, Contender contender, Work work) {
-    Optional<Statistics> p50 =
+    Optional<Spread> p50 =
         samples.statistics(section, contender, work, sample -> sample.measured().p50Micros());
-    Optional<Statistics> p99 =
+    Optional<Spread> p99 =
         samples.statistics(section, contender, work, sample -> sample.measured().p99Micros());
     return samples
         .statistics(section, contender, work, Sample::cpuOfHundredThousand)
         .map(cpu -> millis(p50) + " / " + millis(p99) + ", " + format("%.1f", cpu.median()));
   }
 
-  private static String millis(Optional<Statistics> micros) {
+  private static String millis(Optional<Spread> micros) {
     double millis = micros.orElseThrow().median() / 1_000;
     return millis < 1 ? format("%.2f", millis) : format("%.1f", millis);
   }

@@ -73,6 +73,13 @@ class LoadTest {
   }
 
   @Test
+  void dataSetsOfOtherSizesHaveOtherKeys() {
+    Dataset data = new Dataset(10, 128);
+    assertThat(data.key(3)).hasSize(16).isNotEqualTo(new Dataset(10, 1024).key(3));
+    assertThat(data.value(3)).hasSize(128).isEqualTo(new Dataset(10, 128).value(3));
+  }
+
+  @Test
   void measurementSurvivesItsLine() {
     Measured measured = new Measured(123_456, 2.5, 0.125, 99.875, 7);
 

@@ -2,6 +2,7 @@ package io.cairn.compare.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.rig.load.Answer;
 import java.util.Arrays;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,11 @@
 package io.cairn.compare.redis;
 
-import io.cairn.compare.client.Answer;
 import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
 import io.cairn.compare.client.Ycsb;
+import io.cairn.rig.load.Answer;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;

@@ -1,7 +1,7 @@
 package io.cairn.compare.redis;
 
-import io.cairn.compare.client.Answer;
 import io.cairn.compare.client.Call;
+import io.cairn.rig.load.Answer;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.util.ArrayList;
