@@ -3,11 +3,13 @@ package io.cairn.cli;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -70,12 +73,87 @@ class LibraryWallsTest {
 
   @Test
   void onlyTheLoadDriverCallsHdrHistogram() {
-    onlyIn("io.cairn.cli.bench..", "org.HdrHistogram..").check(PRODUCT);
+    onlyIn("io.cairn.rig.load..", "org.HdrHistogram..").check(PRODUCT);
+  }
+
+  /** The clients of other systems run these loops. */
+  @Test
+  void theLoadLoopsNeedNoLibraryOfCairn() {
+    noClasses()
+        .that()
+        .resideInAPackage("io.cairn.rig.load")
+        .should()
+        .dependOnClassesThat()
+        .resideOutsideOfPackages(
+            "io.cairn.rig.load", "java..", "org.HdrHistogram", "org.jspecify..", "")
+        .check(PRODUCT);
+  }
+
+  /** The demo adds variables to the rig's command, and the other two start no node. */
+  @Test
+  void onlyTheRigStartsProcesses() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.cairn.rig")
+        .and()
+        .haveNameNotMatching(".*[.](DemoNodes|LockedProcess|StartCommand)")
+        .should()
+        .dependOnClassesThat()
+        .areAssignableTo(ProcessBuilder.class)
+        .check(PRODUCT);
   }
 
   @Test
-  void onlyBackupsCallTheAwsSdk() {
-    onlyIn("io.cairn.cli.backup..", "software.amazon..").check(PRODUCT);
+  void threadsLieBelowTheShardsAndChoresAboveThem() {
+    ofTheNodeUsesOnly("thread");
+    ofTheNodeUsesOnly("shard", "thread", "metrics", "data", "config");
+    ofTheNodeUsesOnly("upkeep", "shard", "thread", "data", "config");
+  }
+
+  private static void ofTheNodeUsesOnly(String part, String... lower) {
+    String[] allowed =
+        Stream.concat(Stream.of(part), Stream.of(lower))
+            .map("io.cairn.node."::concat)
+            .toArray(String[]::new);
+    noClasses()
+        .that()
+        .resideInAPackage(allowed[0])
+        .should()
+        .dependOnClassesThat(
+            resideInAPackage("io.cairn.node..").and(resideOutsideOfPackages(allowed)))
+        .check(PRODUCT);
+  }
+
+  @Test
+  void onlyTheFilesOfBackupsCallTheAwsSdkAndLz4() {
+    onlyIn("io.cairn.backup.files..", "software.amazon..").check(PRODUCT);
+    onlyIn("io.cairn.backup.files..", "net.jpountz..").check(PRODUCT);
+  }
+
+  @Test
+  void oneClassListsBeginsAndDeletesTheRunsOfBackups() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.cairn.backup.files")
+        .and()
+        .doNotHaveSimpleName("BackupDirectory")
+        .should()
+        .accessTargetWhere(
+            JavaAccess.Predicates.target(
+                fullNameMatching(
+                    "io.cairn.backup.files.(Run.(list|delete)|RunWriter.(begin|after)"
+                        + "|RunReader.<init>|\\w*Target.(create|read|list|delete))\\(.*")))
+        .check(PRODUCT);
+  }
+
+  @Test
+  void backupsReadOnlyTheClockOfTheirDirectory() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.cairn.backup", "io.cairn.backup.files")
+        .should()
+        .callMethod(System.class, "currentTimeMillis")
+        .check(PRODUCT);
   }
 
   /** The native library and the tools' scratch files lie outside the data directory. */
@@ -83,7 +161,12 @@ class LibraryWallsTest {
   void aNodeChangesFilesOnlyThroughTheSeam() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.cairn.storage..", "io.cairn.replication..", "io.cairn.node..")
+        .resideInAnyPackage(
+            "io.cairn.storage..",
+            "io.cairn.replication..",
+            "io.cairn.node..",
+            "io.cairn.backup.stopped..",
+            "io.cairn.backup.migration..")
         .and()
         .doNotHaveSimpleName("NativeLibrary")
         .should()
