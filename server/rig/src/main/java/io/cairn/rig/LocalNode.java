@@ -9,6 +9,7 @@ import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.KvGrpc;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
@@ -182,6 +183,10 @@ public final class LocalNode implements AutoCloseable {
     try {
       return question.apply(to);
     } catch (StatusRuntimeException noAnswer) {
+      Status.Code code = noAnswer.getStatus().getCode();
+      if (code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED) {
+        throw noAnswer; // waiting does not help
+      }
       to.resetConnectBackoff();
       return null;
     }

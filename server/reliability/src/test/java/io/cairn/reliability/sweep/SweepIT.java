@@ -26,7 +26,7 @@ class SweepIT {
   void aNodeComesBack(String pattern, int stride, int leastCases) throws Exception {
     Sweep sweep = new Sweep(directory, SEED, stride);
     List<String> parts = Sweep.parts().stream().filter(part -> part.matches(pattern)).toList();
-    assertThat(sweep.run(parts, 2)).isEmpty();
+    assertThat(sweep.run(parts, 4)).isEmpty();
     assertThat(sweep.passed()).isGreaterThanOrEqualTo(leastCases);
   }
 }
