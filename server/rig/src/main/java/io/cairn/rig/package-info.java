@@ -1,4 +1,4 @@
-/** Local nodes, and load on them. Internal. */
+/** Internal: local nodes, and load on them. */
 @NullMarked
 package io.cairn.rig;
 

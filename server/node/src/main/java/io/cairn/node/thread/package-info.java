@@ -1,4 +1,4 @@
-/** The threads of a node, and how a failure stops them. Internal. */
+/** Internal: the threads of a node, and how a failure stops them. */
 @NullMarked
 package io.cairn.node.thread;
 
