@@ -139,7 +139,7 @@ class ShardFilesTest {
     byte[] sound = Files.readAllBytes(manifest);
     Files.write(manifest, Arrays.copyOf(sound, sound.length - 100));
     List<Path> before = files("");
-    assertRefused("MANIFEST");
+    assertRefused("MANIFEST", "The store is damaged.");
     assertThat(files("")).isEqualTo(before);
     Files.write(manifest, sound);
     run("a", "b");

@@ -387,8 +387,9 @@ final class RatisSupervisor implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    timer.shutdownNow();
     synchronized (this) {
+      // Only now: a restart that is interrupted leaves Ratis with its folder locked.
+      timer.shutdownNow();
       RatisMember running = member;
       if (running != null) {
         running.close();

@@ -14,9 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RatisSupervisorTest {
 
-  @Test
-  void aRestartThatThrowsIsReportedAsAStop(@TempDir Path directory) throws Exception {
-    CompletableFuture<@Nullable Throwable> stopped = new CompletableFuture<>();
+  @TempDir Path directory;
+  private final CompletableFuture<@Nullable Throwable> stopped = new CompletableFuture<>();
+
+  private RatisSupervisor supervisor() {
     MetadataStateMachine.Owner owner =
         new MetadataStateMachine.Owner() {
           @Override
@@ -32,8 +33,33 @@ class RatisSupervisorTest {
         };
     RatisOptions options =
         RatisOptions.of(new RatisOptions.Peer(1, "127.0.0.1", 1), List.of(), "test", directory);
-    try (RatisSupervisor supervisor =
-        new RatisSupervisor(options, failure -> false, new AtomicLong(), owner)) {
+    return new RatisSupervisor(options, failure -> false, new AtomicLong(), owner);
+  }
+
+  @Test
+  void closingDoesNotInterruptARestart() throws Exception {
+    RatisSupervisor supervisor = supervisor();
+    Thread closer = new Thread(supervisor::close);
+    CompletableFuture<Boolean> wasInterrupted = new CompletableFuture<>();
+    supervisor.later(
+        () -> {
+          synchronized (supervisor) { // as a restart does
+            closer.start();
+            while (closer.getState() != Thread.State.BLOCKED) {
+              Thread.onSpinWait();
+            }
+            wasInterrupted.complete(Thread.interrupted());
+          }
+        },
+        0);
+
+    assertThat(wasInterrupted.get()).isFalse();
+    closer.join();
+  }
+
+  @Test
+  void aRestartThatThrowsIsReportedAsAStop() throws Exception {
+    try (RatisSupervisor supervisor = supervisor()) {
       supervisor.later(
           () -> {
             throw new IllegalStateException("planted");

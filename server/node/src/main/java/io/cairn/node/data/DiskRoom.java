@@ -24,8 +24,10 @@ public final class DiskRoom {
 
   private final Path directory;
 
-  /** When a shard last failed although the disk had room. */
-  private final Map<Integer, Long> failedAtNanos = new ConcurrentHashMap<>();
+  private record Forgiven(Throwable failure, long atNanos) {}
+
+  /** The last failure of each shard that was let pass although the disk had room. */
+  private final Map<Integer, Forgiven> forgiven = new ConcurrentHashMap<>();
 
   private volatile boolean lackedInodes;
 
@@ -57,8 +59,12 @@ public final class DiskRoom {
       return true;
     }
     long now = System.nanoTime();
-    Long before = failedAtNanos.put(shard, now);
-    return before == null || now - before > FORGIVEN_NANOS;
+    Forgiven first =
+        forgiven.merge(
+            shard,
+            new Forgiven(failed, now),
+            (before, next) -> now - before.atNanos() > FORGIVEN_NANOS ? next : before);
+    return causes.contains(first.failure()); // several callers may ask about one failure
   }
 
   private static boolean isOfStore(Throwable cause, StoreException.Category category) {

@@ -79,14 +79,11 @@ final class ShardOpener {
         || failed instanceof CorruptRecordException
         || failed instanceof IllegalStateException) {
       String advice = Advice.after(failed);
+      if (advice.isEmpty() && Damage.isCauseOf(failed)) {
+        advice = (failed instanceof StoreException ? " The store is damaged. " : " ") + Advice.KEEP;
+      }
       return new NodeStartException(
-          "Shard "
-              + number
-              + " cannot be opened: "
-              + failed.getMessage()
-              + "."
-              + (advice.isEmpty() && Damage.isCauseOf(failed) ? " " + Advice.KEEP : advice),
-          failed);
+          "Shard " + number + " cannot be opened: " + failed.getMessage() + "." + advice, failed);
     }
     return failed;
   }

@@ -18,7 +18,10 @@ class DiskRoomTest {
     Exception failed = new NodeStartException("no", new IOException("No space left on device"));
 
     assertThat(room.isWantOfSpace(0, failed)).as("space may have been freed since").isTrue();
-    assertThat(room.isWantOfSpace(0, failed)).as("again, with free space").isFalse();
+    assertThat(room.isWantOfSpace(0, failed)).as("the same failure").isTrue();
+    assertThat(room.isWantOfSpace(0, new IOException("No space left on device")))
+        .as("again, with free space")
+        .isFalse();
     assertThat(room.isWantOfSpace(0, new StoreException(StoreException.Category.NO_SPACE, "voll")))
         .isTrue();
     assertThat(room.isWantOfSpace(1, new IllegalStateException("No space left on device")))
