@@ -1,5 +1,6 @@
 package io.cairn.api;
 
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.CutRequest;
@@ -41,7 +42,8 @@ public enum Capability {
   KEPT_EXPIRY("A put that keeps the key's expiry"),
   CUTS("A backup"),
   /** No request needs it, because a node that does not forward answers NOT_LEADER. */
-  FORWARDING("Forwarding");
+  FORWARDING("Forwarding"),
+  BACKUP_NOTES("A note of a backup or a restore");
 
   /** Release 01994544 names no capabilities. It has these, and release 149962e has none. */
   private static final Set<Capability> UNANNOUNCED =
@@ -101,6 +103,8 @@ public enum Capability {
       return WATCHES;
     } else if (request instanceof CutRequest) {
       return CUTS;
+    } else if (request instanceof BackupsRequest) {
+      return BACKUP_NOTES;
     }
     return request instanceof ChangeRequest change ? ofChangeOrNull(change) : null;
   }

@@ -3,6 +3,8 @@ package io.cairn.client;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.TxnKeys;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
@@ -323,6 +325,14 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<Long> change(ChangeRequest request) {
     return call(Rpc.CHANGE, Route.toAnyNode(client), request);
+  }
+
+  /**
+   * Reads or changes what the cluster remembers of its backups, for backup programs. Fails with the
+   * reason {@code UNIMPLEMENTED} if all nodes run an older release.
+   */
+  public CompletableFuture<BackupStatus> backups(BackupsRequest request) {
+    return call(Rpc.BACKUPS, Route.toAnyNode(client), request);
   }
 
   /** Sends a request that has no write id. */

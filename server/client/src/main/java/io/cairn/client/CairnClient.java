@@ -2,6 +2,8 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.StatusResponse;
@@ -353,6 +355,15 @@ public final class CairnClient implements AutoCloseable {
    */
   public long change(ChangeRequest request) {
     return await(awaited.change(request), true);
+  }
+
+  /**
+   * Reads or changes what the cluster remembers of its backups.
+   *
+   * @see AsyncCairnClient#backups
+   */
+  public BackupStatus backups(BackupsRequest request) {
+    return await(awaited.backups(request), false);
   }
 
   static <T extends @Nullable Object> T await(CompletableFuture<T> future, boolean write) {

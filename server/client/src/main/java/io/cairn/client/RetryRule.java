@@ -11,6 +11,9 @@ enum RetryRule {
    */
   ANY_NODE,
 
+  /** For repeatable requests that any node answers, unless it runs an older release. */
+  ANY_NEWER_NODE,
+
   /** For reads of keys. Reading twice does no harm. */
   READ,
 
@@ -38,6 +41,7 @@ enum RetryRule {
     boolean retryable = failure.isRetryable() || failure == Failure.OTHER_CLUSTER;
     return switch (this) {
       case ANY_NODE -> failure == Failure.OTHER_CLUSTER ? !allAsked : retryable;
+      case ANY_NEWER_NODE -> failure == Failure.UNIMPLEMENTED ? !allAsked : retryable;
       case READ -> retryable;
       case WRITE_WITH_ID -> retryable || (failure == Failure.SEEN_OFFSET_TOO_OLD && !maybeApplied);
       case WRITE_ONCE -> retryable && !maybeApplied;

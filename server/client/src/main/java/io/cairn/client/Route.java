@@ -122,6 +122,9 @@ final class Route {
    * @param node null if there was no node to send the request to
    */
   long pauseNanos(@Nullable Node node, FailureStatus failure) {
+    if (failure.failure() == Failure.UNIMPLEMENTED && keys.isEmpty()) {
+      return nodeFailedNanos(node, failure); // the next node may run a newer release
+    }
     if (!Failures.isTheNodes(failure)) {
       return backoffNanos(failure);
     }

@@ -1,5 +1,8 @@
 package io.cairn.client;
 
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.BackupsResponse;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.ClearRequest;
@@ -207,6 +210,14 @@ record Rpc<Q, A, R extends @Nullable Object>(
           RetryRule.WRITE_ONCE,
           ChangeResponse::getHeader,
           ChangeResponse::getVersion,
+          null);
+
+  static final Rpc<BackupsRequest, BackupsResponse, BackupStatus> BACKUPS =
+      new Rpc<>(
+          ClusterGrpc.getBackupsMethod(),
+          RetryRule.ANY_NEWER_NODE,
+          BackupsResponse::getHeader,
+          BackupsResponse::getStatus,
           null);
 
   /** Returns this method with the node's whole answer as its result. */

@@ -3,6 +3,7 @@ package io.cairn.node.access;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeType;
 import io.cairn.v1.KeyRange;
@@ -80,6 +81,22 @@ final class KeyRights {
       denied = read(user, request.getRanges(i));
     }
     return denied;
+  }
+
+  static @Nullable String backups(User user, BackupsRequest request) {
+    return switch (request.getChangeCase()) {
+      case STORED_CUT, DISMISS_CUT ->
+          user.has(Duty.BACK_UP)
+              ? null
+              : "change the note of the last backup, which needs " + Duty.BACK_UP.holders;
+      case BEGIN_RESTORE -> restore(user, request.getBeginRestore().getKeys());
+      case END_RESTORE -> restore(user, request.getEndRestore());
+      case CHANGE_NOT_SET -> null;
+    };
+  }
+
+  private static @Nullable String restore(User user, KeyRange range) {
+    return user.write().has(range) ? null : "restore " + describe(range);
   }
 
   static @Nullable String operation(User user, PipelineOperation operation) {

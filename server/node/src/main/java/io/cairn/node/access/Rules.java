@@ -35,6 +35,7 @@ final class Rules {
     keys(KvGrpc.getClearMethod(), (user, request) -> write(user, request.getRange()));
     keys(KvGrpc.getTxnMethod(), KeyRights::txn);
     keys(ChangeFeedGrpc.getWatchMethod(), KeyRights::watch);
+    keys(ClusterGrpc.getBackupsMethod(), KeyRights::backups);
     duty(KvGrpc.getPipelineMethod(), Duty.USE); // the stream asks its Origin about each operation
     duty(ClusterGrpc.getDescribeMethod(), Duty.USE);
     duty(ClusterGrpc.getStatusMethod(), Duty.MONITOR);

@@ -37,6 +37,8 @@ record Probe(MethodDescriptor<?, ?> method, List<FieldDescriptor> path, boolean 
           Map.entry("DeleteRequest.key", true),
           Map.entry("IncrementRequest.key", true),
           Map.entry("ClearRequest.range", true),
+          Map.entry("UnfinishedRestore.keys", true),
+          Map.entry("BackupsRequest.end_restore", true),
           Map.entry("TxnPut.key", true),
           Map.entry("TxnIncrement.key", true),
           Map.entry("TxnWrite.delete", true),
@@ -51,6 +53,9 @@ record Probe(MethodDescriptor<?, ?> method, List<FieldDescriptor> path, boolean 
           "ScanRequest.after",
           "KeysRequest.after",
           "WatchRequest.cursor",
+          "LastCut.run",
+          "UnfinishedRestore.run",
+          "UnfinishedRestore.options",
           "Seen.start",
           "Seen.end");
 
