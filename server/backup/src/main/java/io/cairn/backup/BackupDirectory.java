@@ -4,19 +4,21 @@ import com.google.common.collect.Lists;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.BadFileException;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
-import io.cairn.backup.stopped.Salvage;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,17 +35,28 @@ public final class BackupDirectory implements AutoCloseable {
   /** A run that can be continued, and the feed's place after its last part. */
   record OpenRun(RunWriter writer, byte[] cursor, boolean hasCut) {}
 
+  /** A cut that a restore is to read. Its parts exist. */
+  record Choice(RunReader reader, CutFile file, StoredCut cut) {}
+
+  /** Keeps a run from being deleted, until it is closed. */
+  interface Hold extends AutoCloseable {
+    /** Protects nothing: the target cannot be written. */
+    Hold NONE = () -> {};
+
+    @Override
+    void close();
+  }
+
   private final Target target;
-  private final InstantSource clock;
+  private final BackupClock clock;
   private final BackupListener listener;
 
   /**
    * All work on the directory uses this clock and this listener.
    *
    * @param target is closed with the directory
-   * @param clock dates runs, cuts and expiry. Waits and retries do not use it.
    */
-  public BackupDirectory(Target target, InstantSource clock, BackupListener listener) {
+  public BackupDirectory(Target target, BackupClock clock, BackupListener listener) {
     this.target = target;
     this.clock = clock;
     this.listener = listener;
@@ -54,7 +67,7 @@ public final class BackupDirectory implements AutoCloseable {
     return target.place("");
   }
 
-  InstantSource clock() {
+  BackupClock clock() {
     return clock;
   }
 
@@ -67,6 +80,10 @@ public final class BackupDirectory implements AutoCloseable {
     return Run.list(target);
   }
 
+  public Catalog catalog() throws IOException {
+    return new Catalog(target, clock);
+  }
+
   /**
    * After a disaster, a job that still runs would make the new, empty cluster the newest backup,
    * and later delete the good ones.
@@ -75,7 +92,8 @@ public final class BackupDirectory implements AutoCloseable {
     List<CutFile> cuts = Run.cutsOf(runs());
     for (int i = cuts.size() - 1; i >= 0; i--) {
       try {
-        if (isOf(new RunReader(target, cuts.get(i).run()).cut(cuts.get(i)), cluster)) {
+        if (Origin.of(cluster)
+            .continues(new RunReader(target, cuts.get(i).run()).cut(cuts.get(i)).origin())) {
           return;
         }
         throw new BackupException(
@@ -85,12 +103,6 @@ public final class BackupDirectory implements AutoCloseable {
         listener.say("Warning: " + bad.getMessage() + ".");
       }
     }
-  }
-
-  private static boolean isOf(StoredCut cut, DescribeResponse cluster) {
-    String otherId = cluster.getRandomId();
-    return cut.clusterId().equals(cluster.getHeader().getClusterId())
-        && (cut.randomId().isEmpty() || otherId.isEmpty() || cut.randomId().equals(otherId));
   }
 
   RunWriter beginRun() throws IOException {
@@ -123,40 +135,103 @@ public final class BackupDirectory implements AutoCloseable {
     return open;
   }
 
-  /** Ends a salvage with its cut. The cut covers every key, and does not record the gaps. */
-  void storeSalvagedCut(RunWriter run, Salvage.Result result) throws IOException {
+  /** Ends a salvage with its cut. */
+  void storeSalvagedCut(RunWriter run, Origin origin, Frontier bounds, List<Gap> gaps)
+      throws IOException {
     run.cut(
-        new StoredCut(
-            clock.millis(),
-            result.identity().clusterId(),
-            result.identity().randomId(),
-            result.bounds()),
+        new StoredCut(clock.millis(), origin, bounds, catalog().highestNumber() + 1, gaps),
         RunWriter.NO_CURSOR);
   }
 
+  Selection select(@Nullable Instant time, Range keys) throws IOException {
+    Choice choice = choose(time, keys);
+    return new Selection(choice.reader, choice.file, keys);
+  }
+
   /**
-   * Selects the newest cut at or before a time.
+   * Chooses the cut of exactly this time, or else the newest before it that was not taken during a
+   * restore of these keys.
    *
    * @param time null for the newest of all
    */
-  Selection select(@Nullable Instant time, Range keys) throws IOException {
-    List<CutFile> cuts = Run.cutsOf(runs());
+  Choice choose(@Nullable Instant time, Range keys) throws IOException {
+    Catalog catalog = catalog();
+    List<CutFile> cuts = catalog.cuts();
     if (cuts.isEmpty()) {
       throw new BackupException(
           place()
               + " has no backup: name the directory that `cairn backup` was given, which has a"
               + " folder for each run.");
     }
-    for (int i = cuts.size() - 1; i >= 0; i--) {
-      CutFile file = cuts.get(i);
-      if (time == null || !Instant.ofEpochMilli(file.timeMillis()).isAfter(time)) {
-        RunReader reader = new RunReader(target, file.run());
-        reader.checkPresent(file.lastPart());
-        return new Selection(reader, file, keys);
+    for (CutFile file : Lists.reverse(cuts)) {
+      if (Instant.ofEpochMilli(file.timeMillis()).equals(time)) {
+        return open(catalog, file);
       }
     }
-    throw new BackupException(
-        "No backup is so old: the oldest cut is of " + Times.text(cuts.get(0).timeMillis()) + ".");
+    List<CutFile> candidates = Lists.reverse(time == null ? cuts : catalog.cutsUntil(time));
+    if (candidates.isEmpty()) {
+      throw new BackupException(
+          "No backup is so old: the oldest cut is of "
+              + Times.text(cuts.get(0).timeMillis())
+              + ".");
+    }
+    KeySelection wanted = KeySelection.of(List.of(keys));
+    String passedOver =
+        " taken during an unfinished restore. --to-time "
+            + Times.text(candidates.get(0).timeMillis())
+            + " chooses the newest of them.";
+    for (CutFile file : candidates) {
+      if (catalog
+          .describe(file)
+          .filter(cut -> cut.keys(Gap.Kind.RESTORING).overlaps(wanted))
+          .isEmpty()) {
+        if (!file.equals(candidates.get(0))) {
+          listener.say("Warning: newer cuts are passed over, because they were" + passedOver);
+        }
+        return open(catalog, file);
+      }
+    }
+    throw new BackupException("All cuts were" + passedOver);
+  }
+
+  /** Finds the cut that an interrupted restore had chosen. */
+  Optional<Choice> find(String run, long timeMillis) throws IOException {
+    Catalog catalog = catalog();
+    for (CutFile file : Lists.reverse(catalog.cuts())) {
+      if (file.run().name().equals(run) && file.timeMillis() == timeMillis) {
+        return Optional.of(open(catalog, file));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Choice open(Catalog catalog, CutFile file) throws IOException {
+    catalog.clockDoubt(file).ifPresent(doubt -> listener.say("Warning: " + doubt));
+    RunReader reader = new RunReader(target, file.run());
+    reader.checkPresent(file.lastPart());
+    return new Choice(reader, file, reader.cut(file));
+  }
+
+  /** Holds a run. Read it only afterwards: its deletion may have begun before. */
+  Hold hold(Run run) throws IOException {
+    // A clock that is behind must not make the hold look abandoned.
+    long millis =
+        Run.cutsOf(runs()).stream()
+            .mapToLong(CutFile::timeMillis)
+            .reduce(clock.millis(), Math::max);
+    String file = run.newHoldName(millis);
+    try {
+      target.create(file, new byte[] {'\n'});
+    } catch (IOException readOnly) {
+      return Hold.NONE;
+    }
+    return () -> {
+      try {
+        target.delete(file);
+      } catch (IOException refused) {
+        // The hold expires.
+      }
+    };
   }
 
   /**

@@ -3,6 +3,7 @@ package io.cairn.backup;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FeedCursors;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
@@ -19,6 +20,7 @@ import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -122,10 +124,10 @@ final class Recorder implements AutoCloseable {
       Cut cut = source.cutter.take(cluster);
       // The time is read afterwards: a restore to a time must not have a write that began later.
       long timeMillis = source.clock.millis();
-      String clusterId = cluster.getHeader().getClusterId();
+
       pending =
           new Pending(
-              new StoredCut(timeMillis, clusterId, cluster.getRandomId(), cut.bounds()),
+              new StoredCut(timeMillis, Origin.of(cluster), cut.bounds(), 0, List.of()),
               new CutArrival(cut));
       nextCutNanos = System.nanoTime() + (source.cutEvery == null ? 0 : source.cutEvery.toNanos());
     } catch (CutDroppedException dropped) {

@@ -2,6 +2,7 @@ package io.cairn.backup;
 
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.stopped.Salvage;
@@ -47,7 +48,11 @@ public final class SalvagedBackup implements Salvage.Sink {
     } finally {
       backup.meter.close();
     }
-    directory.storeSalvagedCut(backup.run, found);
+    directory.storeSalvagedCut(
+        backup.run,
+        new Origin(found.identity().clusterId(), found.identity().randomId(), List.of()),
+        found.bounds(),
+        List.of());
     return new Result(backup.keys, found);
   }
 

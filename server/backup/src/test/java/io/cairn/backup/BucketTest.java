@@ -24,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -103,7 +102,7 @@ class BucketTest {
 
   private BackupDirectory open(String path, Map<String, String> environment) throws IOException {
     return new BackupDirectory(
-        Target.open(address(path), environment), InstantSource.system(), sentence -> {});
+        Target.open(address(path), environment), BackupClock.SYSTEM, sentence -> {});
   }
 
   private static Map<String, String> values(CairnClient client) {

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   20261226T074500.123Z-3fa91c0b/000001.part                        changes, in the order of arrival
  *   20261226T074500.123Z-3fa91c0b/000042-20261226T080000.456Z.cut    a cut within parts 1 to 42
+ *   20261226T074500.123Z-3fa91c0b/20261227T093000.789Z-5be0c2d1.hold a restore reads the run
  * </pre>
  */
 public final class Run {
@@ -35,6 +36,7 @@ public final class Run {
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final String TIME_FORM = "(\\d{8}T\\d{6}\\.\\d{3}Z)";
   private static final Pattern NAME = Pattern.compile(TIME_FORM + "-[0-9a-f]{8}");
+  private static final Pattern HOLD = Pattern.compile(NAME.pattern() + "\\.hold");
   private static final Pattern PART = Pattern.compile("(\\d{6,9})\\.part");
   private static final Pattern CUT = Pattern.compile("(\\d{6,9})-" + TIME_FORM + "\\.cut");
 
@@ -50,6 +52,7 @@ public final class Run {
   private final List<CutFile> cuts = new ArrayList<>();
   private final List<String> unfinished = new ArrayList<>();
   private final List<Integer> parts = new ArrayList<>();
+  private final Map<String, Long> holds = new TreeMap<>();
 
   private Run(String name) {
     this.name = name;
@@ -82,6 +85,8 @@ public final class Run {
       parts.add(Integer.parseInt(part.group(1)));
     } else if (cut.matches() && millisOf(cut.group(2)) >= 0) {
       cuts.add(new CutFile(this, Integer.parseInt(cut.group(1)), millisOf(cut.group(2))));
+    } else if (HOLD.matcher(file).matches()) {
+      holds.put(name + "/" + file, startMillis(file));
     } else if (file.endsWith(UNFINISHED)) {
       unfinished.add(name + "/" + file);
     }
@@ -160,6 +165,15 @@ public final class Run {
       number++;
     }
     return number;
+  }
+
+  public String newHoldName(long nowMillis) {
+    return name + "/" + newName(nowMillis) + ".hold";
+  }
+
+  /** Returns the time of each hold by the name of its file. */
+  public Map<String, Long> holds() {
+    return holds;
   }
 
   public long bytes() {

@@ -3,6 +3,7 @@ package io.cairn.backup.files;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -14,24 +15,45 @@ import java.util.List;
  * A cut as a run stores it.
  *
  * @param timeMillis since 1970. No write that began later is in the cut.
- * @param clusterId as in the header of the cluster's answers
- * @param randomId tells the cluster from others of its name; empty if it has none
  * @param bounds cover every key
+ * @param number above that of each cut that the directory had before; 0 from a release that did not
+ *     number its cuts
  */
-public record StoredCut(long timeMillis, String clusterId, String randomId, Frontier bounds) {
+public record StoredCut(
+    long timeMillis, Origin origin, Frontier bounds, long number, List<Gap> gaps) {
+
+  /** Returns the keys in the gaps of one kind. */
+  public KeySelection keys(Gap.Kind kind) {
+    return KeySelection.of(gaps.stream().filter(gap -> gap.kind() == kind).map(Gap::keys).toList());
+  }
 
   void write(DataOutputStream out) throws IOException {
     out.writeLong(timeMillis);
-    out.writeUTF(clusterId);
-    out.writeUTF(randomId);
+    out.writeUTF(origin.clusterId());
+    out.writeUTF(origin.randomId());
     out.writeInt(bounds.spans().size());
     for (Frontier.Span span : bounds.spans()) {
-      Envelope.writeBytes(out, span.keys().start().toByteArray());
-      Envelope.writeBytes(out, span.keys().end().toByteArray());
+      writeRange(out, span.keys());
       out.writeInt(span.bound().shard());
       out.writeLong(span.bound().epoch());
       out.writeLong(span.bound().offset());
     }
+    // The first release ends here, and ignores the rest.
+    out.writeLong(number);
+    out.writeInt(origin.storeIds().size());
+    for (String storeId : origin.storeIds()) {
+      out.writeUTF(storeId);
+    }
+    out.writeInt(gaps.size());
+    for (Gap gap : gaps) {
+      out.writeUTF(gap.kind().name());
+      writeRange(out, gap.keys());
+    }
+  }
+
+  private static void writeRange(DataOutputStream out, Range keys) throws IOException {
+    Envelope.writeBytes(out, keys.start().toByteArray());
+    Envelope.writeBytes(out, keys.end().toByteArray());
   }
 
   static StoredCut read(DataInputStream in) throws IOException {
@@ -40,9 +62,26 @@ public record StoredCut(long timeMillis, String clusterId, String randomId, Fron
     String randomId = in.readUTF();
     List<Frontier.Span> spans = new ArrayList<>();
     for (int left = in.readInt(); left > 0; left--) {
-      Range keys = new Range(Key.of(Envelope.readBytes(in)), Key.of(Envelope.readBytes(in)));
+      Range keys = readRange(in);
       spans.add(new Frontier.Span(keys, new Bound(in.readInt(), in.readLong(), in.readLong())));
     }
-    return new StoredCut(timeMillis, clusterId, randomId, Frontier.of(spans));
+    long number = 0;
+    List<String> storeIds = new ArrayList<>();
+    List<Gap> gaps = new ArrayList<>();
+    if (in.available() > 0) {
+      number = in.readLong();
+      for (int left = in.readInt(); left > 0; left--) {
+        storeIds.add(in.readUTF());
+      }
+      for (int left = in.readInt(); left > 0; left--) {
+        gaps.add(new Gap(Gap.Kind.valueOf(in.readUTF()), readRange(in)));
+      }
+    }
+    Origin origin = new Origin(clusterId, randomId, storeIds);
+    return new StoredCut(timeMillis, origin, Frontier.of(spans), number, gaps);
+  }
+
+  private static Range readRange(DataInputStream in) throws IOException {
+    return new Range(Key.of(Envelope.readBytes(in)), Key.of(Envelope.readBytes(in)));
   }
 }

@@ -5,13 +5,13 @@ import static io.cairn.backup.files.TestRuns.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.backup.BackupClock;
 import io.cairn.backup.BackupDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -41,7 +41,7 @@ class BackupFilesTest {
   }
 
   private List<String> problems() throws IOException {
-    BackupDirectory directory = new BackupDirectory(target, InstantSource.system(), sentence -> {});
+    BackupDirectory directory = new BackupDirectory(target, BackupClock.SYSTEM, sentence -> {});
     return directory.problems(directory.runs(), true);
   }
 

@@ -1,12 +1,12 @@
 package io.cairn.cli.backup;
 
+import io.cairn.backup.BackupClock;
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.files.BadAddressException;
 import io.cairn.backup.files.Target;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Shell;
 import java.io.IOException;
-import java.time.InstantSource;
 import picocli.CommandLine.Parameters;
 
 /** The argument that names where the backups are. */
@@ -22,7 +22,7 @@ final class TargetArgument {
   BackupDirectory open(Shell shell) throws IOException {
     try {
       return new BackupDirectory(
-          Target.open(address, shell.environment()), InstantSource.system(), new Printer(shell));
+          Target.open(address, shell.environment()), BackupClock.SYSTEM, new Printer(shell));
     } catch (BadAddressException wrong) {
       throw CliException.usage(String.valueOf(wrong.getMessage()));
     }

@@ -1,0 +1,198 @@
+package io.cairn.backup;
+
+import com.google.common.collect.Lists;
+import io.cairn.backup.files.BadFileException;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.Run.CutFile;
+import io.cairn.backup.files.RunReader;
+import io.cairn.backup.files.StoredCut;
+import io.cairn.backup.files.Target;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * One listing of a directory, with its cuts in the order in which they were stored. It reads only a
+ * few cuts of each run, because a bucket may have tens of thousands.
+ */
+public final class Catalog {
+
+  /** Sound clocks differ by less. */
+  private static final long SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
+
+  private final Target target;
+  private final List<Run> runs;
+  private final long nowMillis;
+  private final Map<CutFile, Optional<StoredCut>> read = new HashMap<>();
+  private final Map<CutFile, Long> numbers = new HashMap<>();
+  private final List<String> unreadable = new ArrayList<>();
+  private final Set<CutFile> behind = new HashSet<>();
+  private final List<CutFile> cuts;
+
+  Catalog(Target target, InstantSource clock) throws IOException {
+    this.target = target;
+    runs = Run.list(target);
+    nowMillis = clock.millis();
+    for (Run run : runs) {
+      if (!run.cuts().isEmpty()) {
+        findNumbers(run.cuts());
+      }
+    }
+    cuts = inOrder();
+    long latestMillis = 0;
+    for (CutFile cut : cuts) {
+      if (cut.timeMillis() < latestMillis - SKEW_MILLIS) {
+        behind.add(cut);
+      } else if (!isAhead(cut)) {
+        latestMillis = Math.max(latestMillis, cut.timeMillis());
+      }
+    }
+  }
+
+  /** Numbers rise within a run, so the ends of a stretch often determine all between them. */
+  private void findNumbers(List<CutFile> stretch) throws IOException {
+    int last = stretch.size() - 1;
+    long low = describe(stretch.get(0)).map(StoredCut::number).orElse(-1L);
+    long high = describe(stretch.get(last)).map(StoredCut::number).orElse(-1L);
+    if (low > 0 && high - low == last) {
+      for (int i = 0; i <= last; i++) {
+        numbers.put(stretch.get(i), low + i);
+      }
+    } else if (last > 0 && (low != 0 || high != 0)) {
+      findNumbers(stretch.subList(0, last / 2 + 1));
+      findNumbers(stretch.subList(last / 2 + 1, last + 1));
+    }
+  }
+
+  /** A cut without a number is placed by its time, but never before an earlier cut of its run. */
+  private List<CutFile> inOrder() {
+    record Place(long number, long timeMillis, CutFile cut) {}
+    TreeMap<Long, Long> numberAt = new TreeMap<>();
+    numbers.forEach((cut, number) -> numberAt.merge(cut.timeMillis(), number, Math::max));
+    List<Place> places = new ArrayList<>();
+    for (Run run : runs) {
+      long number = 0;
+      long millis = 0;
+      for (CutFile cut : run.cuts()) {
+        millis = isAhead(cut) ? millis : Math.max(millis, cut.timeMillis());
+        Map.Entry<Long, Long> before = numberAt.floorEntry(millis);
+        number =
+            numbers.getOrDefault(cut, Math.max(number, before == null ? 0 : before.getValue()));
+        places.add(new Place(number, millis, cut));
+      }
+    }
+    places.sort(Comparator.comparingLong(Place::number).thenComparingLong(Place::timeMillis));
+    return places.stream().map(Place::cut).toList();
+  }
+
+  /** Returns the runs in the order of their last cuts, and then those without a cut. */
+  public List<Run> runs() {
+    return Stream.concat(
+            lastCuts().stream().map(CutFile::run),
+            runs.stream().filter(run -> run.cuts().isEmpty()))
+        .toList();
+  }
+
+  Optional<Run> run(String name) {
+    return runs.stream().filter(run -> run.name().equals(name)).findAny();
+  }
+
+  /** Returns all cuts, the oldest first. */
+  public List<CutFile> cuts() {
+    return cuts;
+  }
+
+  /** Returns the last cut of each run, the oldest first. */
+  public List<CutFile> lastCuts() {
+    return cuts.stream().filter(cut -> cut.equals(cut.run().lastCutOrNull())).toList();
+  }
+
+  /** Returns the content of a cut's file, unless the file is bad. */
+  public Optional<StoredCut> describe(CutFile cut) throws IOException {
+    Optional<StoredCut> content = read.getOrDefault(cut, Optional.empty());
+    if (!read.containsKey(cut)) {
+      try {
+        content = Optional.of(new RunReader(target, cut.run()).cut(cut));
+      } catch (BadFileException bad) {
+        unreadable.add(String.valueOf(bad.getMessage()));
+      }
+      read.put(cut, content);
+    }
+    return content;
+  }
+
+  /** Names the bad files among the cuts that were read so far. */
+  public List<String> unreadable() {
+    return unreadable;
+  }
+
+  /** Returns the newest cut whose file can be read. */
+  Optional<StoredCut> newest() throws IOException {
+    for (CutFile cut : Lists.reverse(cuts)) {
+      if (describe(cut).isPresent()) {
+        return describe(cut);
+      }
+    }
+    return Optional.empty();
+  }
+
+  long highestNumber() {
+    return numbers.values().stream().max(Long::compare).orElse(0L);
+  }
+
+  long nowMillis() {
+    return nowMillis;
+  }
+
+  /** True if the cut is dated in the future. */
+  public boolean isAhead(CutFile cut) {
+    return cut.timeMillis() > nowMillis + SKEW_MILLIS;
+  }
+
+  /** Returns a sentence if the cut's time contradicts the present or the order of cuts. */
+  public Optional<String> clockDoubt(CutFile cut) {
+    if (!isAhead(cut) && !behind.contains(cut)) {
+      return Optional.empty();
+    }
+    String when = isAhead(cut) ? "in the future" : "before an earlier cut";
+    return Optional.of(
+        "The cut of "
+            + Times.text(cut.timeMillis())
+            + " is dated "
+            + when
+            + ": a clock is or was wrong.");
+  }
+
+  /**
+   * Returns the cuts at or before a time, the oldest first. A cut that follows one of a later time
+   * is left out, whatever its own clock said.
+   */
+  List<CutFile> cutsUntil(Instant time) {
+    Predicate<CutFile> isInTime = cut -> !Instant.ofEpochMilli(cut.timeMillis()).isAfter(time);
+    return cuts.stream().takeWhile(isInTime.or(this::isAhead)).filter(isInTime).toList();
+  }
+
+  /** Returns the age of the newest cut that has all its parts, no gap and no future date. */
+  public Optional<Duration> age() throws IOException {
+    for (CutFile cut : Lists.reverse(cuts)) {
+      if (!isAhead(cut)
+          && cut.run().firstMissingPart() > cut.lastPart()
+          && describe(cut).filter(stored -> stored.gaps().isEmpty()).isPresent()) {
+        return Optional.of(Duration.ofMillis(Math.max(0, nowMillis - cut.timeMillis())));
+      }
+    }
+    return Optional.empty();
+  }
+}

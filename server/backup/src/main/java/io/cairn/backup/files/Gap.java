@@ -1,0 +1,19 @@
+package io.cairn.backup.files;
+
+import io.cairn.replication.core.record.KeySelection.Range;
+
+/** A range of keys in which a cut is known to lack something. */
+public record Gap(Kind kind, Range keys) {
+
+  /** Cuts store these names. */
+  public enum Kind {
+    /** A salvage could not read these keys. */
+    MISSING,
+    /** A salvage left out a write, because the decision of its transaction is missing. */
+    IN_DOUBT,
+    /** A salvage read these keys from a replica that may lack confirmed writes. */
+    BEHIND,
+    /** A restore of these keys was unfinished. */
+    RESTORING
+  }
+}

@@ -1,0 +1,35 @@
+package io.cairn.backup.files;
+
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.NodeDescription;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * The cluster that a cut was taken of.
+ *
+ * @param clusterId as in the header of the cluster's answers
+ * @param randomId tells the cluster from others of its name; empty if it has none
+ * @param storeIds the ids of its nodes' data directories; empty if they are not known
+ */
+public record Origin(String clusterId, String randomId, List<String> storeIds) {
+
+  public static Origin of(DescribeResponse cluster) {
+    return new Origin(
+        cluster.getHeader().getClusterId(),
+        cluster.getRandomId(),
+        cluster.getNodesList().stream().map(NodeDescription::getStoreId).toList());
+  }
+
+  /** True if this is the same cluster, or has grown from that standalone node. */
+  public boolean continues(Origin earlier) {
+    boolean sharesStore = !Collections.disjoint(storeIds, earlier.storeIds);
+    if (!clusterId.equals(earlier.clusterId)) {
+      return sharesStore && earlier.storeIds.size() == 1 && earlier.randomId.isEmpty();
+    }
+    if (!randomId.isEmpty() && !earlier.randomId.isEmpty()) {
+      return randomId.equals(earlier.randomId);
+    }
+    return sharesStore || storeIds.isEmpty() || earlier.storeIds.isEmpty();
+  }
+}
