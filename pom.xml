@@ -183,7 +183,13 @@
             <forkCount>${tests.forks}</forkCount>
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <!-- Java passes arguments to processes in the locale's encoding, which it reads once, when it starts. -->
-            <environmentVariables><LC_ALL>C.UTF-8</LC_ALL></environmentVariables>
+            <environmentVariables>
+              <LC_ALL>C.UTF-8</LC_ALL>
+              <!-- No test may use the AWS account of the developer or the machine. -->
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+              <AWS_CONFIG_FILE>target/no-aws-config</AWS_CONFIG_FILE>
+              <AWS_SHARED_CREDENTIALS_FILE>target/no-aws-credentials</AWS_SHARED_CREDENTIALS_FILE>
+            </environmentVariables>
             <systemPropertyVariables><cairn.excluded.tags>${excludedGroups}</cairn.excluded.tags></systemPropertyVariables>
             <includes>
               <include>**/*Test.java</include>

@@ -1,0 +1,159 @@
+package io.cairn.backup.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.net.InetAddresses;
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import io.cairn.node.tls.TestCertificate;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/**
+ * One bucket in memory, served on loopback. Like a bucket with Object Lock, it demands a checksum
+ * with each put.
+ */
+public final class FakeBucket implements AutoCloseable {
+
+  /** The ways in which vendors treat the condition of a put. */
+  public enum Conditions {
+    HONOURED,
+    IGNORED,
+    NOT_IMPLEMENTED,
+    BAD_REQUEST
+  }
+
+  public static final Map<String, String> CREDENTIALS =
+      Map.of("AWS_ACCESS_KEY_ID", "test", "AWS_SECRET_ACCESS_KEY", "secret");
+
+  private record Answer(int status, byte[] body) {
+    static Answer error(int status, String code) {
+      return new Answer(status, ("<Error><Code>" + code + "</Code></Error>").getBytes(UTF_8));
+    }
+  }
+
+  private final HttpServer server;
+  private final Conditions conditions;
+  private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private volatile String lastSignature = "";
+
+  public FakeBucket(Conditions conditions) throws IOException {
+    this(HttpServer.create(), conditions);
+  }
+
+  private FakeBucket(HttpServer server, Conditions conditions) throws IOException {
+    this.server = server;
+    this.conditions = conditions;
+    server.bind(new InetSocketAddress(InetAddresses.forString("127.0.0.1"), 0), 0);
+    server.createContext("/", this::serve);
+    server.start();
+  }
+
+  static FakeBucket withTls(TestCertificate own) throws IOException, GeneralSecurityException {
+    Certificate[] chain = {
+      CertificateFactory.getInstance("X.509")
+          .generateCertificate(new ByteArrayInputStream(own.pem().getBytes(UTF_8)))
+    };
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    store.setKeyEntry("own", own.keys().getPrivate(), new char[0], chain);
+    KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+    keys.init(store, new char[0]);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(keys.getKeyManagers(), null, null);
+    HttpsServer server = HttpsServer.create();
+    server.setHttpsConfigurator(new HttpsConfigurator(context));
+    return new FakeBucket(server, Conditions.HONOURED);
+  }
+
+  public String address() {
+    String scheme = server instanceof HttpsServer ? "https" : "http";
+    return "s3://backups?endpoint=" + scheme + "://127.0.0.1:" + server.getAddress().getPort();
+  }
+
+  /** Returns the objects themselves, which a test may change. */
+  public Map<String, byte[]> objects() {
+    return objects;
+  }
+
+  String lastSignature() {
+    return lastSignature;
+  }
+
+  private void serve(HttpExchange call) throws IOException {
+    try (call) {
+      lastSignature = String.valueOf(call.getRequestHeaders().getFirst("Authorization"));
+      String key = call.getRequestURI().getPath().replaceFirst("^/(backups/?)?", "");
+      Answer answer =
+          switch (call.getRequestMethod()) {
+            case "GET" -> key.isEmpty() ? list(call.getRequestURI().getQuery()) : get(key);
+            case "PUT" -> put(key, call.getRequestHeaders(), call.getRequestBody().readAllBytes());
+            case "DELETE" -> {
+              objects.remove(key);
+              yield new Answer(204, new byte[0]);
+            }
+            default -> Answer.error(405, "MethodNotAllowed");
+          };
+      call.getResponseHeaders().set("Connection", "close"); // or Nagle's rule delays each body
+      call.sendResponseHeaders(answer.status, answer.body.length == 0 ? -1 : answer.body.length);
+      if (answer.body.length > 0) {
+        call.getResponseBody().write(answer.body);
+      }
+    }
+  }
+
+  private Answer list(String query) {
+    String prefix = query.replaceFirst(".*prefix=?([^&]*).*", "$1");
+    StringBuilder list = new StringBuilder("<ListBucketResult>");
+    objects.forEach(
+        (key, content) -> {
+          if (key.startsWith(prefix)) {
+            list.append(
+                "<Contents><Key>" + key + "</Key><Size>" + content.length + "</Size></Contents>");
+          }
+        });
+    return new Answer(200, (list + "</ListBucketResult>").getBytes(UTF_8));
+  }
+
+  private Answer get(String key) {
+    byte[] content = objects.get(key);
+    return content == null ? Answer.error(404, "NoSuchKey") : new Answer(200, content);
+  }
+
+  private Answer put(String key, Headers headers, byte[] content) {
+    if (!Md5Utils.md5AsBase64(content).equals(headers.getFirst("Content-MD5"))) {
+      return Answer.error(400, "InvalidRequest");
+    }
+    Answer refusal =
+        switch (headers.containsKey("If-None-Match") ? conditions : Conditions.IGNORED) {
+          case HONOURED ->
+              objects.containsKey(key) ? Answer.error(412, "PreconditionFailed") : null;
+          case IGNORED -> null;
+          case NOT_IMPLEMENTED -> Answer.error(501, "NotImplemented");
+          case BAD_REQUEST -> Answer.error(400, "InvalidArgument");
+        };
+    if (refusal != null) {
+      return refusal;
+    }
+    objects.put(key, content);
+    return new Answer(200, new byte[0]);
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+  }
+}
