@@ -1,5 +1,6 @@
 package io.cairn.backup;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
@@ -12,23 +13,28 @@ import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
+import io.cairn.client.CairnException;
+import io.cairn.replication.core.position.Cut;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
-import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A directory or bucket of backups, and the rules for it: whose it is, which run continues, which
  * cut is restored, what a cut lacks, and what may be deleted. No other class lists, begins or
- * deletes runs. It caches nothing, because other processes use the same files.
+ * deletes runs. It caches no file, because other processes use the same files.
  */
 public final class BackupDirectory implements AutoCloseable {
 
@@ -47,9 +53,21 @@ public final class BackupDirectory implements AutoCloseable {
     void close();
   }
 
+  public static final int DEFAULT_LEAST_RUNS = 2;
+
+  private static final long LONGEST_STEP_MILLIS = Duration.ofDays(32).toMillis();
+
+  /** Java has no type for a full disk, and services have different codes. */
+  private static final Pattern FULL =
+      Pattern.compile("(?i)no space|not enough space|quota|StorageFull|Insufficient ?Storage");
+
   private final Target target;
   private final BackupClock clock;
   private final BackupListener listener;
+  private int leastRuns = DEFAULT_LEAST_RUNS;
+
+  /** The number of the last cut that this process has stored. It outlasts the loss of files. */
+  private long lastNumber;
 
   /**
    * All work on the directory uses this clock and this listener.
@@ -60,6 +78,11 @@ public final class BackupDirectory implements AutoCloseable {
     this.target = target;
     this.clock = clock;
     this.listener = listener;
+  }
+
+  /** Sets the number of sound runs that remain, however old they are. */
+  public void keepAtLeast(int runs) {
+    leastRuns = runs;
   }
 
   /** Returns the directory's name for messages. */
@@ -75,7 +98,7 @@ public final class BackupDirectory implements AutoCloseable {
     return listener;
   }
 
-  /** Returns the runs, the oldest first. */
+  /** Returns the runs by their names. A {@link #catalog} has their true order. */
   public List<Run> runs() throws IOException {
     return Run.list(target);
   }
@@ -88,20 +111,11 @@ public final class BackupDirectory implements AutoCloseable {
    * After a disaster, a job that still runs would make the new, empty cluster the newest backup,
    * and later delete the good ones.
    */
-  void refuseOtherCluster(DescribeResponse cluster) throws IOException {
-    List<CutFile> cuts = Run.cutsOf(runs());
-    for (int i = cuts.size() - 1; i >= 0; i--) {
-      try {
-        if (Origin.of(cluster)
-            .continues(new RunReader(target, cuts.get(i).run()).cut(cuts.get(i)).origin())) {
-          return;
-        }
-        throw new BackupException(
-            place()
-                + " has the backups of another cluster: give this cluster a directory of its own.");
-      } catch (BadFileException bad) {
-        listener.say("Warning: " + bad.getMessage() + ".");
-      }
+  void refuseOtherCluster(Catalog catalog, Predicate<Origin> isOwn) throws IOException {
+    if (catalog.newest().filter(cut -> !isOwn.test(cut.origin())).isPresent()) {
+      throw new BackupException(
+          place()
+              + " has the backups of another cluster: give this cluster a directory of its own.");
     }
   }
 
@@ -112,16 +126,24 @@ public final class BackupDirectory implements AutoCloseable {
   /** Continues the newest run of {@code follow} that has a cut, and a newer one that has none. */
   List<OpenRun> continueRuns() throws IOException {
     List<OpenRun> open = new ArrayList<>();
+    Catalog catalog = catalog();
+    String newest = catalog.cuts().isEmpty() ? "" : Iterables.getLast(catalog.cuts()).run().name();
     try {
-      for (Run run : Lists.reverse(runs())) {
+      for (Run run : Lists.reverse(catalog.runs())) {
         boolean hasCut = !run.cuts().isEmpty();
-        if (run.lastPart() == 0 || (!hasCut && !open.isEmpty())) {
+        if (run.lastPart() == 0
+            || (!hasCut && (!open.isEmpty() || run.name().compareTo(newest) < 0))) {
           continue;
         }
         RunReader reader = new RunReader(target, run);
         reader.checkPresent(run.lastPart());
         RunReader.Part last = reader.part(run.lastPart());
         if (last.cursor().length > 0) {
+          List<BadFileException> bad = new ArrayList<>();
+          reader.verify(bad::add, bytes -> {});
+          if (!bad.isEmpty()) {
+            throw bad.get(0);
+          }
           open.add(new OpenRun(RunWriter.after(target, run, last), last.cursor(), hasCut));
           listener.say("Continuing the run " + run.name() + ".");
           if (hasCut) {
@@ -135,12 +157,48 @@ public final class BackupDirectory implements AutoCloseable {
     return open;
   }
 
+  /**
+   * Stores a cut after its flushed parts, if the directory and the run are still what they were.
+   */
+  StoredCut storeCut(RunWriter run, Source.Draft draft, Predicate<Origin> isOwn)
+      throws IOException {
+    Catalog catalog = catalog();
+    refuseOtherCluster(catalog, isOwn);
+    if (lastNumber > 0 && catalog.cuts().isEmpty()) {
+      listener.say("Warning: all backups in " + place() + " are gone. Is it still mounted?");
+    }
+    run.check(catalog.run(run.name()).orElse(null));
+    lastNumber = Math.max(lastNumber, catalog.highestNumber()) + 1;
+    StoredCut cut =
+        new StoredCut(
+            draft.timeMillis(), draft.origin(), draft.cut().bounds(), lastNumber, draft.gaps());
+    Optional<StoredCut> before = catalog.newest();
+    run.cutAfterFlush(cut);
+    listener.onCut(run.name(), cut);
+    if (!cut.keys(Gap.Kind.RESTORING).isEmpty()) {
+      listener.say("Warning: a restore is unfinished, so this cut is no backup of its keys.");
+    }
+    if (before.isPresent()) {
+      long stepMillis = cut.timeMillis() - before.get().timeMillis();
+      String warning =
+          "Warning: the cut before this one, of " + Times.text(before.get().timeMillis());
+      if (stepMillis < -Catalog.SKEW_MILLIS || stepMillis > LONGEST_STEP_MILLIS) {
+        listener.say(warning + ", is far from this machine's time. Check the clocks.");
+      } else if (stepMillis > 0 && cut.isBefore(before.get())) {
+        listener.say(warning + ", has later writes. Does a node run on an old copy of its data?");
+      }
+    }
+    return cut;
+  }
+
   /** Ends a salvage with its cut. */
   void storeSalvagedCut(RunWriter run, Origin origin, Frontier bounds, List<Gap> gaps)
       throws IOException {
-    run.cut(
-        new StoredCut(clock.millis(), origin, bounds, catalog().highestNumber() + 1, gaps),
-        RunWriter.NO_CURSOR);
+    run.flush(RunWriter.NO_CURSOR);
+    storeCut(
+        run,
+        new Source.Draft(new Cut(bounds), clock.millis(), clock.nanos(), origin, gaps),
+        origin::continues);
   }
 
   Selection select(@Nullable Instant time, Range keys) throws IOException {
@@ -174,6 +232,15 @@ public final class BackupDirectory implements AutoCloseable {
           "No backup is so old: the oldest cut is of "
               + Times.text(cuts.get(0).timeMillis())
               + ".");
+    }
+    if (time != null) {
+      cuts.stream()
+          .skip(cuts.indexOf(candidates.get(0)) + 1L)
+          .filter(cut -> Instant.ofEpochMilli(cut.timeMillis()).isBefore(time))
+          .flatMap(cut -> catalog.clockDoubt(cut).stream())
+          .findFirst()
+          .ifPresent(
+              doubt -> listener.say("Warning: " + doubt + " Only its exact time chooses it."));
     }
     KeySelection wanted = KeySelection.of(List.of(keys));
     String passedOver =
@@ -265,37 +332,91 @@ public final class BackupDirectory implements AutoCloseable {
     return problems;
   }
 
-  /** Returns the age of the newest cut, if there is one and it is older than allowed. */
-  public Optional<Duration> ageAbove(Duration maxAge, List<Run> runs) {
-    return newestCut(runs)
-        .map(cut -> Duration.ofMillis(clock.millis() - cut.timeMillis()))
-        .filter(age -> age.compareTo(maxAge) > 0);
+  /**
+   * Deletes the outdated runs that nobody needs. A failure is only a warning.
+   *
+   * @param keep null to delete nothing
+   * @param inUse names runs that are needed although they may have no hold
+   */
+  void deleteOldRuns(@Nullable Duration keep, Supplier<List<String>> inUse)
+      throws InterruptedException {
+    if (keep != null) {
+      prune(keep, inUse, false);
+    }
   }
 
-  private static Optional<CutFile> newestCut(List<Run> runs) {
-    return Run.cutsOf(runs).stream().reduce((older, newer) -> newer);
+  /** Returns true if a write has failed for lack of space, and a run was deleted for it. */
+  boolean makeRoom(Exception failure, @Nullable Duration keep, Supplier<List<String>> inUse)
+      throws InterruptedException {
+    if (keep == null
+        || !(failure instanceof IOException)
+        || !FULL.matcher(String.valueOf(failure.getMessage()).replace(place(), "")).find()) {
+      return false;
+    }
+    listener.say("Looking for outdated runs, because " + place() + " is full.");
+    return prune(keep, inUse, false) || prune(keep, inUse, true);
   }
 
   /**
-   * Deletes the runs whose last cut is too old. Only a run that began before that of the newest cut
-   * may go.
-   *
-   * @param keep null to delete nothing
+   * @param isFull true to delete just one run, by this clock alone. The run that waits for the
+   *     space then counts as one of the least number.
    */
-  void deleteOldRuns(@Nullable Duration keep) throws IOException {
-    if (keep == null) {
-      return;
-    }
-    List<Run> runs = runs();
-    int newest = newestCut(runs).map(cut -> runs.indexOf(cut.run())).orElse(0);
-    for (Run run : runs.subList(0, newest)) {
-      CutFile last = run.lastCutOrNull();
-      long lastMillis = last == null ? Run.startMillis(run.name()) : last.timeMillis();
-      if (clock.millis() - lastMillis > keep.toMillis()) {
-        run.delete(target);
-        listener.say("Deleted the run " + run.name() + ".");
+  private boolean prune(Duration keep, Supplier<List<String>> inUse, boolean isFull)
+      throws InterruptedException {
+    boolean hasDeleted = false;
+    try {
+      Retention retention = new Retention(target, catalog(), keep, listener);
+      List<Run> spare =
+          isFull
+              ? retention.spare(retention::looksOld, Math.max(1, leastRuns - 1))
+              : retention.spare(retention::isOutdated, leastRuns);
+      for (Run run : spare) {
+        if (inUse.get().contains(run.name())) {
+          listener.say("The run " + run.name() + " stays: its restore is unfinished.");
+        } else {
+          hasDeleted |= delete(run, retention);
+        }
+        if (isFull && hasDeleted) {
+          break;
+        }
       }
+    } catch (IOException | CairnException failed) {
+      listener.say("Warning: old runs are not deleted. " + failed.getMessage());
     }
+    return hasDeleted;
+  }
+
+  /** A reader writes its hold and then reads. So the parts go only if no hold came meanwhile. */
+  private boolean delete(Run run, Retention retention) {
+    try {
+      for (boolean cutsOnly : List.of(true, false)) {
+        Run fresh = relist(run.name()).orElse(null);
+        if (fresh == null) {
+          break;
+        }
+        if (retention.isHeld(fresh) || fresh.lastPart() > run.lastPart()) {
+          listener.say("The run " + run.name() + " stays: it is in use.");
+          return false;
+        }
+        if (cutsOnly) {
+          fresh.deleteCuts(target);
+        } else {
+          fresh.delete(target);
+        }
+      }
+      listener.say("Deleted the run " + run.name() + ".");
+      return true;
+    } catch (IOException refused) {
+      String why =
+          refused.getMessage()
+              + (refused instanceof AccessDeniedException ? ": permission denied" : "");
+      listener.say("Warning: the run " + run.name() + " cannot be deleted. " + why);
+      return false;
+    }
+  }
+
+  private Optional<Run> relist(String name) throws IOException {
+    return runs().stream().filter(run -> run.name().equals(name)).findAny();
   }
 
   /** Frees the space of a run that will get no cut. Does nothing if it has one after all. */

@@ -1,5 +1,7 @@
 package io.cairn.backup;
 
+import io.cairn.backup.files.StoredCut;
+
 /** Receives messages for the operator and the progress of long work, on the working thread. */
 public interface BackupListener {
 
@@ -23,6 +25,9 @@ public interface BackupListener {
   }
 
   void say(String sentence);
+
+  /** Reports a cut that is stored and checked. */
+  default void onCut(String run, StoredCut cut) {}
 
   /**
    * Begins a stage, which ends when its meter is closed.

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public final class Catalog {
 
   /** Sound clocks differ by less. */
-  private static final long SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
+  static final long SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
 
   private final Target target;
   private final List<Run> runs;

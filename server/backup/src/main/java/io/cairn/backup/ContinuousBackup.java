@@ -4,12 +4,10 @@ import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.client.CairnClient;
-import io.cairn.client.CairnException;
 import io.cairn.client.UnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +24,14 @@ public final class ContinuousBackup implements AutoCloseable {
    */
   public record Schedule(Duration cutEvery, Duration copyEvery, @Nullable Duration keep) {}
 
+  /** The longest time for which {@link #finish} tries. */
+  public static final Duration LAST_CUT = Duration.ofSeconds(15);
+
+  private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final Duration WAIT = Duration.ofMillis(50);
 
   private final BackupDirectory directory;
-  private final Recorder.Source source;
+  private final Source source;
   private final Schedule schedule;
 
   /** The run that has the newest cut. */
@@ -41,30 +43,83 @@ public final class ContinuousBackup implements AutoCloseable {
   /** The last trouble that was reported; each is reported once. */
   private @Nullable String trouble;
 
-  /** Checks the directory, deletes its old runs, and continues where the last process ended. */
+  private boolean isOpen;
+  private boolean isWaiting;
+
   public ContinuousBackup(
-      BackupDirectory directory, CairnClient client, Cutter cutter, Schedule schedule)
-      throws IOException {
+      BackupDirectory directory, CairnClient client, Cutter cutter, Schedule schedule) {
     this.directory = directory;
-    this.source = new Recorder.Source(client, cutter, directory.clock(), schedule.cutEvery);
+    this.source = new Source(client, cutter, directory);
     this.schedule = schedule;
-    directory.refuseOtherCluster(client.describe());
-    directory.deleteOldRuns(schedule.keep); // a full disk may have ended the last process
+  }
+
+  /** Stores the changes that have arrived. Takes a cut or begins a run if one is due. */
+  public void step() throws IOException, InterruptedException {
+    try {
+      if (!isOpen || isWaiting) {
+        source.describe();
+        isWaiting = false;
+      }
+      if (!isOpen) {
+        open();
+      }
+      advanceRuns();
+    } catch (UnavailableException down) {
+      sayOnce("Waiting for the cluster. " + down.getMessage());
+      isWaiting = true;
+      directory.clock().sleep(PAUSE);
+    } catch (IOException failed) {
+      close();
+      if (!directory.makeRoom(failed, schedule.keep, source::runsBeingRestored)) {
+        throw failed;
+      }
+    }
+  }
+
+  /**
+   * Stores a last cut, with all writes so far. Returns false if none succeeded in {@link
+   * #LAST_CUT}.
+   */
+  public boolean finish() throws IOException, InterruptedException {
+    Recorder recorder = current == null ? next : current;
+    String obstacle = "";
+    if (recorder != null) {
+      recorder.hurry();
+      long beganNanos = directory.clock().nanos();
+      try {
+        while (directory.clock().nanos() - beganNanos < LAST_CUT.toNanos()) {
+          if (record(recorder, WAIT)) {
+            return true;
+          }
+        }
+      } catch (RunEndedException | UnavailableException failed) {
+        obstacle = " " + failed.getMessage();
+      }
+    }
+    say("Warning: there is no last cut." + obstacle);
+    return false;
+  }
+
+  /** Deletes old runs, and continues where the last process ended. */
+  private void open() throws IOException, InterruptedException {
+    directory.deleteOldRuns(schedule.keep, source::runsBeingRestored);
     for (BackupDirectory.OpenRun run : directory.continueRuns()) {
-      Recorder recorder = new Recorder(source, run.writer(), run.cursor());
+      Recorder recorder =
+          new Recorder(directory, source, schedule.cutEvery, run.writer(), run.cursor());
       if (run.hasCut()) {
         current = recorder;
       } else {
         next = recorder;
       }
     }
+    isOpen = true;
   }
 
-  /** Stores the changes that have arrived. Takes a cut or begins a run if one is due. */
-  public void step() throws IOException, InterruptedException {
+  private void advanceRuns() throws IOException, InterruptedException {
     if (next == null && (current == null || isOld(current))) {
+      source.describe();
       RunWriter run = directory.beginRun();
-      next = new Recorder(source, run, RunWriter.NO_CURSOR);
+      next = new Recorder(directory, source, schedule.cutEvery, run, RunWriter.NO_CURSOR);
       say("Copying all keys into the new run " + run.name() + ".");
     }
     if (current != null) {
@@ -74,45 +129,44 @@ public final class ContinuousBackup implements AutoCloseable {
       close(current);
       current = next;
       next = null;
-      directory.deleteOldRuns(schedule.keep);
+      directory.deleteOldRuns(schedule.keep, source::runsBeingRestored);
     }
   }
 
   private boolean isOld(Recorder recorder) {
     long startMillis = Run.startMillis(recorder.run().name());
-    return directory.clock().millis() - startMillis >= schedule.copyEvery.toMillis();
+    return Math.abs(directory.clock().millis() - startMillis) >= schedule.copyEvery.toMillis();
   }
 
   /** Returns true if the recorder has stored a cut. */
   private boolean advance(Recorder recorder, Duration wait)
       throws IOException, InterruptedException {
     try {
-      StoredCut cut = recorder.step(wait);
-      if (cut != null) {
-        trouble = null;
-        say(
-            String.format(
-                Locale.ROOT,
-                "Cut %s in run %s, after %,d keys and changes.",
-                Times.text(cut.timeMillis()),
-                recorder.run().name(),
-                recorder.changes()));
-      } else if (recorder.obstacleOrNull() != null) {
-        sayOnce("No cut yet. " + recorder.obstacleOrNull());
-      }
-      return cut != null;
-    } catch (CairnException failed) {
-      if (Recorder.endsRun(failed)) {
-        say("The run " + recorder.run().name() + " ends here. " + failed.getMessage());
-        drop(recorder);
-      } else if (failed instanceof UnavailableException) {
-        sayOnce("Waiting for the cluster. " + failed.getMessage());
-      } else {
-        throw failed;
-      }
-      TimeUnit.SECONDS.sleep(1);
+      return record(recorder, wait);
+    } catch (RunEndedException ended) {
+      say("The run " + recorder.run().name() + " ends here. " + ended.getMessage());
+      drop(recorder);
+      directory.clock().sleep(PAUSE);
       return false;
     }
+  }
+
+  private boolean record(Recorder recorder, Duration wait)
+      throws IOException, InterruptedException, RunEndedException {
+    StoredCut cut = recorder.step(wait);
+    if (cut != null) {
+      trouble = null;
+      say(
+          String.format(
+              Locale.ROOT,
+              "Cut %s in run %s, after %,d keys and changes.",
+              Times.text(cut.timeMillis()),
+              recorder.run().name(),
+              recorder.changes()));
+    } else if (recorder.obstacleOrNull() != null) {
+      sayOnce("No cut yet. " + recorder.obstacleOrNull());
+    }
+    return cut != null;
   }
 
   private void drop(Recorder recorder) {
@@ -121,19 +175,23 @@ public final class ContinuousBackup implements AutoCloseable {
       current = null;
     } else {
       next = null;
-      directory.discard(recorder.run());
     }
+    directory.discard(recorder.run());
   }
 
   @Override
   public void close() {
     close(current);
     close(next);
+    current = null;
+    next = null;
+    isOpen = false;
   }
 
   private static void close(@Nullable Recorder recorder) {
     if (recorder != null) {
       recorder.close();
+      recorder.run().abandon();
     }
   }
 

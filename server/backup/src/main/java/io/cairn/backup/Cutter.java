@@ -36,6 +36,7 @@ public final class Cutter implements AutoCloseable {
 
   private final Function<String, ManagedChannel> channelTo;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private boolean sawRestore;
 
   /**
    * @param channelTo opens a channel to a node's client address
@@ -67,6 +68,7 @@ public final class Cutter implements AutoCloseable {
       List<CutResponse> paused = attempt.answers();
       attempt.send(CutStep.CUT_STEP_RESUME);
       attempt.answers();
+      sawRestore = paused.stream().anyMatch(CutResponse::getRestoreUnfinished);
       return judge(paused);
     } catch (CutDroppedException dropped) {
       channels.values().forEach(ManagedChannel::resetConnectBackoff);
@@ -74,6 +76,11 @@ public final class Cutter implements AutoCloseable {
     } finally {
       attempt.context.cancel(null); // the nodes then resume at once
     }
+  }
+
+  /** True if a leader knew of an unfinished restore at the last cut. */
+  boolean sawRestore() {
+    return sawRestore;
   }
 
   private static Cut judge(List<CutResponse> paused) throws CutDroppedException {

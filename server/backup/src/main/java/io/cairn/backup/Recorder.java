@@ -3,24 +3,24 @@ package io.cairn.backup;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FeedCursors;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
-import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.Change;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.Changes;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.WatchOptions;
+import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.Cut;
 import io.cairn.replication.core.position.CutArrival;
 import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,37 +31,43 @@ import org.jspecify.annotations.Nullable;
  */
 final class Recorder implements AutoCloseable {
 
-  /**
-   * The cluster that is backed up.
-   *
-   * @param cutEvery null for a run with one cut, which nobody continues
-   */
-  record Source(
-      CairnClient client, Cutter cutter, InstantSource clock, @Nullable Duration cutEvery) {}
-
-  private record Pending(StoredCut cut, CutArrival arrival) {}
+  private record Pending(Source.Draft cut, CutArrival arrival) {}
 
   private static final long STEP_NANOS = Duration.ofMillis(50).toNanos();
   private static final long FIRST_RETRY_NANOS = Duration.ofMillis(50).toNanos();
   private static final long LAST_RETRY_NANOS = Duration.ofSeconds(20).toNanos();
 
+  private final BackupDirectory directory;
+  private final BackupClock clock;
   private final Source source;
+  private final @Nullable Duration cutEvery;
   private final RunWriter run;
   private final WatchOptions start;
   private @Nullable Changes feed;
+  private String feedClusterId = "";
   private byte[] cursor = RunWriter.NO_CURSOR;
   private boolean isCopying = true;
   private long changes;
 
   private @Nullable Pending pending;
-  private long nextCutNanos = System.nanoTime();
+  private long nextCutNanos;
   private long retryNanos = FIRST_RETRY_NANOS;
   private @Nullable String obstacle;
 
   /**
+   * @param cutEvery null for a run with one cut, which nobody continues
    * @param after the cursor of the run's last part; empty for a new run
    */
-  Recorder(Source source, RunWriter run, byte[] after) {
+  Recorder(
+      BackupDirectory directory,
+      Source source,
+      @Nullable Duration cutEvery,
+      RunWriter run,
+      byte[] after) {
+    this.directory = directory;
+    this.clock = directory.clock();
+    this.cutEvery = cutEvery;
+    nextCutNanos = clock.nanos();
     this.source = source;
     this.run = run;
     WatchOptions all = WatchOptions.all().at(ConsistencyLevel.EVENTUAL);
@@ -69,7 +75,7 @@ final class Recorder implements AutoCloseable {
   }
 
   /** True if the failure of a step means that only a new run can continue. */
-  static boolean endsRun(CairnException failure) {
+  private static boolean endsRun(CairnException failure) {
     return failure.reason() == Failure.FEED_TRIMMED
         || failure.reason() == Failure.FEED_DIVERGED
         || failure.reason() == Failure.INVALID_CURSOR;
@@ -82,29 +88,52 @@ final class Recorder implements AutoCloseable {
    * @param wait the longest wait for the first changes
    * @return the cut that this step has stored
    */
-  @Nullable StoredCut step(Duration wait) throws IOException, InterruptedException {
-    if (feed == null) {
-      feed = source.client.watch(start);
+  @Nullable StoredCut step(Duration wait)
+      throws IOException, InterruptedException, RunEndedException {
+    try {
+      return record(wait);
+    } catch (BadFileException bad) {
+      throw new RunEndedException(bad.getMessage() + ".");
+    } catch (CairnException failed) {
+      if (endsRun(failed)) {
+        throw new RunEndedException(String.valueOf(failed.getMessage()));
+      }
+      throw failed;
     }
-    long beganNanos = System.nanoTime();
+  }
+
+  /** Makes the next cut one that is taken at once. */
+  void hurry() {
+    pending = null;
+    nextCutNanos = clock.nanos();
+    retryNanos = FIRST_RETRY_NANOS;
+  }
+
+  private @Nullable StoredCut record(Duration wait)
+      throws IOException, InterruptedException, RunEndedException {
+    if (feed == null) {
+      feedClusterId = source.describe().getHeader().getClusterId();
+      feed = source.client().watch(start);
+    }
+    long beganNanos = clock.nanos();
     for (ChangeBatch batch = feed.next(wait); batch != null; batch = feed.next(Duration.ZERO)) {
       add(batch);
       StoredCut stored = maybeStoreCut();
       if (stored != null) {
         return stored;
       }
-      if (System.nanoTime() - beganNanos > STEP_NANOS) {
+      if (clock.nanos() - beganNanos > STEP_NANOS) {
         break;
       }
     }
-    if (!isCopying && pending == null && System.nanoTime() - nextCutNanos >= 0) {
+    if (!isCopying && pending == null && clock.nanos() - nextCutNanos >= 0) {
       takeCut();
     }
     return maybeStoreCut();
   }
 
   private void add(ChangeBatch batch) throws IOException {
-    long nowMillis = source.clock.millis();
+    long nowMillis = clock.millis();
     for (Change change : batch.changes()) {
       run.add(StoredChange.of(change, nowMillis));
     }
@@ -115,21 +144,22 @@ final class Recorder implements AutoCloseable {
   }
 
   private byte[] storedCursor() {
-    return source.cutEvery == null ? RunWriter.NO_CURSOR : cursor;
+    return cutEvery == null ? RunWriter.NO_CURSOR : cursor;
   }
 
-  private void takeCut() throws InterruptedException {
-    DescribeResponse cluster = source.client.describe();
+  private void takeCut() throws IOException, InterruptedException, RunEndedException {
+    DescribeResponse cluster = source.describe();
+    if (!cluster.getHeader().getClusterId().equals(feedClusterId)) {
+      throw new RunEndedException("The standalone node has become a cluster.");
+    }
     try {
-      Cut cut = source.cutter.take(cluster);
-      // The time is read afterwards: a restore to a time must not have a write that began later.
-      long timeMillis = source.clock.millis();
-
-      pending =
-          new Pending(
-              new StoredCut(timeMillis, Origin.of(cluster), cut.bounds(), 0, List.of()),
-              new CutArrival(cut));
-      nextCutNanos = System.nanoTime() + (source.cutEvery == null ? 0 : source.cutEvery.toNanos());
+      Source.Draft draft = source.takeCut(cluster);
+      if (isFeedPast(draft.cut())) {
+        retryCut("A node lacks changes that it has sent before.");
+        return;
+      }
+      pending = new Pending(draft, new CutArrival(draft.cut()));
+      nextCutNanos = clock.nanos() + interval().toNanos();
     } catch (CutDroppedException dropped) {
       if (dropped.isLasting()) {
         throw new BackupException(String.valueOf(dropped.getMessage()), dropped);
@@ -138,25 +168,46 @@ final class Recorder implements AutoCloseable {
     }
   }
 
+  /** A node on an old copy of its data may answer a cut before the feed has noticed the change. */
+  private boolean isFeedPast(Cut cut) {
+    Map<Integer, Long> ends = new HashMap<>();
+    cut.bounds().spans().forEach(span -> ends.put(span.bound().shard(), span.bound().offset()));
+    return place().places().stream()
+        .anyMatch(at -> at.bound().offset() > ends.getOrDefault(at.shard(), Long.MAX_VALUE));
+  }
+
+  private Cursor place() {
+    return Objects.requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(cursor))).cursor();
+  }
+
+  private Duration interval() {
+    return cutEvery == null ? Duration.ZERO : cutEvery;
+  }
+
   private @Nullable StoredCut maybeStoreCut() throws IOException {
     Pending awaited = pending;
     if (awaited == null) {
       return null;
     }
-    FeedCursors.Saved place =
-        Objects.requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(cursor)));
-    return switch (awaited.arrival.onCursor(place.cursor())) {
+
+    return switch (awaited.arrival.onCursor(place())) {
       case AWAITED -> null;
       case MISSED -> {
         retryCut("A shard changed its leader or its keys just after the cut.");
         yield null;
       }
       case REACHED -> {
-        run.cut(awaited.cut, storedCursor());
+        run.flush(storedCursor());
+        StoredCut stored =
+            directory.storeCut(
+                run, awaited.cut, earlier -> source.continues(awaited.cut.origin(), earlier));
+        if (stored.gaps().isEmpty()) {
+          source.report(run, awaited.cut, interval());
+        }
         pending = null;
         obstacle = null;
         retryNanos = FIRST_RETRY_NANOS;
-        yield awaited.cut;
+        yield stored;
       }
     };
   }
@@ -165,7 +216,7 @@ final class Recorder implements AutoCloseable {
   private void retryCut(String why) {
     pending = null;
     obstacle = why;
-    nextCutNanos = System.nanoTime() + retryNanos;
+    nextCutNanos = clock.nanos() + retryNanos;
     retryNanos = Math.min(2 * retryNanos, LAST_RETRY_NANOS);
   }
 

@@ -5,7 +5,6 @@ import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.client.CairnClient;
-import io.cairn.client.CairnException;
 import io.cairn.v1.ShardStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,58 +23,63 @@ public final class SingleBackup {
   private static final Duration WAIT = Duration.ofMillis(20);
 
   private final BackupDirectory directory;
-  private final Recorder.Source source;
+  private final Source source;
 
   public SingleBackup(BackupDirectory directory, CairnClient client, Cutter cutter) {
     this.directory = directory;
-    this.source = new Recorder.Source(client, cutter, directory.clock(), null);
+    this.source = new Source(client, cutter, directory);
   }
 
   /**
    * Makes the backup, and then deletes old runs.
    *
    * @param keep null to delete nothing
-   * @param onStored is called before the deletion, which may still fail
+   * @param onStored is called before the deletion, whose failure is only a warning
    * @throws CutDroppedException with the last obstacle, if cuts have failed for longer than {@code
    *     patience}
    */
   public void run(Duration patience, @Nullable Duration keep, Consumer<Result> onStored)
       throws IOException, InterruptedException, CutDroppedException {
-    directory.refuseOtherCluster(source.client().describe());
-    for (int attempt = 1; ; attempt++) {
+    source.describe();
+    for (int ended = 0; ; ) {
       RunWriter run = directory.beginRun();
-      try (Recorder recorder = new Recorder(source, run, RunWriter.NO_CURSOR)) {
+      try (Recorder recorder = new Recorder(directory, source, null, run, RunWriter.NO_CURSOR)) {
         onStored.accept(recordOneCut(recorder, patience));
         break;
+      } catch (RunEndedException lost) {
+        directory.discard(run);
+        if (++ended == RUNS) {
+          throw new BackupException(String.valueOf(lost.getMessage()), lost);
+        }
+        directory.listener().say("The backup begins again. " + lost.getMessage());
       } catch (IOException | CutDroppedException | RuntimeException failed) {
         directory.discard(run);
-        if (attempt == RUNS || !(failed instanceof CairnException lost && Recorder.endsRun(lost))) {
+        if (!directory.makeRoom(failed, keep, source::runsBeingRestored)) {
           throw failed;
         }
-        directory.listener().say("The backup begins again. " + failed.getMessage());
       }
     }
-    directory.deleteOldRuns(keep);
+    directory.deleteOldRuns(keep, source::runsBeingRestored);
   }
 
   private Result recordOneCut(Recorder recorder, Duration patience)
-      throws IOException, InterruptedException, CutDroppedException {
+      throws IOException, InterruptedException, CutDroppedException, RunEndedException {
     try (Meter meter = directory.listener().begin(Stage.BACKUP, estimatedKeys(source.client()))) {
-      long beganNanos = System.nanoTime();
+      long beganNanos = directory.clock().nanos();
       long hinderedSinceNanos = beganNanos;
       StoredCut cut = null;
       while (cut == null) {
         String obstacle = recorder.obstacleOrNull();
         if (obstacle == null) {
-          hinderedSinceNanos = System.nanoTime();
-        } else if (System.nanoTime() - hinderedSinceNanos > patience.toNanos()) {
+          hinderedSinceNanos = directory.clock().nanos();
+        } else if (directory.clock().nanos() - hinderedSinceNanos > patience.toNanos()) {
           throw new CutDroppedException(obstacle, false);
         }
         cut = recorder.step(WAIT);
         meter.update(recorder.changes());
       }
       RunWriter run = recorder.run();
-      Duration took = Duration.ofNanos(System.nanoTime() - beganNanos);
+      Duration took = Duration.ofNanos(directory.clock().nanos() - beganNanos);
       return new Result(cut.timeMillis(), run.name(), recorder.changes(), run.storedBytes(), took);
     }
   }

@@ -6,56 +6,193 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.Target;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules of a directory, by a clock that the test sets. It begins with one backup at time 0. */
+/** The rules of a directory, by a clock that the test sets. It begins with one backup . */
 class BackupDirectoryTest {
 
   private static final Duration DAY = Duration.ofDays(1);
 
-  private Instant now = Instant.EPOCH;
+  private static final Duration YEAR = Duration.ofDays(365);
+  private static final Range ALL = new Range(Key.EMPTY, Key.EMPTY);
+  private static final Origin ORIGIN = new Origin("cluster", "", List.of("store"));
+
+  private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private Target target;
   private BackupDirectory directory;
   private String first;
+  private final List<String> said = new ArrayList<>();
 
   @BeforeEach
   void makeABackup(@TempDir Path folder) throws IOException {
     target = new DirectoryTarget(folder);
-    directory = new BackupDirectory(target, () -> now, sentence -> {});
+    directory = new BackupDirectory(target, () -> now, said::add);
     first = backUp();
   }
 
-  private String backUp() throws IOException {
+  /** Makes a backup a day after the last. */
+  private String backUp(Gap... gaps) throws IOException {
+    now = now.plus(DAY);
     RunWriter run = directory.beginRun();
-    cut(run, now.toEpochMilli(), 9, 9, put("a", "1", 1));
+    run.add(put("a", "1", 1));
+    return store(run, gaps);
+  }
+
+  private String store(RunWriter run, Gap... gaps) throws IOException {
+    directory.storeSalvagedCut(run, ORIGIN, Frontier.of(ALL, new Bound(0, 1, 9)), List.of(gaps));
     return run.name();
   }
 
-  @Test
-  void oldRunsAreDeletedButNeverTheNewest() throws IOException {
-    now = now.plus(DAY);
-    String second = backUp();
-    directory.deleteOldRuns(DAY);
-    assertThat(directory.ageAbove(DAY, directory.runs())).isEmpty();
+  private List<String> keptWith(Duration keep, String... inUse) throws Exception {
+    directory.deleteOldRuns(keep, () -> List.of(inUse));
+    return directory.catalog().runs().stream().map(Run::name).toList();
+  }
 
-    now = now.plus(DAY.multipliedBy(365));
-    directory.deleteOldRuns(null);
-    assertThat(directory.runs()).extracting(Run::name).containsExactly(first, second);
-    directory.deleteOldRuns(DAY);
-    assertThat(directory.runs()).extracting(Run::name).containsExactly(second);
-    assertThat(directory.ageAbove(DAY, directory.runs())).contains(DAY.multipliedBy(365));
+  private String chosen(@Nullable Instant time) throws IOException {
+    return directory.choose(time, ALL).file().run().name();
+  }
+
+  @Test
+  void oldRunsAreDeletedButNeverTheLeastNumber() throws Exception {
+    List<String> later = List.of(backUp(), backUp(), backUp());
+    directory.deleteOldRuns(null, List::of);
+    assertThat(keptWith(DAY.multipliedBy(3))).hasSize(4);
+    assertThat(keptWith(DAY.multipliedBy(2))).isEqualTo(later);
+    now = now.plus(YEAR);
+    assertThat(keptWith(Duration.ZERO)).isEqualTo(later.subList(1, 3));
+    assertThat(directory.catalog().age()).contains(YEAR);
+  }
+
+  @Test
+  void damagedGappedAndEmptyRunsReplaceNoSoundOne() throws Exception {
+    directory.keepAtLeast(1);
+    Files.writeString(Path.of(target.place(Run.partName(backUp(), 1))), "rot");
+    backUp(new Gap(Gap.Kind.MISSING, ALL));
+    backUp(new Gap(Gap.Kind.RESTORING, ALL));
+    store(directory.beginRun());
+    assertThat(keptWith(Duration.ZERO)).contains(first);
+
+    backUp();
+    String sound = backUp();
+    assertThat(keptWith(Duration.ZERO)).containsExactly(sound);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, -1})
+  void aWrongClockDecidesNothing(int years) throws Exception {
+    Duration week = DAY.multipliedBy(7);
+    Instant ofFirst = now;
+    backUp();
+    backUp();
+    now = now.plus(YEAR.multipliedBy(years));
+    String wrong = backUp();
+    assertThat(said).anyMatch(line -> line.contains("Check the clocks"));
+    assertThat(keptWith(week)).hasSize(4);
+    now = now.minus(YEAR.multipliedBy(years));
+    Catalog catalog = directory.catalog();
+    assertThat(catalog.clockDoubt(catalog.cuts().get(3))).isPresent();
+    assertThat(catalog.age().orElseThrow()).isGreaterThanOrEqualTo(DAY);
+    assertThat(chosen(ofFirst.plusSeconds(1))).isEqualTo(first);
+
+    String later = backUp();
+    assertThat(chosen(null)).isEqualTo(later);
+    assertThat(keptWith(week)).hasSize(5);
+    for (int day = 0; day < 9; day++) {
+      backUp();
+    }
+    assertThat(keptWith(week)).hasSize(8).doesNotContain(wrong);
+  }
+
+  @Test
+  void theCutsOfTwoWritersHaveOneOrder() throws IOException {
+    List<RunWriter> writers = List.of(directory.beginRun(), directory.beginRun());
+    List<String> order = new ArrayList<>(List.of(first));
+    for (int writer : List.of(0, 0, 0, 1, 0, 0, 1, 1, 0)) {
+      now = now.minusSeconds(1);
+      order.add(store(writers.get(writer)));
+    }
+    assertThat(directory.catalog().cuts()).map(cut -> cut.run().name()).isEqualTo(order);
+  }
+
+  @Test
+  void aCutDuringARestoreIsChosenOnlyByItsTime() throws IOException {
+    String during = backUp(new Gap(Gap.Kind.RESTORING, ALL));
+    assertThat(chosen(null)).isEqualTo(first);
+    assertThat(chosen(now)).isEqualTo(during);
+  }
+
+  @Test
+  void aRunInUseStays() throws Exception {
+    backUp();
+    backUp();
+    BackupDirectory.Hold hold = directory.hold(directory.runs().get(0));
+    now = now.plus(YEAR);
+    assertThat(keptWith(DAY)).contains(first);
+    hold.close();
+    assertThat(keptWith(DAY, first)).contains(first);
+    assertThat(keptWith(DAY)).doesNotContain(first);
+  }
+
+  @Test
+  void theHoldOfAKilledReaderExpires() throws Exception {
+    assertThat(directory.hold(directory.runs().get(0))).isNotSameAs(BackupDirectory.Hold.NONE);
+    for (int day = 0; day < 5; day++) {
+      backUp();
+    }
+    assertThat(keptWith(DAY)).doesNotContain(first);
+  }
+
+  @Test
+  void aRefusedDeleteIsOnlyAWarning() throws Exception {
+    backUp();
+    backUp();
+    directory = new BackupDirectory(new SmallDisk(target, 0), () -> now, said::add);
+    assertThat(keptWith(DAY)).hasSize(3);
+    assertThat(said).anyMatch(line -> line.contains("cannot be deleted"));
+  }
+
+  @Test
+  void aFullTargetGivesUpOutdatedRunsButNotTheLast() throws Exception {
+    String second = backUp();
+    IOException full = new IOException("No space left on device");
+    assertThat(directory.makeRoom(full, DAY, List::of)).isFalse();
+    now = now.plus(YEAR);
+    assertThat(directory.makeRoom(new IOException("Access denied"), DAY, List::of)).isFalse();
+    assertThat(directory.makeRoom(full, DAY, List::of)).isTrue();
+    assertThat(directory.makeRoom(full, DAY, List::of)).isFalse();
+    assertThat(keptWith(DAY)).containsExactly(second);
+  }
+
+  @Test
+  void aClusterContinuesTheNodeThatItGrewFrom() {
+    Origin grown = new Origin("named", "random", List.of("store", "second", "third"));
+    assertThat(grown.continues(ORIGIN)).isTrue();
+    assertThat(ORIGIN.continues(grown)).isFalse();
+    assertThat(new Origin("cluster", "", List.of("other")).continues(ORIGIN)).isFalse();
   }
 
   @Test
@@ -80,7 +217,7 @@ class BackupDirectoryTest {
     assertThat(directory.problems(directory.runs(), true)).isEmpty();
   }
 
-  /** Has space for a number of files. */
+  /** Has space for a number of files, and deletes none. */
   private static final class SmallDisk implements Target {
     private final Target disk;
     private int files;
@@ -110,7 +247,7 @@ class BackupDirectoryTest {
 
     @Override
     public void delete(String name) throws IOException {
-      disk.delete(name);
+      throw new IOException("Access denied");
     }
 
     @Override

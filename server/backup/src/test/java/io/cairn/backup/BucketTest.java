@@ -76,6 +76,7 @@ class BucketTest {
         CairnClient client = Recording.client(node);
         Cutter cutter = new Cutter(address -> TestNodes.channel(node));
         BackupDirectory backups = open("backups/shop/cairn/", S3Server.ENVIRONMENT)) {
+      backups.keepAtLeast(1);
       SingleBackup backup = new SingleBackup(backups, client, cutter);
       byte[] key = "a".getBytes(UTF_8);
       client.put(key, "old".getBytes(UTF_8));

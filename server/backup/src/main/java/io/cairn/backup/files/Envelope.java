@@ -8,6 +8,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -70,6 +71,8 @@ record Envelope(DataInputStream body, int crc) {
       file = target.read(name);
     } catch (NoSuchFileException missing) {
       throw new BadFileException(place, "is missing");
+    } catch (AccessDeniedException denied) {
+      throw new BadFileException(place, "cannot be read: permission denied");
     }
     int crc = check(place, file);
     DataInputStream body =

@@ -92,7 +92,7 @@ public final class Run {
     }
   }
 
-  /** Returns the cuts of all these runs, the oldest first. */
+  /** Returns the cuts of all these runs by the times in their names. */
   public static List<CutFile> cutsOf(List<Run> runs) {
     return runs.stream()
         .flatMap(run -> run.cuts.stream())
@@ -167,6 +167,11 @@ public final class Run {
     return number;
   }
 
+  /** True if the run has no cut, but other files that {@link #delete} removes. */
+  public boolean isLeftover() {
+    return cuts.isEmpty() && parts.size() + unfinished.size() + holds.size() > 0;
+  }
+
   public String newHoldName(long nowMillis) {
     return name + "/" + newName(nowMillis) + ".hold";
   }
@@ -184,10 +189,17 @@ public final class Run {
     return sizes.getOrDefault(file, 0L);
   }
 
-  /** Deletes the run from its end, cuts first. So what a kill leaves of it is valid. */
-  public void delete(Target target) throws IOException {
+  public void deleteCuts(Target target) throws IOException {
     for (CutFile cut : cuts) {
       target.delete(cut.name());
+    }
+  }
+
+  /** Deletes the run from its end, cuts first. So what a kill leaves of it is valid. */
+  public void delete(Target target) throws IOException {
+    deleteCuts(target);
+    for (String file : holds.keySet()) {
+      target.delete(file);
     }
     for (String file : unfinished) {
       target.delete(file);

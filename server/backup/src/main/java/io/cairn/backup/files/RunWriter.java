@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -14,6 +16,7 @@ import java.util.concurrent.FutureTask;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.xxhash.XXHashFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the files of one run; {@link RunReader} has their fields. It fills one part in memory
@@ -27,6 +30,12 @@ public final class RunWriter {
   /** A little less than 8 MiB, so that the buffer rarely doubles beyond that. */
   private static final int PART_BYTES = 15 << 19;
 
+  /** Each check reads about so much of the run again. */
+  private static final long CHECK_BYTES = 8 << 20;
+
+  /** A small file counts as this size, which limits the number of requests. */
+  private static final long LEAST_FILE_BYTES = 64 << 10;
+
   /** Lends its bytes without a copy. */
   private static final class Buffer extends ByteArrayOutputStream {
     ByteBuffer bytes() {
@@ -37,10 +46,12 @@ public final class RunWriter {
   private final Target target;
   private final String name;
   private final Buffer compressed = new Buffer();
+  private final Map<String, Long> partSizes = new HashMap<>();
   private DataOutputStream changes;
   private long changesInPart;
   private int lastPart;
   private int lastCrc;
+  private int lastCheckedPart;
   private long storedBytes;
   private Future<?> storing = CompletableFuture.completedFuture(true);
 
@@ -59,7 +70,12 @@ public final class RunWriter {
 
   /** Continues a run after its last part. */
   public static RunWriter after(Target target, Run run, RunReader.Part last) throws IOException {
-    return new RunWriter(target, run.name(), run.lastPart(), last.crc());
+    RunWriter writer = new RunWriter(target, run.name(), run.lastPart(), last.crc());
+    for (int part : run.parts()) {
+      String file = Run.partName(run.name(), part);
+      writer.partSizes.put(file, run.bytesOf(file));
+    }
+    return writer;
   }
 
   /** Uses the library's pure Java code, which needs no file in the temporary folder. */
@@ -78,6 +94,10 @@ public final class RunWriter {
 
   public String name() {
     return name;
+  }
+
+  public int lastPart() {
+    return lastPart;
   }
 
   /** Returns the size of the parts that this writer has stored. */
@@ -110,8 +130,42 @@ public final class RunWriter {
    * @param cursor the feed's place after all changes that were added
    */
   public void cut(StoredCut cut, byte[] cursor) throws IOException {
+    flush(cursor);
+    cutAfterFlush(cut);
+  }
+
+  /** Stores all changes that were added, and waits for that. */
+  public void flush(byte[] cursor) throws IOException {
     endPart(cursor).run(); // also an empty one: a second writer stops at its name
     awaitStored();
+  }
+
+  /**
+   * Checks that all parts still have their size, and reads the next few of them in turn.
+   *
+   * @param listed this run as listed after {@link #flush}; null if it has no file
+   */
+  public void check(@Nullable Run listed) throws IOException {
+    if (listed == null) {
+      throw new BadFileException(target.place(name), "is missing");
+    }
+    RunReader reader = new RunReader(target, listed);
+    reader.checkPresent(lastPart);
+    for (Map.Entry<String, Long> part : partSizes.entrySet()) {
+      if (listed.bytesOf(part.getKey()) != part.getValue()) {
+        throw new BadFileException(target.place(part.getKey()), "has changed its size");
+      }
+    }
+    long readBytes = 0;
+    for (int i = 0; i < lastPart && readBytes < CHECK_BYTES; i++) {
+      lastCheckedPart = lastCheckedPart % lastPart + 1;
+      reader.part(lastCheckedPart);
+      readBytes += Math.max(LEAST_FILE_BYTES, listed.bytesOf(Run.partName(name, lastCheckedPart)));
+    }
+  }
+
+  /** Stores a cut within the parts so far, and reads it back. */
+  public void cutAfterFlush(StoredCut cut) throws IOException {
     String file = Run.cutName(name, lastPart, cut.timeMillis());
     Envelope.Fields fields =
         out -> {
@@ -119,6 +173,7 @@ public final class RunWriter {
           cut.write(out);
         };
     target.create(file, Envelope.seal(file, fields, ByteBuffer.allocate(0)));
+    Envelope.read(target, file, 0);
   }
 
   /** Begins the next part. Returns the task that stores this one, which the caller must run. */
@@ -135,6 +190,7 @@ public final class RunWriter {
     byte[] content = Envelope.seal(file, fields, compressed.bytes());
     lastCrc = Envelope.sealOf(content);
     storedBytes += content.length;
+    partSizes.put(file, (long) content.length);
     changesInPart = 0;
     changes = compressTo(compressed);
     FutureTask<String> task =

@@ -27,6 +27,17 @@ public record StoredCut(
     return KeySelection.of(gaps.stream().filter(gap -> gap.kind() == kind).map(Gap::keys).toList());
   }
 
+  /** True if the other cut has versions that this one has not reached. */
+  public boolean isBefore(StoredCut other) {
+    for (Frontier.Span span : other.bounds.spans()) {
+      Bound mine = bounds.boundOrNull(span.keys().start());
+      if (mine != null && mine.offset() < span.bound().offset()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   void write(DataOutputStream out) throws IOException {
     out.writeLong(timeMillis);
     out.writeUTF(origin.clusterId());

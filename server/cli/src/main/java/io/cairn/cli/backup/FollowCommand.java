@@ -4,9 +4,11 @@ import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.ContinuousBackup;
 import io.cairn.backup.Cutter;
 import io.cairn.cli.shell.DurationConverter;
+import io.cairn.cli.shell.Interruption;
 import io.cairn.client.CairnClient;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -15,7 +17,7 @@ import picocli.CommandLine.Option;
     name = "follow",
     description = {
       "Copy all keys, then store every change, with a cut each minute. Each cut can be restored.",
-      "Runs until it is stopped, and waits for a cluster that is down. After a restart it continues."
+      "Waits for a cluster that is down. SIGTERM ends it with a last cut. After a restart it continues."
     },
     footer = {
       "  cairn backup follow /backups --keep 14d",
@@ -46,10 +48,20 @@ final class FollowCommand extends RecordingCommand {
   void record(BackupDirectory backups, CairnClient client, Cutter cutter)
       throws IOException, InterruptedException {
     ContinuousBackup.Schedule schedule = new ContinuousBackup.Schedule(cutEvery, copyEvery, keep);
+    AtomicBoolean stops = new AtomicBoolean();
+    Interruption signal =
+        new Interruption(() -> stops.set(true), ContinuousBackup.LAST_CUT.plusSeconds(5));
     try (ContinuousBackup backup = new ContinuousBackup(backups, client, cutter, schedule)) {
       while (!Thread.interrupted()) {
+        if (stops.get()) {
+          backup.finish();
+          return;
+        }
         backup.step();
       }
+    } finally {
+      shell().err().flush();
+      signal.end();
     }
   }
 }

@@ -1,18 +1,30 @@
 package io.cairn.cli.backup;
 
+import com.google.gson.stream.JsonWriter;
+import io.cairn.api.Printable;
 import io.cairn.backup.BackupDirectory;
+import io.cairn.backup.Catalog;
 import io.cairn.backup.Times;
+import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
+import io.cairn.backup.files.StoredCut;
+import io.cairn.cli.rows.JsonLinesCodec;
+import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
+import io.cairn.replication.core.record.Key;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,7 +35,7 @@ import picocli.CommandLine.Option;
     name = "list",
     description = {
       "Show the runs of a directory, and the times that can be restored. Needs no node.",
-      "The exit code is 3 if there is no cut, a file is missing or bad, or the newest cut is too old."
+      "The exit code is 3 if there is no cut, a file is bad, or the newest cut has gaps or is too old."
     },
     footer = {
       "  cairn backup list /backups",
@@ -32,6 +44,11 @@ import picocli.CommandLine.Option;
       "  cairn backup list /backups --verify"
     })
 final class ListCommand extends BaseCommand {
+
+  enum Form {
+    TABLE,
+    JSON
+  }
 
   @Mixin TargetArgument directory;
 
@@ -49,24 +66,34 @@ final class ListCommand extends BaseCommand {
       description = "The newest cut must not be older: 90s, 2h, 7d.")
   @Nullable Duration maxAge;
 
+  @Option(
+      names = {"-o", "--output"},
+      order = 80,
+      paramLabel = "table|json",
+      defaultValue = "table",
+      description = "table (default), or json: one object with runs, warnings and problems.")
+  Form form;
+
   @Override
   public Integer call() throws IOException {
     try (BackupDirectory backups = directory.open(shell())) {
-      List<Run> runs = backups.runs();
-      List<CutFile> cuts = Run.cutsOf(runs);
-      if (all) {
-        cuts.forEach(
-            cut -> shell().out().println(Times.text(cut.timeMillis()) + "\t" + cut.run().name()));
+      Catalog catalog = backups.catalog();
+      Set<String> problems = new LinkedHashSet<>(backups.problems(catalog.runs(), verify));
+      List<String> warnings = new ArrayList<>();
+      judge(catalog, problems, warnings);
+      if (form == Form.JSON) {
+        shell().out().println(Json.object(json -> write(json, catalog, problems, warnings)));
+      } else if (all) {
+        catalog
+            .cuts()
+            .forEach(
+                cut ->
+                    shell().out().println(Times.text(cut.timeMillis()) + "\t" + cut.run().name()));
       } else {
-        printRuns(runs);
+        printRuns(catalog);
       }
       shell().out().flush();
-      List<String> problems = new ArrayList<>(backups.problems(runs, verify));
-      if (maxAge != null) {
-        backups
-            .ageAbove(maxAge, runs)
-            .ifPresent(age -> problems.add("The newest cut is " + Units.duration(age) + " old"));
-      }
+      warnings.forEach(warning -> shell().err().println("Warning: " + warning));
       problems.forEach(problem -> shell().err().println("cairn: " + problem + "."));
       if (verify && problems.isEmpty()) {
         shell().err().println("All files are intact.");
@@ -75,17 +102,109 @@ final class ListCommand extends BaseCommand {
     }
   }
 
-  private void printRuns(List<Run> runs) {
-    Table table = new Table("run", "size", "cuts", "first cut", "last cut");
-    for (Run run : runs) {
+  private void judge(Catalog catalog, Set<String> problems, List<String> warnings)
+      throws IOException {
+    for (CutFile last : catalog.lastCuts()) {
+      last.run().cuts().stream()
+          .flatMap(cut -> catalog.clockDoubt(cut).stream())
+          .limit(1)
+          .forEach(warnings::add);
+      for (Gap gap : catalog.describe(last).map(StoredCut::gaps).orElse(List.of())) {
+        String sentence =
+            "The cut of " + Times.text(last.timeMillis()) + " has a gap: " + text(gap);
+        if (last.equals(catalog.cuts().get(catalog.cuts().size() - 1))) {
+          problems.add(sentence);
+        } else {
+          warnings.add(sentence + ".");
+        }
+      }
+    }
+    if (maxAge != null && !catalog.cuts().isEmpty()) {
+      Duration age = catalog.age().orElse(null);
+      if (age == null) {
+        problems.add("No cut is whole and has a credible time");
+      } else if (age.compareTo(maxAge) > 0) {
+        problems.add("The newest cut is " + Units.duration(age) + " old");
+      }
+    }
+    problems.addAll(catalog.unreadable());
+  }
+
+  private static String text(Gap gap) {
+    return gap.kind().name().replace('_', ' ')
+        + " from "
+        + text(gap.keys().start(), "the first key")
+        + " up to "
+        + text(gap.keys().end(), "the end");
+  }
+
+  private static String text(Key key, String unbounded) {
+    byte[] escaped = Notation.ESCAPED.write(key.toByteArray());
+    return key.length() == 0
+        ? unbounded
+        : "'" + Printable.line(new String(escaped, StandardCharsets.UTF_8)) + "'";
+  }
+
+  private void printRuns(Catalog catalog) throws IOException {
+    Table table =
+        new Table("run", "size", "cuts", "first cut", "last cut", "number", "cluster", "gaps");
+    for (Run run : catalog.runs()) {
       CutFile last = run.lastCutOrNull();
+      StoredCut cut = last == null ? null : catalog.describe(last).orElse(null);
       table.row(
           run.name(),
           Units.bytes(run.bytes()),
           Units.count(run.cuts().size()),
           last == null ? "-" : Times.text(run.cuts().get(0).timeMillis()),
-          last == null ? "-" : Times.text(last.timeMillis()));
+          last == null ? "-" : Times.text(last.timeMillis()),
+          cut == null || cut.number() == 0 ? "-" : Long.toString(cut.number()),
+          cut == null ? "-" : cut.origin().clusterId(),
+          cut == null || cut.number() == 0 ? "-" : Units.count(cut.gaps().size()));
     }
     table.print(shell().out());
+  }
+
+  private void write(JsonWriter json, Catalog catalog, Set<String> problems, List<String> warnings)
+      throws IOException {
+    json.name("runs").beginArray();
+    for (Run run : catalog.runs()) {
+      int count = run.cuts().size();
+      json.beginObject().name("run").value(run.name()).name("bytes").value(run.bytes());
+      json.name("cut_count").value(count).name("cuts").beginArray();
+      for (CutFile cut : run.cuts().subList(all ? 0 : Math.max(0, count - 1), count)) {
+        writeCut(json, catalog, cut);
+      }
+      json.endArray().endObject();
+    }
+    problems.addAll(catalog.unreadable());
+    json.endArray().name("warnings").beginArray();
+    for (String warning : warnings) {
+      json.value(warning);
+    }
+    json.endArray().name("problems").beginArray();
+    for (String problem : problems) {
+      json.value(problem + ".");
+    }
+    json.endArray();
+  }
+
+  private static void writeCut(JsonWriter json, Catalog catalog, CutFile file) throws IOException {
+    json.beginObject().name("time").value(Times.text(file.timeMillis()));
+    json.name("doubtful_clock").value(catalog.clockDoubt(file).isPresent());
+    StoredCut cut = catalog.describe(file).orElse(null);
+    if (cut != null) {
+      json.name("number").value(cut.number());
+      json.name("cluster_id").value(cut.origin().clusterId());
+      json.name("random_id").value(cut.origin().randomId());
+      json.name("gaps").beginArray();
+      for (Gap gap : cut.gaps()) {
+        json.beginObject().name("kind").value(gap.kind().name());
+        JsonLinesCodec.writeBytes(json, "from", gap.keys().start().toByteArray());
+        JsonLinesCodec.writeBytes(json, "to", gap.keys().end().toByteArray());
+        json.endObject();
+      }
+      json.endArray();
+    }
+    json.endObject();
   }
 }

@@ -2,6 +2,7 @@ package io.cairn.cli.backup;
 
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.Cutter;
+import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
@@ -23,9 +24,23 @@ abstract class RecordingCommand extends ClientCommand {
       paramLabel = "DURATION",
       converter = DurationConverter.TimeToLive.class,
       description =
-          "Delete the runs whose last cut is older, but never the newest backup. Default: delete"
+          "Delete the runs whose last cut is older, except --keep-runs. Default: delete"
               + " nothing.")
   @Nullable Duration keep;
+
+  @Option(
+      names = "--keep-runs",
+      order = 11,
+      paramLabel = "N",
+      description = "The number of sound runs that --keep leaves, however old. Default: 2.")
+  int keepRuns = BackupDirectory.DEFAULT_LEAST_RUNS;
+
+  @Override
+  protected final void checkArguments() {
+    if (keepRuns < 1) {
+      throw CliException.usage("--keep-runs must be at least 1.");
+    }
+  }
 
   @Override
   protected final Duration defaultTimeout() {
@@ -41,6 +56,7 @@ abstract class RecordingCommand extends ClientCommand {
   protected final int run(CairnClient client) throws IOException, InterruptedException {
     try (BackupDirectory backups = directory.open(shell());
         Cutter cutter = new Cutter(this::channelTo)) {
+      backups.keepAtLeast(keepRuns);
       record(backups, client, cutter);
       return ExitCode.OK;
     }

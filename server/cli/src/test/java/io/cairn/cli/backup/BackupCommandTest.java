@@ -7,17 +7,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
+import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +103,29 @@ class BackupCommandTest {
     Files.delete(part(2));
     assertThat(list().err()).contains(part(2) + " is missing");
     assertNamed(part(2), "is missing");
+  }
+
+  @Test
+  void aCutInTheFutureIsReportedAndSilencesNothing() throws IOException {
+    cut(run, Instant.now().plus(Duration.ofDays(365)).toEpochMilli(), 9, 9);
+    TestShell.Result result = list("--max-age", "2h");
+    assertThat(result.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
+    assertThat(result.err()).contains("in the future");
+  }
+
+  @Test
+  void gapsAreListedAlsoAsJson() throws IOException {
+    Frontier bounds = Frontier.of(new Range(Key.EMPTY, Key.EMPTY), new Bound(0, 1, 9));
+    Gap gap = new Gap(Gap.Kind.MISSING, new Range(Key.of(new byte[] {'m', 27}), Key.EMPTY));
+    run.cut(
+        new StoredCut(4000, new Origin("shop", "", List.of()), bounds, 7, List.of(gap)),
+        RunWriter.NO_CURSOR);
+
+    TestShell.Result result = list("--verify");
+    assertThat(result.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
+    assertThat(result.err()).contains("MISSING").doesNotContain("intact", "\033");
+    assertThat(list("-o", "json").out())
+        .contains("\"number\":7,\"cluster_id\":\"shop\"", "{\"kind\":\"MISSING\",\"from\":\"m");
   }
 
   @Test

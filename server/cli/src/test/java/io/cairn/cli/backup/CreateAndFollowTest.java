@@ -90,7 +90,8 @@ class CreateAndFollowTest {
     ok("backup", "create", backups.toString());
     ok("backup", "create", backups.toString(), "--keep", "1h");
     assertThat(runs()).hasSize(2);
-    String time = ok("backup", "create", backups.toString(), "--keep", "1ms").trim();
+    String time =
+        ok("backup", "create", backups.toString(), "--keep", "1ms", "--keep-runs=1").trim();
     assertThat(Run.cutsOf(runs()).stream().map(cut -> Times.text(cut.timeMillis())))
         .containsExactly(time);
 

@@ -1,0 +1,172 @@
+package io.cairn.backup;
+
+import com.google.common.collect.Lists;
+import io.cairn.backup.files.BadFileException;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.Run.CutFile;
+import io.cairn.backup.files.RunReader;
+import io.cairn.backup.files.StoredChange;
+import io.cairn.backup.files.StoredCut;
+import io.cairn.backup.files.Target;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Judges for {@link BackupDirectory} which runs of one listing are outdated and not needed. */
+final class Retention {
+
+  private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
+  private static final long HOLD_MILLIS = Duration.ofDays(2).toMillis();
+
+  /** The use of a run for a restore. */
+  private enum Worth {
+    /** Its last cut is damaged, or is a salvage with gaps. */
+    INCOMPLETE,
+    /** It has no key, or begins and ends during a restore. */
+    READABLE,
+    SOUND
+  }
+
+  private final Target target;
+  private final Catalog catalog;
+  private final long keepMillis;
+  private final BackupListener listener;
+
+  /** The last cut of each run, the newest first. */
+  private final List<CutFile> ends;
+
+  private final Set<Run> outdated = new HashSet<>();
+
+  /** The earliest time among the present and the recent runs. No single clock can raise it. */
+  private long surelyPastMillis;
+
+  Retention(Target target, Catalog catalog, Duration keep, BackupListener listener) {
+    this.target = target;
+    this.catalog = catalog;
+    this.keepMillis = keep.toMillis();
+    this.listener = listener;
+    ends = Lists.reverse(catalog.lastCuts());
+    surelyPastMillis = catalog.nowMillis();
+    findOutdated();
+  }
+
+  /**
+   * A run's age is the sum of the steps from run to run since. A jump of a clock looks like a pause
+   * of backups, so either counts as one usual step.
+   */
+  private void findOutdated() {
+    long[] steps = new long[ends.size()];
+    for (int i = 0; i < steps.length; i++) {
+      long laterMillis = i == 0 ? catalog.nowMillis() : ends.get(i - 1).timeMillis();
+      steps[i] = Math.max(0, laterMillis - ends.get(i).timeMillis());
+    }
+    long usual = Arrays.stream(steps).sorted().skip((steps.length - 1) / 2).findFirst().orElse(0);
+    long ageMillis = 0;
+    for (int i = 0; i < steps.length; i++) {
+      CutFile end = ends.get(i);
+      if (ageMillis <= keepMillis || i < 2) {
+        surelyPastMillis = Math.min(surelyPastMillis, end.timeMillis());
+      }
+      ageMillis += steps[i] > Math.max(HOUR_MILLIS, 3 * usual) ? usual : steps[i];
+      if (ageMillis > keepMillis && (looksOld(end.run()) || catalog.isAhead(end))) {
+        outdated.add(end.run());
+      }
+    }
+    for (Run run : catalog.runs()) {
+      if (run.cuts().isEmpty() && looksOld(run) && Run.startMillis(run.name()) < surelyPastMillis) {
+        outdated.add(run);
+      }
+    }
+  }
+
+  boolean isOutdated(Run run) {
+    return outdated.contains(run);
+  }
+
+  /**
+   * True if the run is outdated by this machine's clock. One without a cut may still be growing.
+   */
+  boolean looksOld(Run run) {
+    CutFile end = run.lastCutOrNull();
+    return end == null
+        ? catalog.nowMillis() - Run.startMillis(run.name()) > Math.max(keepMillis, HOUR_MILLIS)
+        : catalog.nowMillis() - end.timeMillis() > keepMillis;
+  }
+
+  /** True if a reader holds the run, and cannot be taken for killed yet. */
+  boolean isHeld(Run run) {
+    return run.holds().values().stream()
+        .anyMatch(millis -> millis + HOLD_MILLIS > surelyPastMillis);
+  }
+
+  /**
+   * Returns the candidates that are no last way back, the oldest first. If there is a candidate, it
+   * reads the runs that are to remain.
+   */
+  List<Run> spare(Predicate<Run> isCandidate, int leastRuns)
+      throws IOException, InterruptedException {
+    List<Run> spare = new ArrayList<>();
+    boolean hasCandidate = ends.stream().skip(1).map(CutFile::run).anyMatch(isCandidate);
+    int sound = 0;
+    boolean hasReadable = false;
+    boolean hasLostHistory = false;
+    for (CutFile end : hasCandidate ? ends : List.<CutFile>of()) {
+      boolean isLostHistory = !hasLostHistory && hasWhatNewestLacks(end);
+      boolean isNeeded = false;
+      if (sound < leastRuns || isLostHistory) {
+        Worth worth = worthOf(end);
+        isNeeded =
+            switch (worth) {
+              case SOUND -> true;
+              case READABLE -> !hasReadable;
+              case INCOMPLETE -> sound == 0;
+            };
+        hasReadable |= worth != Worth.INCOMPLETE;
+        sound += worth == Worth.SOUND ? 1 : 0;
+        if (isLostHistory && worth == Worth.SOUND) {
+          hasLostHistory = true;
+          listener.say(
+              "The run " + end.run().name() + " stays: it has writes that the newest lacks.");
+        }
+      }
+      if (!isNeeded) {
+        spare.add(end.run());
+      }
+    }
+    catalog.runs().stream().filter(Run::isLeftover).forEach(spare::add);
+    return Lists.reverse(spare).stream().filter(isCandidate).toList();
+  }
+
+  /** True if the cluster was replaced since this cut, or went back to an old copy of its data. */
+  private boolean hasWhatNewestLacks(CutFile file) throws IOException {
+    StoredCut cut = catalog.describe(file).orElse(null);
+    StoredCut newest = catalog.newest().orElse(null);
+    return cut != null
+        && newest != null
+        && (!newest.origin().continues(cut.origin()) || newest.isBefore(cut));
+  }
+
+  private Worth worthOf(CutFile end) throws IOException, InterruptedException {
+    try {
+      RunReader reader = new RunReader(target, end.run());
+      List<Gap> gaps = reader.cut(end).gaps();
+      if (gaps.stream().anyMatch(gap -> gap.kind() != Gap.Kind.RESTORING)) {
+        return Worth.INCOMPLETE;
+      }
+      Set<StoredChange.Kind> kinds = EnumSet.noneOf(StoredChange.Kind.class);
+      reader.read(end, change -> kinds.add(change.kind()), bytes -> {});
+      boolean hasWholeCut = gaps.isEmpty() || reader.cut(end.run().cuts().get(0)).gaps().isEmpty();
+      return hasWholeCut && kinds.contains(StoredChange.Kind.PUT) ? Worth.SOUND : Worth.READABLE;
+    } catch (BadFileException bad) {
+      listener.say("Warning: " + bad.getMessage() + ".");
+      return Worth.INCOMPLETE;
+    }
+  }
+}

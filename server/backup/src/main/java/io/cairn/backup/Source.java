@@ -1,0 +1,129 @@
+package io.cairn.backup;
+
+import io.cairn.api.Failure;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.RunWriter;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
+import io.cairn.replication.core.position.Cut;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.LastCut;
+import io.cairn.v1.UnfinishedRestore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster that one command backs up. It notices if another cluster takes its address. */
+final class Source {
+
+  /** A cut that is taken, but not yet stored. */
+  record Draft(Cut cut, long timeMillis, long takenNanos, Origin origin, List<Gap> gaps) {}
+
+  private final CairnClient client;
+  private final Cutter cutter;
+  private final BackupDirectory directory;
+  private @Nullable Origin known;
+
+  Source(CairnClient client, Cutter cutter, BackupDirectory directory) {
+    this.client = client;
+    this.cutter = cutter;
+    this.directory = directory;
+  }
+
+  CairnClient client() {
+    return client;
+  }
+
+  /**
+   * @throws BackupException if it is another cluster than before, or than the directory's
+   */
+  DescribeResponse describe() throws IOException {
+    DescribeResponse cluster = client.describe();
+    Origin origin = Origin.of(cluster);
+    if (known == null) {
+      directory.refuseOtherCluster(directory.catalog(), earlier -> continues(origin, earlier));
+    } else if (!continues(origin, known)) {
+      throw new BackupException(
+          "There is now another cluster at this address, or a node that has lost its data. The backups in "
+              + directory.place()
+              + " are unchanged: restore them, and give the new cluster a directory of its own.");
+    }
+    if (known == null || !origin.storeIds().isEmpty()) {
+      known = origin;
+    }
+    return cluster;
+  }
+
+  /** The cuts of the first release name no stores, so the cluster is asked what it grew from. */
+  boolean continues(Origin present, Origin earlier) {
+    return present.continues(earlier) || notes().getFormerClusterId().equals(earlier.clusterId());
+  }
+
+  Draft takeCut(DescribeResponse cluster) throws CutDroppedException, InterruptedException {
+    Cut cut = cutter.take(cluster);
+    // The time is read afterwards: a restore to a time must not have a write that began later.
+    BackupClock clock = directory.clock();
+    return new Draft(cut, clock.millis(), clock.nanos(), Origin.of(cluster), restoreGaps());
+  }
+
+  private List<Gap> restoreGaps() {
+    List<Range> ranges = new ArrayList<>();
+    try {
+      for (UnfinishedRestore restore : notes().getUnfinishedRestoresList()) {
+        ranges.add(
+            new Range(
+                Key.of(restore.getKeys().getStart().toByteArray()),
+                Key.of(restore.getKeys().getEnd().toByteArray())));
+      }
+    } catch (CairnException unknown) {
+      // The leaders' answers to the cut decide.
+    }
+    return (ranges.isEmpty() && cutter.sawRestore() ? KeySelection.ALL.ranges() : ranges)
+        .stream().map(keys -> new Gap(Gap.Kind.RESTORING, keys)).toList();
+  }
+
+  /** Returns the names of the runs that unfinished restores need. */
+  List<String> runsBeingRestored() {
+    return notes().getUnfinishedRestoresList().stream().map(UnfinishedRestore::getRun).toList();
+  }
+
+  /** Tells the cluster of a stored cut, for its status and metrics. */
+  void report(RunWriter run, Draft cut, Duration interval) {
+    LastCut.Builder last =
+        LastCut.newBuilder()
+            .setRun(run.name())
+            .setCut(run.lastPart())
+            .setAgeMillis(Duration.ofNanos(directory.clock().nanos() - cut.takenNanos).toMillis())
+            .setIntervalMillis(interval.toMillis());
+    try {
+      call(BackupsRequest.newBuilder().setStoredCut(last).build());
+    } catch (CairnException failed) {
+      directory
+          .listener()
+          .say("Warning: the cluster's status may lack this cut. " + failed.getMessage());
+    }
+  }
+
+  private BackupStatus notes() {
+    return call(BackupsRequest.getDefaultInstance());
+  }
+
+  private BackupStatus call(BackupsRequest request) {
+    try {
+      return client.backups(request);
+    } catch (CairnException failed) {
+      if (failed.reason() == Failure.UNIMPLEMENTED) {
+        return BackupStatus.getDefaultInstance();
+      }
+      throw failed;
+    }
+  }
+}

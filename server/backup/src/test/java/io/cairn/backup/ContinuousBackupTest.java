@@ -1,0 +1,179 @@
+package io.cairn.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.Iterables;
+import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Run;
+import io.cairn.backup.files.Target;
+import io.cairn.client.CairnClient;
+import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
+import io.cairn.node.releases.Recording;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code follow}, step by step, while its node and its files change. */
+@Timeout(120)
+class ContinuousBackupTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  @TempDir Path folder;
+  private final List<String> said = new ArrayList<>();
+  private long skippedNanos;
+  private int port;
+  private CairnNode node;
+  private CairnClient client;
+  private Cutter cutter;
+  private Target target;
+  private BackupDirectory directory;
+  private ContinuousBackup follow;
+
+  @BeforeEach
+  void start() throws IOException {
+    node = TestNodes.start(folder.resolve("data"));
+    port = node.ports().client();
+    put("a");
+    client =
+        CairnClient.builder()
+            .endpoints("127.0.0.1:" + port)
+            .deadline(Duration.ofSeconds(1))
+            .build();
+    cutter = new Cutter(address -> TestNodes.channel(node));
+    target = new DirectoryTarget(folder.resolve("backups"));
+    BackupClock clock =
+        new BackupClock() {
+          @Override
+          public Instant instant() {
+            return Instant.now();
+          }
+
+          @Override
+          public long nanos() {
+            return System.nanoTime() + skippedNanos;
+          }
+
+          @Override
+          public void sleep(Duration time) {
+            skippedNanos += time.toNanos();
+          }
+        };
+    directory = new BackupDirectory(target, clock, said::add);
+    follow =
+        new ContinuousBackup(
+            directory,
+            client,
+            cutter,
+            new ContinuousBackup.Schedule(MINUTE, Duration.ofDays(1), Duration.ofMillis(1)));
+  }
+
+  @AfterEach
+  void stop() {
+    follow.close();
+    cutter.close();
+    client.close();
+    node.close();
+  }
+
+  private long put(String key) {
+    try (CairnClient writer = Recording.client(node)) {
+      return writer.put(key.getBytes(UTF_8), new byte[1]);
+    }
+  }
+
+  private void startOn(String data) {
+    node = TestNodes.start(folder.resolve(data), Map.of("listen", "127.0.0.1:" + port));
+  }
+
+  private Run nextCut() throws Exception {
+    said.clear();
+    skippedNanos += MINUTE.toNanos();
+    while (said.stream().noneMatch(line -> line.startsWith("Cut "))) {
+      follow.step();
+    }
+    return Iterables.getLast(directory.catalog().cuts()).run();
+  }
+
+  @Test
+  void anEmptyReplacementEndsItAndNothingChanges() throws Exception {
+    nextCut();
+    Map<String, Long> before = target.list();
+    node.close();
+    startOn("empty");
+
+    assertThatThrownBy(this::nextCut).hasMessageContaining("another cluster");
+    assertThat(target.list()).isEqualTo(before);
+  }
+
+  @Test
+  void itWaitsAtItsStartAndKeepsWhatAnOldCopyOfTheNodeLacks() throws Exception {
+    directory.keepAtLeast(1);
+    node.close();
+    Path data = folder.resolve("data");
+    try (Stream<Path> files = Files.walk(data)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, folder.resolve("copy").resolve(data.relativize(file)));
+      }
+    }
+    follow.step();
+    assertThat(said).anyMatch(line -> line.startsWith("Waiting for the cluster"));
+    startOn("data");
+    List.of("b", "c", "d").forEach(this::put);
+    String good = nextCut().name();
+    node.close();
+    startOn("copy");
+
+    String next = nextCut().name();
+    assertThat(directory.runs()).extracting(Run::name).containsExactly(good, next);
+    assertThat(said).anyMatch(line -> line.contains("old copy"));
+  }
+
+  @Test
+  void aRunThatRotsOrVanishesGetsNoFurtherCut() throws Exception {
+    Run rotten = nextCut();
+    Path part = Path.of(target.place(Run.partName(rotten.name(), 1)));
+    byte[] bytes = Files.readAllBytes(part);
+    bytes[bytes.length / 2] ^= 1;
+    Files.write(part, bytes);
+    Run second = nextCut();
+    assertThat(second.name()).isNotEqualTo(rotten.name());
+
+    Files.move(folder.resolve("backups"), folder.resolve("unmounted"));
+    assertThat(nextCut().name()).isNotEqualTo(second.name());
+    assertThat(said).anyMatch(line -> line.contains("still mounted"));
+    assertThat(directory.problems(directory.runs(), true)).isEmpty();
+    assertThat(directory.catalog().highestNumber()).isEqualTo(3);
+  }
+
+  @Test
+  void theLastCutHasAllWrites() throws Exception {
+    try (CairnClient patient = Recording.client(node)) {
+      follow =
+          new ContinuousBackup(
+              directory,
+              patient,
+              cutter,
+              new ContinuousBackup.Schedule(MINUTE, Duration.ofDays(1), null));
+      nextCut();
+      long version = put("b");
+
+      assertThat(follow.finish()).isTrue();
+      assertThat(directory.catalog().newest().orElseThrow().bounds().spans())
+          .allMatch(span -> span.bound().offset() > version);
+    }
+  }
+}
