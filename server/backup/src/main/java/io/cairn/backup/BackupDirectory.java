@@ -1,6 +1,5 @@
 package io.cairn.backup;
 
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
@@ -127,7 +126,8 @@ public final class BackupDirectory implements AutoCloseable {
   List<OpenRun> continueRuns() throws IOException {
     List<OpenRun> open = new ArrayList<>();
     Catalog catalog = catalog();
-    String newest = catalog.cuts().isEmpty() ? "" : Iterables.getLast(catalog.cuts()).run().name();
+    List<CutFile> cuts = catalog.cuts();
+    String newest = cuts.isEmpty() ? "" : cuts.get(cuts.size() - 1).run().name();
     try {
       for (Run run : Lists.reverse(catalog.runs())) {
         boolean hasCut = !run.cuts().isEmpty();

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Target;
@@ -105,7 +105,7 @@ class ContinuousBackupTest {
     while (said.stream().noneMatch(line -> line.startsWith("Cut "))) {
       follow.step();
     }
-    return Iterables.getLast(directory.catalog().cuts()).run();
+    return Lists.reverse(directory.catalog().cuts()).get(0).run();
   }
 
   @Test
