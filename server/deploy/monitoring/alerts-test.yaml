@@ -154,3 +154,28 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="CairnCertificateExpires", alertstate="firing"})
         eval_time: 8m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
+
+  # Node b is cut off, and node c has no note.
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_backup_overdue{job="cairn", instance="a"}', values: 0x3 1x4}
+      - {series: 'cairn_backup_overdue{job="cairn", instance="b"}', values: 1x8}
+      - {series: 'cairn_backup_overdue{job="cairn", instance="c"}', values: 0x8}
+      - {series: 'cairn_backup_age_seconds{job="cairn", instance="a"}', values: 540+60x8}
+      - {series: 'cairn_backup_age_seconds{job="cairn", instance="b"}', values: 900+60x8}
+      - {series: 'cairn_backup_age_seconds{job="cairn", instance="c"}', values: NaN NaN NaN NaN NaN NaN NaN NaN NaN}
+    alert_rule_test: [{alertname: CairnBackupOverdue, eval_time: 3m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="CairnBackupOverdue", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{job="cairn"}', value: 1}]
+
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_restores_unfinished{job="cairn", instance="a"}', values: 1x40}
+      - {series: 'cairn_restores_unfinished{job="cairn-2", instance="b"}', values: 1x20 0x19}
+    alert_rule_test: [{alertname: CairnRestoreUnfinished, eval_time: 20m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="CairnRestoreUnfinished", alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{labels: '{job="cairn"}', value: 1}]

@@ -112,3 +112,20 @@ groups:
         annotations:
           summary: A certificate of {{ $labels.instance }} has less than 14 days left.
           description: Replace the files. The node needs no restart.
+
+      - alert: CairnBackupOverdue
+        # A node that is cut off has an older note than the others. One without a note has the age NaN.
+        expr: min by (job) (cairn_backup_overdue and cairn_backup_age_seconds >= 0) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The next backup of {{ $labels.job }} is overdue.
+          description: Read the backup's log. If backups have ended on purpose, run `cairn backup dismiss cut`.
+
+      - alert: CairnRestoreUnfinished
+        expr: max by (job) (cairn_restores_unfinished) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: A restore into {{ $labels.job }} is unfinished, so keys may be missing.
+          description: Unless it still runs, repeat it. To give it up, run `cairn backup dismiss restore`.

@@ -25,6 +25,8 @@ import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import io.grpc.ChannelCredentials;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,7 +76,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
   private final HealthBoard healthBoard =
-      new HealthBoard(failStop, this::shards, () -> cluster().waitedForBecause());
+      new HealthBoard(failStop, this::shards, isStrict -> cluster().waitedForBecause(isStrict));
   private final Admission admission;
   private final NodeMetrics metrics;
   private final CountDownLatch terminated = new CountDownLatch(1);
@@ -265,6 +268,17 @@ public final class CairnNode implements NodeView, AutoCloseable {
   @Override
   public SecurityStatus securityStatus() {
     return Objects.requireNonNull(security, "not started").status();
+  }
+
+  @Override
+  public BackupStatus backupStatus() {
+    return cluster().backupNotes().status();
+  }
+
+  @Override
+  public void askBackups(
+      BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
+    cluster().backupNotes().onRequest(request, then, otherwise);
   }
 
   /** Waits until the node is closed or has failed. */

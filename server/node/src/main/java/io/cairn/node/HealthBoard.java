@@ -11,6 +11,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -28,12 +29,14 @@ final class HealthBoard {
   private final AtomicBoolean isOver = new AtomicBoolean();
   private final FailStop failStop;
   private final Supplier<List<Shard>> held;
-  private final Supplier<List<String>> waitedForBecause;
+  private final Function<Boolean, List<String>> waitedForBecause;
   private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
 
   /** The suppliers are asked only after {@link #onServing}. */
   HealthBoard(
-      FailStop failStop, Supplier<List<Shard>> held, Supplier<List<String>> waitedForBecause) {
+      FailStop failStop,
+      Supplier<List<Shard>> held,
+      Function<Boolean, List<String>> waitedForBecause) {
     this.failStop = failStop;
     this.held = held;
     this.waitedForBecause = waitedForBecause;
@@ -62,10 +65,10 @@ final class HealthBoard {
     return failure == null ? List.of() : List.of(failure.reason());
   }
 
-  List<String> unreadyBecause() {
+  List<String> unreadyBecause(boolean isStrict) {
     NodeHealth now = health();
     return now == NodeHealth.NODE_HEALTH_SERVING || now == NodeHealth.NODE_HEALTH_READ_ONLY
-        ? waitedForBecause.get()
+        ? waitedForBecause.apply(isStrict)
         : List.of("The node is " + now.name().substring("NODE_HEALTH_".length()) + ".");
   }
 
@@ -81,7 +84,7 @@ final class HealthBoard {
 
   /** Brings grpc.health.v1 up to date. */
   void show() {
-    boolean ready = unreadyBecause().isEmpty();
+    boolean ready = unreadyBecause(false).isEmpty();
     ServingStatus status = ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     NAMES.forEach(name -> manager.setStatus(name, status));
   }

@@ -6,6 +6,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.v1.BackupStatus;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToDoubleBiFunction;
@@ -49,12 +50,38 @@ final class NodeGauges {
         "1 while the disk counts as sick, because syncs or reads hang or crawl",
         upkeep,
         u -> u.disk().isSick() ? 1 : 0);
+    backups(node);
     shards.whenHeld(
         shard -> {
           offsets(shard);
           sizes(shard, upkeep);
           replicas(shard);
         });
+  }
+
+  private void backups(CairnNode node) {
+    metrics.gauge(
+        "cairn.backup.age",
+        "seconds",
+        "Age of the last cut that a backup has stored; NaN if the cluster knows of none",
+        node,
+        n -> ageSeconds(n.backupStatus()));
+    metrics.gauge(
+        "cairn.backup.overdue",
+        "",
+        "1 while the next cut of a backup is overdue",
+        node,
+        n -> n.backupStatus().getLastCut().getOverdue() ? 1 : 0);
+    metrics.gauge(
+        "cairn.restores.unfinished",
+        "",
+        "Restores that are running, or were interrupted",
+        node,
+        n -> n.backupStatus().getUnfinishedRestoresCount());
+  }
+
+  private static double ageSeconds(BackupStatus status) {
+    return status.hasLastCut() ? status.getLastCut().getAgeMillis() / 1_000.0 : Double.NaN;
   }
 
   private void offsets(Shard shard) {

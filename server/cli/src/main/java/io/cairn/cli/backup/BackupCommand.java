@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
       FollowCommand.class,
       ListCommand.class,
       SalvageCommand.class,
+      DismissCommand.class,
     },
     footer = {
       "  cairn backup create /backups --keep 14d     one backup, while the cluster serves",

@@ -26,7 +26,7 @@ final class ClusterAdvice {
 
   static List<String> of(ClusterView view) {
     List<Integer> members = view.agreed().getMetadataMembersList();
-    List<String> advice = new ArrayList<>();
+    List<String> advice = new ArrayList<>(BackupLines.advice(BackupLines.merged(view)));
     view.statuses()
         .forEach(
             (nodeId, status) -> {

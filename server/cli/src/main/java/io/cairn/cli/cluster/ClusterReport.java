@@ -2,6 +2,7 @@ package io.cairn.cli.cluster;
 
 import com.google.gson.Gson;
 import com.google.protobuf.ByteString;
+import io.cairn.v1.BackupStatus;
 import io.cairn.v1.CallCounts;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.FollowerStatus;
@@ -25,6 +26,7 @@ public final class ClusterReport {
   private static final Gson GSON = new Gson();
 
   /**
+   * @param backupAgeMillis null if the cluster knows of no backup
    * @param shards in key order
    */
   record Report(
@@ -33,6 +35,7 @@ public final class ClusterReport {
       String headline,
       List<Problem> problems,
       List<String> advice,
+      @Nullable Long backupAgeMillis,
       List<Node> nodes,
       List<Shard> shards) {}
 
@@ -101,6 +104,7 @@ public final class ClusterReport {
 
   private Report report() {
     DescribeResponse agreed = view.agreed();
+    BackupStatus backups = BackupLines.merged(view);
     return new Report(
         view.statuses().values().stream()
             .map(StatusResponse::getClusterName)
@@ -113,6 +117,7 @@ public final class ClusterReport {
             .map(one -> new Problem(one.cause(), one.effects(), Remedies.of(one)))
             .toList(),
         diagnosis.advice(),
+        backups.hasLastCut() ? backups.getLastCut().getAgeMillis() : null,
         agreed.getNodesList().stream().map(this::node).toList(),
         agreed.getShardsList().stream()
             .sorted(

@@ -53,7 +53,7 @@ final class ClusterStatusCommand extends ClientCommand {
       paramLabel = "table|json",
       defaultValue = "table",
       description =
-          "table (default), or json: one object with verdict, problems, advice, agreed (the Describe"
+          "table (default), or json: one object with verdict, problems, advice, backups, agreed (the Describe"
               + " message of cairn.v1) and nodes (the Status message of each that answers).")
   StatusCommand.Form form;
 
@@ -84,6 +84,7 @@ final class ClusterStatusCommand extends ClientCommand {
             Json.object(
                 fields -> {
                   fields.name("verdict").value(diagnosis.verdict().name());
+                  fields.name("backups").jsonValue(json(BackupLines.merged(view)));
                   fields.name("agreed").jsonValue(agreed);
                   fields.name("nodes").beginArray();
                   for (String node : nodes) {

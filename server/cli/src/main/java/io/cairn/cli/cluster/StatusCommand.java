@@ -110,6 +110,10 @@ public final class StatusCommand extends ClientCommand {
                 Units.bytes(limits.getMaxMessageBytes()),
                 Units.bytes(limits.getMaxInFlightBytes())));
     showSecurity(out, status.getSecurity());
+    if (status.getBackups().hasLastCut()) {
+      out.println("  backup   " + BackupLines.lastCut(status.getBackups().getLastCut()));
+    }
+    BackupLines.advice(status.getBackups()).forEach(advice -> out.println("  advice   " + advice));
     if (all || status.getShardsCount() <= StatusScreen.FEW_SHARDS) {
       showShards(out, status);
     } else {

@@ -3,6 +3,7 @@ package io.cairn.cli.cluster;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
+import io.cairn.v1.BackupStatus;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.Setting;
@@ -62,6 +63,10 @@ final class StatusScreen {
     agreed.getSettingsList().stream()
         .filter(setting -> setting.getName().equals(ALWAYS_SHOWN) || !isDefault(setting))
         .forEach(setting -> out.println(setting.getMeaning()));
+    BackupStatus backups = BackupLines.merged(view);
+    if (backups.hasLastCut()) {
+      out.println("Last backup: " + BackupLines.lastCut(backups.getLastCut()) + ".");
+    }
     out.println("");
     printNodes(view);
     List<ShardDescription> shards = chosen(agreed, diagnosis, named);

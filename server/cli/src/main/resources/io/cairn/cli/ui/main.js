@@ -47,6 +47,7 @@ function show(newer) {
     fact('Shards', count(report.shards.length)),
     fact('Keys', about(sum(report.shards.map(shard => shard.keys)))),
     fact('Data', bytes(sum(report.shards.map(shard => shard.bytes)))),
+    ...(report.backupAgeMillis === undefined ? [] : [fact('Last backup', `${duration(report.backupAgeMillis)} ago`)]),
   ]);
   addPoint(point);
   showShards(report.shards);

@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
 import io.cairn.api.TxnKeys;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.PipelineAnswer;
@@ -118,6 +119,14 @@ final class CallLog {
       deed =
           "change the cluster, "
               + TextFormat.printer().emittingSingleLine(true).printToString(change).strip();
+    } else if (bare instanceof BackupsRequest note) {
+      deed =
+          switch (note.getChangeCase()) {
+            case DISMISS_CUT -> "forget the last backup";
+            case BEGIN_RESTORE -> "restore " + KeyRights.describe(note.getBeginRestore().getKeys());
+            case END_RESTORE -> "end the restore of " + KeyRights.describe(note.getEndRestore());
+            case STORED_CUT, CHANGE_NOT_SET -> null;
+          };
     } else if (bare instanceof ClearRequest clear) {
       deed = "clear " + KeyRights.describe(clear.getRange());
     } else if (bare instanceof TxnRequest txn

@@ -14,6 +14,8 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.BackupsResponse;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.ClusterGrpc;
@@ -127,6 +129,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .putAllStuckReplicas(node.stuckReplicas())
             .setCalls(metrics.callCounts())
             .setSecurity(node.securityStatus())
+            .setBackups(node.backupStatus())
             .setDisk(disk());
     NodeConfig.Cluster cluster = node.config().cluster();
     if (cluster != null) {
@@ -176,10 +179,29 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     return new CutCall(
         cuts.incrementAndGet(),
         shards::held,
+        () -> node.backupStatus().getUnfinishedRestoresCount() > 0,
         lanes.current(),
         header(),
         cutPauses,
         (ServerCallStreamObserver<CutResponse>) observer);
+  }
+
+  @Override
+  public void backups(BackupsRequest request, StreamObserver<BackupsResponse> observer) {
+    FailureStatus problem = new Checks(node.config().limits()).backups(request);
+    if (problem != null) {
+      observer.onError(problem.toException());
+      return;
+    }
+    ((ServerCallStreamObserver<BackupsResponse>) observer).setOnCancelHandler(() -> {});
+    node.askBackups(
+        request,
+        status -> {
+          observer.onNext(
+              BackupsResponse.newBuilder().setHeader(header()).setStatus(status).build());
+          observer.onCompleted();
+        },
+        failure -> observer.onError(failure.toException()));
   }
 
   private ResponseHeader header() {

@@ -21,6 +21,7 @@ import io.micrometer.core.instrument.Timer;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -43,6 +44,7 @@ final class CutCall implements StreamObserver<CutRequest> {
 
   private final long cut;
   private final Supplier<List<Shard>> held;
+  private final BooleanSupplier isRestoring;
   private final ReplyLane lane;
   private final ServerCallStreamObserver<CutResponse> caller;
   private final CutResponse.Builder answer;
@@ -60,12 +62,14 @@ final class CutCall implements StreamObserver<CutRequest> {
   CutCall(
       long cut,
       Supplier<List<Shard>> held,
+      BooleanSupplier isRestoring,
       ReplyLane lane,
       ResponseHeader header,
       Timer pauses,
       ServerCallStreamObserver<CutResponse> caller) {
     this.cut = cut;
     this.held = held;
+    this.isRestoring = isRestoring;
     this.lane = lane;
     this.caller = caller;
     this.pauses = pauses;
@@ -160,7 +164,8 @@ final class CutCall implements StreamObserver<CutRequest> {
     }
     boolean isLast = state == State.RESUMING;
     state = isLast ? State.ENDED : State.PAUSED;
-    CutResponse full = answer.build();
+    // While writes are paused, a restore can neither get into the cut nor finish its writes.
+    CutResponse full = answer.setRestoreUnfinished(!isLast && isRestoring.getAsBoolean()).build();
     answer.clearBounds();
     caller.onNext(full);
     if (isLast) {

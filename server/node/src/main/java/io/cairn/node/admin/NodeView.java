@@ -1,14 +1,18 @@
 package io.cairn.node.admin;
 
+import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The facts about the node that the cluster service reports. Any thread. */
@@ -30,6 +34,13 @@ public interface NodeView {
   long uptimeMillis();
 
   SecurityStatus securityStatus();
+
+  /** Returns this node's notes about backups. Never waits. */
+  BackupStatus backupStatus();
+
+  /** Reads or changes these notes in the whole cluster, and later calls one of the callbacks. */
+  void askBackups(
+      BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise);
 
   /** The time until the feature level is raised automatically, or -1 if no raise is due. */
   long millisUntilLevelRises();

@@ -52,6 +52,7 @@ public final class ClusterNode implements AutoCloseable {
   private final NodeThread quorumThread;
 
   private final MetadataScrub scrub;
+  private final NoteExchange notes;
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
@@ -86,6 +87,7 @@ public final class ClusterNode implements AutoCloseable {
             StandaloneFile.open(directory, NodeThread.factory("cairn-metadata", failStop));
         quorum = withPlannedMoves(own);
         scrub = new MetadataScrub(own::check);
+        notes = new NoteExchange(directory, quorum, null, quorumThread);
         return;
       }
       PeerNetwork peers =
@@ -111,6 +113,7 @@ public final class ClusterNode implements AutoCloseable {
         quorum = withPlannedMoves(client.metadata());
         scrub = new MetadataScrub(client::check);
       }
+      notes = new NoteExchange(directory, quorum, peers, quorumThread);
       router.attach(peers, member);
     } catch (IOException | RuntimeException failed) {
       timer.shutdownNow();
@@ -225,13 +228,13 @@ public final class ClusterNode implements AutoCloseable {
       router.attach(copies);
       PeerService service =
           new PeerService(
-              directory.identity().clusterId(),
-              directory.process(),
+              directory,
               peers::hello,
               router,
               quorum,
               member == null ? null : member.answers(),
-              source);
+              source,
+              notes);
       Address listening = peers.listen(cluster.peerListen(), service);
       if (member != null) {
         opened.onTick(member.answers()::tick);
@@ -258,12 +261,17 @@ public final class ClusterNode implements AutoCloseable {
     if (member != null) {
       member.start();
     }
+    notes.start();
     scrub.start(quorumThread, config.storage().scrubEveryMillis());
   }
 
   /** Checks and repairs this node's files of the metadata, and names the damaged ones. Blocks. */
   public List<String> checkMetadata() throws IOException {
     return scrub.check();
+  }
+
+  public NoteExchange backupNotes() {
+    return notes;
   }
 
   public MetadataQuorum quorum() {
@@ -342,8 +350,10 @@ public final class ClusterNode implements AutoCloseable {
   /**
    * The reasons why a rolling restart must wait for this node, one sentence each; see {@link
    * Readiness}. Empty for a standalone node.
+   *
+   * @param isStrict true if absent members are no excuse. They never are for a lost disk.
    */
-  public List<String> waitedForBecause() {
+  public List<String> waitedForBecause(boolean isStrict) {
     NodeConfig.Cluster cluster = config.cluster();
     PeerNetwork peers = network;
     if (cluster == null || peers == null) {
@@ -352,6 +362,9 @@ public final class ClusterNode implements AutoCloseable {
     // A node that calls this one is running, even if this one cannot call it back.
     Set<Integer> absent = peers.absent();
     absent.removeAll(router.callers());
+    if (isStrict || (member != null && member.isLate())) {
+      absent.clear();
+    }
     List<Integer> members = cluster.members().stream().map(NodeConfig.Member::nodeId).toList();
     boolean isFounded = member == null || member.isFounded();
     List<String> problems =

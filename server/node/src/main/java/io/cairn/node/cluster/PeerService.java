@@ -1,8 +1,10 @@
 package io.cairn.node.cluster;
 
+import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.quorum.QuorumAnswers;
 import io.cairn.node.snapshot.SnapshotSource;
+import io.cairn.peer.v1.BackupNoteList;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingRequest;
@@ -51,25 +53,27 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final PlannedMoves metadata;
   private final @Nullable QuorumAnswers quorum;
   private final SnapshotSource snapshots;
+  private final NoteExchange notes;
 
   /**
    * @param quorum null if this node is not a member of the metadata quorum
    */
   PeerService(
-      String clusterId,
-      ProcessId self,
+      DataDirectory directory,
       Supplier<Hello> ownHello,
       Inbox inbox,
       PlannedMoves metadata,
       @Nullable QuorumAnswers quorum,
-      SnapshotSource snapshots) {
-    this.clusterId = clusterId;
-    this.self = self;
+      SnapshotSource snapshots,
+      NoteExchange notes) {
+    this.clusterId = directory.identity().clusterId();
+    this.self = directory.process();
     this.ownHello = ownHello;
     this.inbox = inbox;
     this.metadata = metadata;
     this.quorum = quorum;
     this.snapshots = snapshots;
+    this.notes = notes;
   }
 
   @Override
@@ -291,6 +295,17 @@ final class PeerService extends PeerGrpc.PeerImplBase {
           observer.onNext(MoveAnswer.getDefaultInstance());
           observer.onCompleted();
         });
+  }
+
+  @Override
+  public void exchangeBackupNotes(BackupNoteList request, StreamObserver<BackupNoteList> observer) {
+    String problem = clusterProblemOrNull(request.getClusterId());
+    if (problem != null) {
+      refuse(problem, observer);
+      return;
+    }
+    ((ServerCallStreamObserver<BackupNoteList>) observer).setOnCancelHandler(() -> {});
+    notes.onNotes(request, observer);
   }
 
   // Copies of stores

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  *   metadata-quorum   the agreed metadata, on a member of the metadata quorum
  *   known-nodes       addresses to ask for the metadata, on a node outside the quorum
  *   newest-starts     the newest start of each node, on a member of the metadata quorum
+ *   backup-notes      the last stored cut, and the unfinished restores
  *   shards.properties the committed end of each shard, to recognise a wrong folder
  *   shards/N/owner    the data directory to which the folder belongs
  *   shards/N/log      the log of shard N
@@ -288,6 +289,7 @@ public final class DataDirectory implements AutoCloseable {
           "The node stopped while one of its shards was being divided: start it once standalone,"
               + " without cluster.members, before it joins others. Nothing was changed.");
     }
+    BackupNotes.saveFormerId(path, identity.clusterId());
     NodeIdentity joined = identity.inCluster(name);
     IdentityFile.write(path, joined.toText());
     return joined;

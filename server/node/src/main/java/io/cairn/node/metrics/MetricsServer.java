@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -28,14 +29,15 @@ public final class MetricsServer implements AutoCloseable {
 
   /**
    * @param dead reasons why the process needs a restart; empty if it needs none
-   * @param unready reasons why it should get no traffic; empty if it should
+   * @param unready reasons why it should get no traffic; empty if it should. It gets true for
+   *     {@code /readyz?strict}.
    */
   public MetricsServer(
       Address address,
       ThreadFactory threads,
       Supplier<String> metrics,
       Supplier<List<String>> dead,
-      Supplier<List<String>> unready) {
+      Function<Boolean, List<String>> unready) {
     try {
       server = HttpServer.create(address.resolve(), 16);
     } catch (IOException | RuntimeException failed) {
@@ -49,7 +51,10 @@ public final class MetricsServer implements AutoCloseable {
     }
     server.createContext("/metrics", exchange -> answer(exchange, 200, PROMETHEUS, metrics.get()));
     server.createContext("/livez", exchange -> answer(exchange, dead.get()));
-    server.createContext("/readyz", exchange -> answer(exchange, unready.get()));
+    server.createContext(
+        "/readyz",
+        exchange ->
+            answer(exchange, unready.apply("strict".equals(exchange.getRequestURI().getQuery()))));
     executor = Executors.newFixedThreadPool(THREADS, threads);
     server.setExecutor(executor);
     server.start();

@@ -86,7 +86,7 @@ final class QuorumFounding {
   private int rounds;
 
   /** True once a member has answered that the quorum was founded without this disk. */
-  private boolean isLate;
+  private volatile boolean isLate;
 
   /** The members whose answers confirm that this data directory is not an old copy. */
   private final Set<Integer> checkedBy = new HashSet<>();
@@ -276,6 +276,10 @@ final class QuorumFounding {
   /** True if the disk records how it became part of a quorum. Any thread. */
   boolean isFounded() {
     return record != null;
+  }
+
+  boolean isLate() {
+    return isLate;
   }
 
   /** True if the disk is that of another founder, or a node's newest. Any thread. */

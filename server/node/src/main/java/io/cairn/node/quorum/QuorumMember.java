@@ -172,6 +172,11 @@ public final class QuorumMember {
                 + " cannot be, keep the data directories: `cairn backup salvage` reads them.");
   }
 
+  /** True if this process began on an empty disk, in a cluster that existed before. */
+  public boolean isLate() {
+    return founding.isLate();
+  }
+
   /** True if this disk is part of the quorum. */
   public boolean isFounded() {
     return founding.isFounded();

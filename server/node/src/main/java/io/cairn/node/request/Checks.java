@@ -9,6 +9,7 @@ import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Condition;
@@ -18,12 +19,14 @@ import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.KeyRange;
+import io.cairn.v1.LastCut;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.Seen;
 import io.cairn.v1.TxnCheck;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnWrite;
+import io.cairn.v1.UnfinishedRestore;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WriteId;
 import java.util.HashSet;
@@ -46,6 +49,8 @@ public final class Checks {
 
   /** Bounds a transaction that names its keys again and again: two checks, a get and a write. */
   private static final int PARTS_PER_KEY = 4;
+
+  private static final int MAX_NOTE_CHARS = 2_000;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
@@ -249,6 +254,21 @@ public final class Checks {
 
   public @Nullable FailureStatus change(ChangeRequest request) {
     return bound("The key to split at", request.getSplitShard().getAt());
+  }
+
+  public @Nullable FailureStatus backups(BackupsRequest request) {
+    LastCut cut = request.getStoredCut();
+    UnfinishedRestore restore = request.getBeginRestore();
+    int chars = cut.getRun().length() + restore.getRun().length() + restore.getOptions().length();
+    if (chars > MAX_NOTE_CHARS
+        || first(ttl(cut.getAgeMillis()), ttl(cut.getIntervalMillis())) != null) {
+      return FailureStatus.ofRead(
+          Failure.INVALID_OPERATION,
+          "A note about a backup may have "
+              + MAX_NOTE_CHARS
+              + " characters, and an age and an interval of 10 years at most.");
+    }
+    return first(range(restore.getKeys()), range(request.getEndRestore()));
   }
 
   public @Nullable FailureStatus scan(ScanQuery query) {

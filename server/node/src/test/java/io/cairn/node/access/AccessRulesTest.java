@@ -8,6 +8,7 @@ import com.sun.management.ThreadMXBean;
 import io.cairn.api.Tokens;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KeyRange;
@@ -82,6 +83,23 @@ class AccessRulesTest {
                 "cairn.v1.Cluster/Change", Duty.OPERATE,
                 "cairn.v1.Cluster/Cut", Duty.BACK_UP,
                 "cairn.v1.Cluster/Digest", Duty.OPERATE));
+  }
+
+  @Test
+  void onlyABackupMayChangeTheNoteOfTheLastCut() {
+    BackupsRequest.Builder request = BackupsRequest.newBuilder();
+    for (BackupsRequest change :
+        List.of(
+            request.setDismissCut(true).build(),
+            request.setStoredCut(request.getStoredCut()).build())) {
+      Role.BUILT_IN.forEach(
+          (name, role) ->
+              assertThat(
+                      isAllowed(
+                          User.of(name, List.of(role)), ClusterGrpc.getBackupsMethod(), change))
+                  .as(name)
+                  .isEqualTo(name.equals("backup") || name.equals("admin")));
+    }
   }
 
   @Test

@@ -46,7 +46,7 @@ class ReleasedClustersTest {
           .untilAsserted(
               () -> {
                 for (CairnNode node : nodes) {
-                  assertThat(node.cluster().waitedForBecause()).isEmpty();
+                  assertThat(node.cluster().waitedForBecause(false)).isEmpty();
                   assertThat(node.metadataQuorum().current()).isEqualTo(cluster.metadata());
                 }
               });

@@ -88,6 +88,31 @@ class RestartTest {
     }
   }
 
+  @Test
+  void anEmptyMemberIsNotReadyForAStrictProbeNorInAnOlderCluster() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
+      awaitReady(cluster.start(1, WITH_PROBES));
+      assertThat(
+              statusOf(
+                  URI.create(
+                      "http://127.0.0.1:" + cluster.node(1).ports().metrics() + "/readyz?strict")))
+          .isEqualTo(503);
+      cluster.start(2);
+      cluster.start(3);
+      cluster.awaitInSync(3);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> cluster.node(1).cluster().waitedForBecause(true).isEmpty());
+
+      cluster.stop(3);
+      cluster.stop(2);
+      cluster.wipe(2);
+      ClusterNode empty = cluster.start(2).cluster();
+      await().atMost(PATIENCE).until(() -> empty.unreachable().containsValue(3));
+      await().atMost(PATIENCE).until(() -> !empty.waitedForBecause(false).isEmpty());
+    }
+  }
+
   private static void awaitReady(CairnNode node) {
     URI uri = URI.create("http://127.0.0.1:" + node.ports().metrics() + "/readyz");
     await().atMost(PATIENCE).until(() -> statusOf(uri) == 200);

@@ -1,0 +1,84 @@
+package io.cairn.cli.backup;
+
+import com.google.protobuf.ByteString;
+import io.cairn.cli.data.RangeOptions;
+import io.cairn.cli.shell.BytesOption;
+import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ClientCommand;
+import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.CairnClient;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.KeyRange;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code cairn backup dismiss}. */
+@Command(
+    name = "dismiss",
+    description = {
+      "Make the cluster forget its last backup, or its unfinished restores.",
+      "That ends their advice and alerts. No key and no backup changes."
+    },
+    footer = {
+      "  cairn backup dismiss cut                        backups have ended on purpose",
+      "  cairn backup dismiss restore                    no restore will be repeated",
+      "  cairn backup dismiss restore --prefix users/    only those within these keys"
+    })
+final class DismissCommand extends ClientCommand {
+
+  enum Note {
+    CUT,
+    RESTORE
+  }
+
+  @Parameters(paramLabel = "cut|restore", description = "The note to forget.")
+  Note note;
+
+  @Mixin RangeOptions range;
+  @Mixin BytesOption bytes;
+
+  @Override
+  protected void checkArguments() {
+    bytes.check();
+    range.refuseEmpty();
+    if (range.keys(bytes).isEmpty()) {
+      throw CliException.usage("--from must be before --to.");
+    }
+    if (note == Note.CUT && !range.isEverything()) {
+      throw CliException.usage("A cut has all keys: leave out --prefix, --from and --to.");
+    }
+  }
+
+  @Override
+  protected int run(CairnClient client) {
+    BackupStatus before = client.backups(BackupsRequest.getDefaultInstance());
+    shell()
+        .err()
+        .println(note == Note.CUT ? dismissCut(client, before) : dismissRestores(client, before));
+    return ExitCode.OK;
+  }
+
+  private static String dismissCut(CairnClient client, BackupStatus before) {
+    client.backups(BackupsRequest.newBuilder().setDismissCut(true).build());
+    return before.hasLastCut()
+        ? "Backups are no longer watched, until the next one is made."
+        : "The cluster knows of no backup.";
+  }
+
+  private String dismissRestores(CairnClient client, BackupStatus before) {
+    Range keys = range.keys(bytes);
+    KeyRange.Builder within =
+        KeyRange.newBuilder()
+            .setStart(ByteString.copyFrom(keys.start().toByteArray()))
+            .setEnd(ByteString.copyFrom(keys.end().toByteArray()));
+    BackupStatus after = client.backups(BackupsRequest.newBuilder().setEndRestore(within).build());
+    return "Unfinished restores: "
+        + before.getUnfinishedRestoresCount()
+        + " before, "
+        + after.getUnfinishedRestoresCount()
+        + " now.";
+  }
+}

@@ -1,0 +1,259 @@
+package io.cairn.node.cluster;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.data.BackupNotes;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.peer.v1.BackupNoteList;
+import io.cairn.peer.v1.PeerGrpc;
+import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link BackupNotes} of all nodes alike. A request first gathers the notes of the
+ * others, and a change is then sent to all. Both rounds need a majority of the members. A node that
+ * was away catches up by a regular exchange.
+ *
+ * <p>The notes are no metadata, so older nodes need not understand them, and a cut each minute does
+ * not disturb the quorum. All work is done on a thread that may wait for the disk.
+ */
+public final class NoteExchange {
+  private static final Logger LOG = LoggerFactory.getLogger(NoteExchange.class);
+
+  private static final long EXCHANGE_EVERY_MILLIS = 2_000;
+  private static final long DEADLINE_SECONDS = 10;
+
+  /** The time that a round waits for the other nodes once it has its majority. */
+  private static final long STRAGGLER_MILLIS = 300;
+
+  private static final int MOST_WAITING = 1_000;
+
+  private static final FailureStatus BUSY =
+      FailureStatus.ofRead(
+          Failure.OVERLOADED, "Too many requests about backups wait: try again later.");
+  private static final FailureStatus NO_MAJORITY =
+      FailureStatus.ofRead(
+          Failure.METADATA_UNAVAILABLE,
+          "Too few nodes can keep the notes about backups: they are down, or cannot write. See cairn cluster status.");
+  private static final FailureStatus TOO_MANY =
+      FailureStatus.ofRead(
+          Failure.INVALID_OPERATION,
+          BackupNotes.MOST_RESTORES
+              + " restores are unfinished: repeat them, or run cairn backup dismiss restore.");
+
+  private final BackupNotes notes;
+  private final NodeIdentity self;
+  private final MetadataQuorum quorum;
+  private final @Nullable PeerNetwork network;
+  private final NodeThread thread;
+  private final Semaphore places = new Semaphore(MOST_WAITING);
+
+  private int turn;
+  private boolean isSaved = true;
+
+  NoteExchange(
+      DataDirectory directory,
+      MetadataQuorum quorum,
+      @Nullable PeerNetwork network,
+      NodeThread thread) {
+    notes = new BackupNotes(directory.path(), InstantSource.system());
+    self = directory.identity();
+    this.quorum = quorum;
+    this.network = network;
+    this.thread = thread;
+  }
+
+  void start() {
+    thread.every(EXCHANGE_EVERY_MILLIS, this::exchangeWithNext);
+  }
+
+  private void exchangeWithNext() {
+    if (notes.all().isEmpty()) {
+      return; // a node that has notes will call
+    }
+    save();
+    List<Integer> others = others();
+    if (!others.isEmpty()) {
+      exchange(others.get(Math.floorMod(turn++, others.size())), answered -> save());
+    }
+  }
+
+  /** Returns the notes that this node has. Never waits. */
+  public BackupStatus status() {
+    return notes.status();
+  }
+
+  /** Handles a client's checked request, and calls one of the two callbacks. */
+  public void onRequest(
+      BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
+    if (!places.tryAcquire()) {
+      otherwise.accept(BUSY);
+      return;
+    }
+    Consumer<FailureStatus> fail = otherwise.andThen(failure -> places.release());
+    Runnable answer =
+        () -> {
+          places.release();
+          then.accept(notes.status());
+        };
+    Runnable change =
+        () -> {
+          if (notes.apply(request)) {
+            new Round(answer, fail).begin(save());
+          } else {
+            fail.accept(TOO_MANY);
+          }
+        };
+    boolean onlyReads = request.getChangeCase() == BackupsRequest.ChangeCase.CHANGE_NOT_SET;
+    thread.execute(() -> new Round(onlyReads ? answer : change, fail).begin(true));
+  }
+
+  /** Takes the notes of another node, and answers once they are on disk. */
+  void onNotes(BackupNoteList theirs, StreamObserver<BackupNoteList> caller) {
+    if (!isTakenIn()) {
+      caller.onError(Status.UNAVAILABLE.asRuntimeException());
+      return;
+    }
+    notes.merge(theirs.getNotesList()); // at once, for the status of a node whose disk hangs
+    if (!places.tryAcquire()) {
+      caller.onError(BUSY.toException());
+      return;
+    }
+    thread.execute(
+        () -> {
+          places.release();
+          if (save()) {
+            caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
+            caller.onCompleted();
+          } else {
+            caller.onError(Status.UNAVAILABLE.asRuntimeException());
+          }
+        });
+  }
+
+  /** A directory that the cluster refuses may have the notes of another cluster. */
+  private boolean isTakenIn() {
+    NodeMetadata own = quorum.current().nodes().get(self.nodeId());
+    return own != null && own.storeId().equals(self.storeUuid());
+  }
+
+  private boolean save() {
+    try {
+      notes.save();
+      isSaved = true;
+    } catch (IOException failed) {
+      if (isSaved) {
+        LOG.warn("The notes about backups cannot be written: {}", failed.toString());
+      }
+      isSaved = false;
+    }
+    return isSaved;
+  }
+
+  private List<Integer> others() {
+    return Stream.concat(quorum.current().nodes().keySet().stream(), quorum.memberIds().stream())
+        .distinct()
+        .filter(nodeId -> nodeId != self.nodeId())
+        .toList();
+  }
+
+  /** One exchange with all other nodes. */
+  private final class Round {
+    private final Runnable then;
+    private final Consumer<FailureStatus> otherwise;
+    private final Set<Integer> members = Set.copyOf(quorum.memberIds());
+    private int lacking = ShardMetadata.majority(members.size());
+    private int silent;
+    private boolean hasEnded;
+
+    Round(Runnable then, Consumer<FailureStatus> otherwise) {
+      this.then = then;
+      this.otherwise = otherwise;
+    }
+
+    void begin(boolean countsItself) {
+      List<Integer> others = others();
+      silent = others.size() + 1;
+      others.forEach(nodeId -> exchange(nodeId, counts -> onAnswer(nodeId, counts)));
+      onAnswer(self.nodeId(), countsItself);
+    }
+
+    private void onAnswer(int nodeId, boolean counts) {
+      lacking -= counts && members.contains(nodeId) ? 1 : 0;
+      if (--silent == 0) {
+        end();
+      } else if (lacking == 0) {
+        thread.after(STRAGGLER_MILLIS, TimeUnit.MILLISECONDS, this::end);
+      }
+    }
+
+    private void end() {
+      if (hasEnded) {
+        return;
+      }
+      hasEnded = true;
+      if (lacking > 0) {
+        otherwise.accept(NO_MAJORITY);
+      } else {
+        then.run();
+      }
+    }
+  }
+
+  /**
+   * @param then gets true if the node has answered. An older release keeps no notes, but counts, so
+   *     that backups and restores continue during an upgrade.
+   */
+  private void exchange(int nodeId, Consumer<Boolean> then) {
+    Channel channel = network == null ? null : network.channelOrNull(nodeId);
+    if (channel == null || !isTakenIn()) {
+      then.accept(false);
+      return;
+    }
+    PeerGrpc.newStub(channel)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+        .exchangeBackupNotes(
+            BackupNoteList.newBuilder()
+                .setClusterId(self.clusterId())
+                .addAllNotes(notes.all())
+                .build(),
+            new StreamObserver<>() {
+              @Override
+              public void onNext(BackupNoteList theirs) {
+                notes.merge(theirs.getNotesList());
+              }
+
+              @Override
+              public void onError(Throwable failed) {
+                boolean isOlder =
+                    Status.fromThrowable(failed).getCode() == Status.Code.UNIMPLEMENTED;
+                thread.execute(() -> then.accept(isOlder));
+              }
+
+              @Override
+              public void onCompleted() {
+                thread.execute(() -> then.accept(true));
+              }
+            });
+  }
+}

@@ -1,0 +1,212 @@
+package io.cairn.node.data;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.cairn.api.FeedCursors;
+import io.cairn.files.CheckedText;
+import io.cairn.peer.v1.BackupNote;
+import io.cairn.peer.v1.BackupNoteList;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.LastCut;
+import io.cairn.v1.UnfinishedRestore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's copy of the notes about its cluster's backups, and their file. Copies may be merged
+ * in any order: the newest note about each subject wins.
+ *
+ * <p>Thread-safe, except that one thread at a time calls {@link #save}. Only that waits for the
+ * disk.
+ */
+public final class BackupNotes {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupNotes.class);
+
+  /** The limit of unfinished restores, and that of ended notes. */
+  public static final int MOST_RESTORES = 64;
+
+  private static final long GRACE_MILLIS = Duration.ofMinutes(10).toMillis();
+  private static final long NIGHTLY_MILLIS = Duration.ofHours(26).toMillis();
+
+  private static final Comparator<BackupNote> NEWEST_FIRST =
+      Comparator.comparingLong(BackupNote::getStamp)
+          .reversed()
+          .thenComparing(BackupNote::toByteString, ByteString.unsignedLexicographicalComparator());
+
+  private final Path file;
+  private final InstantSource clock;
+
+  private volatile List<BackupNote> notes = List.of();
+  private List<BackupNote> saved;
+
+  /** Reads the file in a data directory. A damaged one counts as empty, and stops no start. */
+  public BackupNotes(Path directory, InstantSource clock) {
+    this.file = directory.resolve("backup-notes");
+    this.clock = clock;
+    try {
+      if (Files.exists(file)) {
+        notes =
+            BackupNoteList.parseFrom(Base64.getDecoder().decode(CheckedText.read(file)))
+                .getNotesList();
+      }
+    } catch (IOException | IllegalArgumentException damaged) {
+      LOG.warn(
+          "The notes about backups in {} are lost, unless another node has them: {}",
+          file,
+          damaged.toString());
+    }
+    saved = notes;
+  }
+
+  /** Notes the id of a standalone node that joins a cluster, because its backups have that id. */
+  static void saveFormerId(Path directory, String clusterId) throws IOException {
+    BackupNotes own = new BackupNotes(directory, InstantSource.system());
+    own.add(BackupNote.newBuilder().setFormerClusterId(clusterId));
+    own.save();
+  }
+
+  public List<BackupNote> all() {
+    return notes;
+  }
+
+  public synchronized void merge(List<BackupNote> others) {
+    List<BackupNote> merged = new ArrayList<>();
+    Set<Object> subjects = new HashSet<>();
+    int ended = 0;
+    for (BackupNote note :
+        Stream.concat(notes.stream(), others.stream()).sorted(NEWEST_FIRST).toList()) {
+      boolean isNewest =
+          subjects.add(note.hasRestore() ? note.getRestore().getKeys() : note.getSubjectCase());
+      if (isNewest && (!note.getEnded() || ended++ < MOST_RESTORES)) {
+        merged.add(note);
+      }
+    }
+    notes = List.copyOf(merged);
+  }
+
+  /** Makes the change in memory. Returns false if there would be too many unfinished restores. */
+  public synchronized boolean apply(BackupsRequest request) {
+    switch (request.getChangeCase()) {
+      case STORED_CUT ->
+          add(
+              BackupNote.newBuilder()
+                  .setCut(known(request.getStoredCut()))
+                  .setTimeMillis(clock.millis() - request.getStoredCut().getAgeMillis()));
+      case DISMISS_CUT -> end(note -> note.hasCut() && request.getDismissCut());
+      case BEGIN_RESTORE -> {
+        return begin(request.getBeginRestore());
+      }
+      case END_RESTORE ->
+          end(
+              note ->
+                  note.hasRestore()
+                      && covers(request.getEndRestore(), note.getRestore().getKeys()));
+      case CHANGE_NOT_SET -> {}
+    }
+    return true;
+  }
+
+  /** Drops unknown fields, whose size nobody has checked. */
+  private static LastCut.Builder known(LastCut cut) {
+    return cut.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());
+  }
+
+  private boolean begin(UnfinishedRestore restore) {
+    Range range = FeedCursors.range(restore.getKeys());
+    KeyRange keys =
+        KeyRange.newBuilder()
+            .setStart(ByteString.copyFrom(range.start().toByteArray()))
+            .setEnd(ByteString.copyFrom(range.end().toByteArray()))
+            .build();
+    long others =
+        status().getUnfinishedRestoresList().stream()
+            .filter(one -> !one.getKeys().equals(keys))
+            .count();
+    if (others >= MOST_RESTORES) {
+      return false;
+    }
+    add(
+        BackupNote.newBuilder()
+            .setTimeMillis(clock.millis())
+            .setRestore(
+                restore.toBuilder()
+                    .setKeys(keys)
+                    .setUnknownFields(UnknownFieldSet.getDefaultInstance())));
+    return true;
+  }
+
+  private static boolean covers(KeyRange outer, KeyRange inner) {
+    Range range = FeedCursors.range(outer);
+    return range.hull(FeedCursors.range(inner)).equals(range);
+  }
+
+  private void end(Predicate<BackupNote> which) {
+    for (BackupNote note : notes) {
+      if (!note.getEnded() && which.test(note)) {
+        add(note.toBuilder().setEnded(true));
+      }
+    }
+  }
+
+  /** The clock orders only notes whose authors did not know of each other. */
+  private void add(BackupNote.Builder note) {
+    long newest = notes.isEmpty() ? 0 : notes.get(0).getStamp();
+    merge(List.of(note.setStamp(Math.max(newest + 1, clock.millis())).build()));
+  }
+
+  /** Writes the notes if they have changed. When this returns, they are on disk. */
+  public void save() throws IOException {
+    List<BackupNote> present = notes;
+    if (!present.equals(saved)) {
+      byte[] bytes = BackupNoteList.newBuilder().addAllNotes(present).build().toByteArray();
+      CheckedText.write(file, Base64.getEncoder().encodeToString(bytes));
+      saved = present;
+    }
+  }
+
+  /** Returns the notes as clients see them, the newest restore first. */
+  public BackupStatus status() {
+    BackupStatus.Builder status = BackupStatus.newBuilder();
+    for (BackupNote note : notes) {
+      if (note.getEnded()) {
+        continue;
+      }
+      // A note from the future counts as old: a wrong clock must not silence the alert.
+      long ageMillis = Math.abs(clock.millis() - note.getTimeMillis());
+      switch (note.getSubjectCase()) {
+        case CUT ->
+            status.setLastCut(
+                note.getCut().toBuilder()
+                    .setAgeMillis(ageMillis)
+                    .setOverdue(ageMillis > dueMillis(note.getCut())));
+        case RESTORE ->
+            status.addUnfinishedRestores(note.getRestore().toBuilder().setAgeMillis(ageMillis));
+        case FORMER_CLUSTER_ID -> status.setFormerClusterId(note.getFormerClusterId());
+        case SUBJECT_NOT_SET -> {}
+      }
+    }
+    return status.build();
+  }
+
+  private static long dueMillis(LastCut cut) {
+    return cut.getIntervalMillis() == 0
+        ? NIGHTLY_MILLIS
+        : 2 * cut.getIntervalMillis() + GRACE_MILLIS;
+  }
+}

@@ -1,0 +1,78 @@
+package io.cairn.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.LastCut;
+import io.cairn.v1.UnfinishedRestore;
+import io.grpc.ManagedChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("cluster")
+@Timeout(300)
+class NoteExchangeTest {
+  private static final BackupsRequest READ = BackupsRequest.getDefaultInstance();
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @TempDir Path directory;
+
+  @Test
+  void theNotesOutliveGrowthAndEveryNodeThatTookThem() {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
+      String formerId;
+      try (CairnNode alone = TestNodes.start(cluster.dataDirectory(1))) {
+        formerId = alone.identity().clusterId();
+        ask(
+            alone,
+            READ.toBuilder().setBeginRestore(UnfinishedRestore.getDefaultInstance()).build());
+      }
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> cluster.node(3).backupStatus().getUnfinishedRestoresCount() == 1);
+
+      cluster.stop(3);
+      askUntilAnswered(
+          cluster.node(1), READ.toBuilder().setEndRestore(KeyRange.getDefaultInstance()).build());
+      askUntilAnswered(
+          cluster.node(1), READ.toBuilder().setStoredCut(LastCut.newBuilder().setCut(7)).build());
+      cluster.stopAll();
+
+      CairnNode outdated = cluster.start(3);
+      assertThatThrownBy(() -> ask(outdated, READ)).hasMessageContaining("Too few nodes");
+      cluster.start(2);
+      BackupStatus status = askUntilAnswered(outdated, READ);
+      assertThat(status.getUnfinishedRestoresList()).isEmpty();
+      assertThat(status.getLastCut().getCut()).isEqualTo(7);
+      assertThat(status.getFormerClusterId()).isEqualTo(formerId);
+      assertThat(askUntilAnswered(cluster.startNew(4), READ).getLastCut().getCut()).isEqualTo(7);
+    }
+  }
+
+  private static BackupStatus askUntilAnswered(CairnNode node, BackupsRequest request) {
+    return await().atMost(PATIENCE).ignoreExceptions().until(() -> ask(node, request), any -> true);
+  }
+
+  private static BackupStatus ask(CairnNode node, BackupsRequest request) {
+    ManagedChannel channel = TestNodes.channel(node);
+    try {
+      return ClusterGrpc.newBlockingStub(channel).backups(request).getStatus();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+}
