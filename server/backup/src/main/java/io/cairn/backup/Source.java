@@ -47,6 +47,11 @@ final class Source {
    */
   DescribeResponse describe() throws IOException {
     DescribeResponse cluster = client.describe();
+    if (known != null && !Origin.of(cluster).continues(known)) {
+      // A cluster that is being founded does not name its stores yet. A read waits until it serves.
+      client.exists(new byte[1]);
+      cluster = client.describe();
+    }
     Origin origin = Origin.of(cluster);
     if (known == null) {
       directory.refuseOtherCluster(directory.catalog(), earlier -> continues(origin, earlier));

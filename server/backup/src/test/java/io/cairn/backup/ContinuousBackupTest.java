@@ -5,14 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
+import com.google.common.io.Closer;
 import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Run;
+import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.releases.Recording;
+import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.UnfinishedRestore;
+import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +61,12 @@ class ContinuousBackupTest {
             .endpoints("127.0.0.1:" + port)
             .deadline(Duration.ofSeconds(1))
             .build();
-    cutter = new Cutter(address -> TestNodes.channel(node));
+    cutter =
+        new Cutter(
+            address ->
+                address.isEmpty()
+                    ? TestNodes.channel(node)
+                    : ManagedChannelBuilder.forTarget(address).usePlaintext().build());
     target = new DirectoryTarget(folder.resolve("backups"));
     BackupClock clock =
         new BackupClock() {
@@ -143,6 +156,52 @@ class ContinuousBackupTest {
   }
 
   @Test
+  void itContinuesWhenTheNodeGrowsIntoACluster() throws Exception {
+    String alone = nextCut().name();
+    node.close();
+    String members = threeMembers();
+    node = startMember(1, "data", port, members);
+    skippedNanos += MINUTE.toNanos();
+    while (said.stream().noneMatch(line -> line.startsWith("Waiting"))) {
+      follow.step();
+    }
+
+    CairnNode second = startMember(2, "second", 0, members);
+    CairnNode third = startMember(3, "third", 0, members);
+    try (second;
+        third) {
+      assertThat(nextCut().name()).isNotEqualTo(alone);
+    }
+  }
+
+  private static String threeMembers() throws IOException {
+    try (Closer sockets = Closer.create()) {
+      Object[] ports = new Object[6];
+      for (int i = 0; i < ports.length; i++) {
+        ports[i] =
+            sockets
+                .register(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()))
+                .getLocalPort();
+      }
+      return String.format("1=127.0.0.1:%s/%s,2=127.0.0.1:%s/%s,3=127.0.0.1:%s/%s", ports);
+    }
+  }
+
+  private CairnNode startMember(int id, String data, int clientPort, String members) {
+    return TestNodes.start(
+        folder.resolve(data),
+        Map.of(
+            "node-id",
+            Integer.toString(id),
+            "listen",
+            "127.0.0.1:" + clientPort,
+            "cluster.name",
+            "shop",
+            "cluster.members",
+            members));
+  }
+
+  @Test
   void aRunThatRotsOrVanishesGetsNoFurtherCut() throws Exception {
     Run rotten = nextCut();
     Path part = Path.of(target.place(Run.partName(rotten.name(), 1)));
@@ -160,7 +219,7 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void theLastCutHasAllWrites() throws Exception {
+  void cutsAreReportedAndTheLastHasAllWritesAndKnowsOfARestore() throws Exception {
     try (CairnClient patient = Recording.client(node)) {
       follow =
           new ContinuousBackup(
@@ -168,12 +227,20 @@ class ContinuousBackupTest {
               patient,
               cutter,
               new ContinuousBackup.Schedule(MINUTE, Duration.ofDays(1), null));
-      nextCut();
+      String run = nextCut().name();
+      UnfinishedRestore.Builder restore = UnfinishedRestore.newBuilder().setRun(run);
+      assertThat(
+              patient
+                  .backups(BackupsRequest.newBuilder().setBeginRestore(restore).build())
+                  .getLastCut()
+                  .getRun())
+          .isEqualTo(run);
       long version = put("b");
 
       assertThat(follow.finish()).isTrue();
-      assertThat(directory.catalog().newest().orElseThrow().bounds().spans())
-          .allMatch(span -> span.bound().offset() > version);
+      StoredCut last = directory.catalog().newest().orElseThrow();
+      assertThat(last.gaps()).extracting(Gap::kind).containsExactly(Gap.Kind.RESTORING);
+      assertThat(last.bounds().spans()).allMatch(span -> span.bound().offset() > version);
     }
   }
 }
