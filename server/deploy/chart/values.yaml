@@ -6,6 +6,10 @@ imagePullSecrets: []
 nodes: 3
 # The first 1, 3 or 5 nodes agree on the cluster's metadata.
 members: 3
+# Runs no node and no backup. The volumes stay.
+stopped: false
+# Lets `helm upgrade` restart the nodes, even while one is down. Otherwise server/deploy/restart-pods does it safely.
+rollingUpdate: false
 
 # A Secret with tls.crt, tls.key (PKCS#8) and ca.crt. Every node uses it.
 tlsSecret: ""
@@ -14,7 +18,7 @@ accessSecret: ""
 # Instead of tlsSecret. Whoever reaches the pods may then read and change everything.
 insecure: false
 
-# Further settings of the nodes, such as `limits.max-value: 2MiB`. A change restarts them one after the other.
+# Further settings of the nodes, such as `limits.max-value: 2MiB`. A change needs a restart.
 settings: {}
 # Further variables, as in a container's `env`, such as CAIRN_HEAP.
 env: []
@@ -28,6 +32,10 @@ resources:
 
 # No two nodes share a value of this label of machines. Empty: they may, which suits only a trial.
 spreadOver: kubernetes.io/hostname
+# Spreads the nodes evenly over the zones, and tells each its zone. Needs Kubernetes 1.35.
+zones: false
+# An existing service account for the nodes. Empty: the namespace's default one.
+serviceAccountName: ""
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
@@ -45,5 +53,16 @@ backup:
   tokenSecret: ""
   # A Secret with variables, such as the credentials of the bucket.
   envSecret: ""
+  # An existing service account, such as one with a role for the bucket.
+  serviceAccountName: ""
   resources:
     requests: {cpu: 100m, memory: 1Gi}
+
+# A pod with all rights, in which you run `cairn restore` and `cairn backup salvage`. It has the backup's envSecret,
+# service account and resources, and a volume of the backup's size.
+rescue:
+  enabled: false
+  # Existing volume claims, of backups or of stopped nodes. Each is mounted at /mnt/NAME.
+  claims: []
+  # For a new release: starts only this pod, and makes and mounts the claim of node 1.
+  prepare: false

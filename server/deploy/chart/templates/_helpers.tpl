@@ -43,11 +43,29 @@ securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
 volumeClaimTemplates:
   - metadata: {name: data}
     spec:
-      accessModes: [ReadWriteOnce]
-      resources: {requests: {storage: {{ quote .size }}}}
-      {{- with .className }}
-      storageClassName: {{ quote . }}
-      {{- end }}
+      {{- include "cairn.claimSpec" . | nindent 6 }}
+{{- end }}
+
+{{- define "cairn.claimSpec" -}}
+accessModes: [ReadWriteOnce]
+resources: {requests: {storage: {{ quote .size }}}}
+{{- with .className }}
+storageClassName: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty if no node and no backup may run. */}}
+{{- define "cairn.stopped" -}}
+{{ if or .Values.stopped (.Values.rescue).prepare }}true{{ end }}
+{{- end }}
+
+{{/* The variables with which commands call as a node, which has all rights. */}}
+{{- define "cairn.callAsNode" -}}
+{{- if .Values.tlsSecret -}}
+- {name: CAIRN_CLIENT_TLS_CA, value: /etc/cairn/tls/ca.crt}
+- {name: CAIRN_CLIENT_TLS_CERTIFICATE, value: /etc/cairn/tls/tls.crt}
+- {name: CAIRN_CLIENT_TLS_KEY, value: /etc/cairn/tls/tls.key}
+{{- end }}
 {{- end }}
 
 {{/* The configuration file. What differs between the nodes is in their variables. */}}

@@ -7,12 +7,16 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: {{ include "cairn.name" . }}-backup, labels: {{ $labels }}}
 spec:
+  replicas: {{ if include "cairn.stopped" . }}0{{ else }}1{{ end }}
   serviceName: {{ include "cairn.name" . }}-backup
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata: {labels: {{ $labels }}}
     spec:
       {{- include "cairn.pod" . | nindent 6 }}
+      serviceAccountName: {{ $backup.serviceAccountName | default "default" | quote }}
+      # For a last cut.
+      terminationGracePeriodSeconds: 60
       containers:
         - name: backup
           {{- include "cairn.container" . | nindent 10 }}

@@ -1,5 +1,9 @@
 {{- $name := include "cairn.name" . }}
 {{- $labels := include "cairn.labels" (list . "node") }}
+{{- $zone := "topology.kubernetes.io/zone" }}
+{{- if and .Values.zones (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
+{{- fail (print "zones needs Kubernetes 1.35. Before that, set spreadOver=" $zone ".") }}
+{{- end }}
 {{- $host := print "$(POD)." (include "cairn.domain" .) -}}
 apiVersion: v1
 kind: ConfigMap
@@ -12,9 +16,11 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: {{ $name }}, labels: {{ $labels }}}
 spec:
-  replicas: {{ int .Values.nodes }}
+  replicas: {{ if include "cairn.stopped" . }}0{{ else }}{{ int .Values.nodes }}{{ end }}
   ordinals: {start: 1}
   podManagementPolicy: Parallel
+  # A rolling update ignores the disruption budget, and takes a second pod while one is down.
+  updateStrategy: {type: {{ if .Values.rollingUpdate }}RollingUpdate{{ else }}OnDelete{{ end }}, rollingUpdate: null}
   serviceName: {{ $name }}-nodes
   selector: {matchLabels: {{ $labels }}}
   template:
@@ -23,6 +29,19 @@ spec:
       annotations: {{ merge (dict "checksum/settings" (include "cairn.settings" . | sha256sum)) .Values.podAnnotations | toJson }}
     spec:
       {{- include "cairn.pod" . | nindent 6 }}
+      serviceAccountName: {{ .Values.serviceAccountName | default "default" | quote }}
+      {{- if .Values.zones }}
+      topologySpreadConstraints:
+        - {topologyKey: {{ $zone }}, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $labels }}}}
+        # The members must be spread, or one zone could take their majority with it.
+        - topologyKey: {{ $zone }}
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{ $labels }}
+            matchExpressions:
+              - {key: apps.kubernetes.io/pod-index, operator: In, values: {{ untilStep 1 (int (add1 .Values.members)) 1 | toStrings | toJson }}}
+      {{- end }}
       {{- with .Values.spreadOver }}
       affinity:
         podAntiAffinity:
@@ -38,13 +57,12 @@ spec:
             - {name: CAIRN_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: CAIRN_ADVERTISE, value: "{{ $host }}:7400"}
             - {name: CAIRN_PEER_LISTEN, value: "{{ $host }}:7401"}
-            # For commands under `kubectl exec`. They call as a node, which has all rights.
-            - {name: CAIRN_ENDPOINTS, value: "{{ $host }}:7400"}
-            {{- if .Values.tlsSecret }}
-            - {name: CAIRN_CLIENT_TLS_CA, value: /etc/cairn/tls/ca.crt}
-            - {name: CAIRN_CLIENT_TLS_CERTIFICATE, value: /etc/cairn/tls/tls.crt}
-            - {name: CAIRN_CLIENT_TLS_KEY, value: /etc/cairn/tls/tls.key}
+            {{- if or .Values.zones (eq (toString .Values.spreadOver) $zone) }}
+            - {name: CAIRN_CLUSTER_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $zone }}']"}}}
             {{- end }}
+            # For commands under `kubectl exec`.
+            - {name: CAIRN_ENDPOINTS, value: "{{ $host }}:7400"}
+            {{- include "cairn.callAsNode" . | nindent 12 }}
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}
@@ -55,7 +73,7 @@ spec:
             - {name: metrics, containerPort: 7480}
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, failureThreshold: 900}
           livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
+          readinessProbe: {httpGet: {path: "/readyz?strict", port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/cairn}
