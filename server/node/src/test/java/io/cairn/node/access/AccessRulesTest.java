@@ -13,6 +13,7 @@ import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.LastCut;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
@@ -91,7 +92,7 @@ class AccessRulesTest {
     for (BackupsRequest change :
         List.of(
             request.setDismissCut(true).build(),
-            request.setStoredCut(request.getStoredCut()).build())) {
+            request.setStoredCut(LastCut.getDefaultInstance()).build())) {
       Role.BUILT_IN.forEach(
           (name, role) ->
               assertThat(
