@@ -201,11 +201,6 @@ public final class BackupDirectory implements AutoCloseable {
         origin::continues);
   }
 
-  Selection select(@Nullable Instant time, Range keys) throws IOException {
-    Choice choice = choose(time, keys);
-    return new Selection(choice.reader, choice.file, keys);
-  }
-
   /**
    * Chooses the cut of exactly this time, or else the newest before it that was not taken during a
    * restore of these keys.

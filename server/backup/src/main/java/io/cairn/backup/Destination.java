@@ -16,29 +16,82 @@ import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SplitShard;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 
-/** The range of keys that a restore fills, in the cluster that it writes to. */
+/** The keys that a restore fills, in the cluster that it writes to. */
 final class Destination {
 
   private static final long SPLIT_NANOS = Duration.ofSeconds(30).toNanos();
   private static final long POLL_MILLIS = 20;
+  private static final int PAGE_KEYS = 1000;
 
   private final CairnClient client;
   private final KeyRange keys;
+  private final byte[] end;
+  private final List<KeyRange> ranges;
 
-  Destination(CairnClient client, Range keys) {
+  /**
+   * @param ranges the parts of {@code keys} that the cut is not missing
+   */
+  Destination(CairnClient client, Range keys, List<Range> ranges) {
     this.client = client;
-    this.keys = KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
+    this.keys = of(keys);
+    end = keys.end().toByteArray();
+    this.ranges = ranges.stream().map(Destination::of).toList();
+  }
+
+  private static KeyRange of(Range keys) {
+    return KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
+  }
+
+  List<KeyRange> ranges() {
+    return ranges;
   }
 
   boolean hasKeys() {
-    try (CloseableIterator<byte[]> found = client.keys(ScanOptions.in(keys).limit(1))) {
-      return found.hasNext();
+    return ranges.stream().anyMatch(range -> count(ScanOptions.in(range).limit(1)) > 0);
+  }
+
+  long countKeys() {
+    return ranges.stream().mapToLong(range -> count(ScanOptions.in(range))).sum();
+  }
+
+  private long count(ScanOptions scan) {
+    long count = 0;
+    try (CloseableIterator<byte[]> found = client.keys(scan)) {
+      for (; found.hasNext(); found.next()) {
+        count++;
+      }
     }
+    return count;
+  }
+
+  /** Returns a test whether the cluster has a key. It must be asked in key order. */
+  Predicate<byte[]> liveKeys() {
+    return new Predicate<>() {
+      private final NavigableSet<byte[]> page = new TreeSet<>(Arrays::compareUnsigned);
+      private boolean isLastPage;
+
+      @Override
+      public boolean test(byte[] key) {
+        if (!isLastPage && page.ceiling(key) == null) {
+          page.clear();
+          try (CloseableIterator<byte[]> found =
+              client.keys(ScanOptions.in(KeyRange.between(key, end)).limit(PAGE_KEYS))) {
+            found.forEachRemaining(page::add);
+          }
+          isLastPage = page.size() < PAGE_KEYS;
+        }
+        return page.contains(key);
+      }
+    };
   }
 
   /**

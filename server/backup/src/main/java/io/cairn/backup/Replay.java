@@ -10,7 +10,6 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
 import io.cairn.client.WriteOption;
-import io.cairn.replication.core.record.Key;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -18,23 +17,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes stored changes to a cluster. It gathers a window of changes, keeps the last of each key,
- * and sends them in batches, each a transaction within one shard. A window is sent when the one
- * before is confirmed, so the changes of a key keep their order. One thread.
+ * Writes keys to a cluster in batches, each a transaction within one shard. Each key comes once, so
+ * the batches may overtake each other. One thread.
  */
 final class Replay {
 
+  /** The most that is sent and not yet confirmed. */
   private static final long WINDOW_BYTES = 4 << 20;
+
   private static final int BATCH_KEYS = 500;
   private static final long BATCH_BYTES = 256 << 10;
 
@@ -48,14 +47,19 @@ final class Replay {
 
   private static final long PAUSE_MILLIS = 500;
 
-  private record Batch(List<StoredChange> changes, CompletableFuture<?> answer) {}
+  private record Batch(List<StoredChange> changes, long bytes, CompletableFuture<?> answer) {}
 
   private final CairnClient client;
   private final LongSupplier clockMillis;
   private final Consumer<CairnException> onWait;
-  private final NavigableMap<Key, StoredChange> window = new TreeMap<>();
+
   private final Deque<Batch> sent = new ArrayDeque<>();
-  private long windowBytes;
+  private long sentBytes;
+  private List<StoredChange> gathered = new ArrayList<>();
+  private long gatheredBytes;
+  private int gatheredShard;
+  private @Nullable KeyRanges shards;
+  private long bytesSinceShards;
   private long batchBytes = BATCH_BYTES;
 
   /**
@@ -68,56 +72,42 @@ final class Replay {
     this.onWait = onWait;
   }
 
-  void add(StoredChange change) throws InterruptedException {
-    if (change.kind() == StoredChange.Kind.RANGE_DELETE) {
-      clear(change.key(), change.value());
-      return;
+  /** Adds a put. Batches are full only if the keys come in order. */
+  void add(StoredChange put) throws InterruptedException {
+    if (shards == null || bytesSinceShards >= WINDOW_BYTES) {
+      shards = shards();
+      bytesSinceShards = 0;
     }
-    window.put(Key.of(change.key()), change);
-    windowBytes += CHANGE_BYTES + change.bytes();
-    if (windowBytes >= WINDOW_BYTES) {
-      sendWindow();
+    int shard = shards.indexOf(put.key());
+    long bytes = CHANGE_BYTES + put.bytes();
+    if (shard != gatheredShard
+        || gathered.size() == BATCH_KEYS
+        || gatheredBytes + bytes > batchBytes) {
+      sendGathered();
+      gatheredShard = shard;
     }
+    gathered.add(put);
+    gatheredBytes += bytes;
+    bytesSinceShards += bytes;
   }
 
-  /**
-   * @param end empty for no upper bound
-   */
-  void clear(byte[] start, byte[] end) throws InterruptedException {
-    (end.length == 0 ? window.tailMap(Key.of(start)) : window.subMap(Key.of(start), Key.of(end)))
-        .clear();
-    awaitSent();
-    Supplier<CompletableFuture<?>> call =
-        () -> client.async().clear(KeyRange.between(start, end), ConsistencyLevel.STRONG);
+  /** Must be called before the first put. */
+  void clear(KeyRange keys) throws InterruptedException {
+    Supplier<CompletableFuture<?>> call = () -> client.async().clear(keys, ConsistencyLevel.STRONG);
     await(call.get(), call);
   }
 
-  /** Returns when all changes are confirmed. */
+  /** Returns when all puts are confirmed. */
   void finish() throws InterruptedException {
-    sendWindow();
-    awaitSent();
+    sendGathered();
+    awaitSent(0);
   }
 
-  private void sendWindow() throws InterruptedException {
-    KeyRanges shards = shards();
-    awaitSent();
-    List<StoredChange> batch = new ArrayList<>();
-    long bytes = 0;
-    int shard = 0;
-    for (StoredChange change : window.values()) {
-      int itsShard = shards.indexOf(change.key());
-      bytes += CHANGE_BYTES + change.bytes();
-      if (itsShard != shard || batch.size() == BATCH_KEYS || bytes > batchBytes) {
-        send(batch);
-        batch = new ArrayList<>();
-        bytes = CHANGE_BYTES + change.bytes();
-        shard = itsShard;
-      }
-      batch.add(change);
-    }
-    send(batch);
-    window.clear();
-    windowBytes = 0;
+  private void sendGathered() throws InterruptedException {
+    awaitSent(Math.max(0, WINDOW_BYTES - gatheredBytes));
+    send(gathered);
+    gathered = new ArrayList<>();
+    gatheredBytes = 0;
   }
 
   /** The answer may be outdated: a batch over two shards is only slower. */
@@ -131,7 +121,9 @@ final class Replay {
 
   private void send(List<StoredChange> changes) {
     if (!changes.isEmpty()) {
-      sent.add(new Batch(changes, call(changes)));
+      long bytes = changes.stream().mapToLong(change -> CHANGE_BYTES + change.bytes()).sum();
+      sent.add(new Batch(changes, bytes, call(changes)));
+      sentBytes += bytes;
     }
   }
 
@@ -140,36 +132,28 @@ final class Replay {
     long nowMillis = clockMillis.getAsLong();
     if (changes.size() == 1) {
       StoredChange change = changes.get(0);
-      return isGone(change, nowMillis)
-          ? client.async().delete(change.key(), ConsistencyLevel.STRONG)
-          : client.async().put(change.key(), change.value(), optionOf(change, nowMillis));
+      return client.async().put(change.key(), change.value(), optionOf(change, nowMillis));
     }
     Txn txn = new Txn();
     for (StoredChange change : changes) {
-      if (isGone(change, nowMillis)) {
-        txn.delete(change.key());
-      } else {
-        txn.put(change.key(), change.value(), optionOf(change, nowMillis));
-      }
+      txn.put(change.key(), change.value(), optionOf(change, nowMillis));
     }
     return client.async().txn(txn);
   }
 
-  /** An expired put is written as a delete. Otherwise the value before it would come back. */
-  private static boolean isGone(StoredChange change, long nowMillis) {
-    return change.kind() == StoredChange.Kind.DELETE
-        || (change.expiresMillis() != 0 && change.expiresMillis() <= nowMillis);
-  }
-
+  /** A key may have expired while its batch waited. It then gets the shortest time. */
   private static WriteOption optionOf(StoredChange change, long nowMillis) {
     return change.expiresMillis() == 0
         ? ConsistencyLevel.STRONG
         : WriteOption.expireAfter(
-            Duration.ofMillis(Math.min(change.expiresMillis() - nowMillis, MAX_TTL_MILLIS)));
+            Duration.ofMillis(
+                Math.max(1, Math.min(change.expiresMillis() - nowMillis, MAX_TTL_MILLIS))));
   }
 
-  private void awaitSent() throws InterruptedException {
-    for (Batch batch = sent.poll(); batch != null; batch = sent.poll()) {
+  private void awaitSent(long leftBytes) throws InterruptedException {
+    while (sentBytes > leftBytes) {
+      Batch batch = sent.remove();
+      sentBytes -= batch.bytes;
       List<StoredChange> changes = batch.changes;
       try {
         await(batch.answer, () -> call(changes));
@@ -178,8 +162,7 @@ final class Replay {
           throw refused;
         }
         // The cluster has lower limits for transactions than usual, and does not report them all.
-        long bytes = changes.stream().mapToLong(change -> CHANGE_BYTES + change.bytes()).sum();
-        batchBytes = Math.min(batchBytes, bytes / 2);
+        batchBytes = Math.min(batchBytes, batch.bytes / 2);
         send(changes.subList(0, changes.size() / 2));
         send(changes.subList(changes.size() / 2, changes.size()));
       }

@@ -1,61 +1,113 @@
 package io.cairn.backup;
 
+import io.cairn.api.KeyRanges;
+import io.cairn.backup.BackupDirectory.Choice;
+import io.cairn.backup.BackupDirectory.Hold;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.BadFileException;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RunReader;
+import io.cairn.backup.files.SortedChanges;
 import io.cairn.backup.files.StoredChange;
+import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.migration.Migration;
 import io.cairn.client.CairnClient;
+import io.cairn.client.KeyRange;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.Limits;
+import io.cairn.v1.UnfinishedRestore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore of one cut, in two steps. {@link #plan} chooses the cut, checks it against the cluster,
- * and changes nothing. {@link #write} then changes the cluster.
+ * A restore of one cut, in two steps. {@link #plan} chooses the cut, copies its keys to scratch
+ * files, and changes no key. {@link #write} then changes the cluster. It reads only that copy, so
+ * it ends well even if the backup is deleted meanwhile.
  */
-public final class Restore {
+public final class Restore implements AutoCloseable {
 
   /**
    * The operator's choices.
    *
    * @param time the cut is the newest at or before it; null for the newest of all
+   * @param keys as the backup has them
    * @param replace true to delete first the keys that the cluster has in the range
    * @param keepExpired true to give each key the time to live that it had left at the cut
    * @param lowerVersions true to allow lower versions than in the backup
+   * @param oldPrefix begins all of {@code keys}, and is replaced by {@code newPrefix}
+   * @param newPrefix empty to restore the keys in their place
    */
   public record Request(
       @Nullable Instant time,
       Range keys,
       boolean replace,
       boolean keepExpired,
-      boolean lowerVersions) {}
+      boolean lowerVersions,
+      Key oldPrefix,
+      Key newPrefix,
+      Path scratch) {
 
-  /** The result of reading all files once. */
-  private static final class Survey implements RunReader.Sink {
-    long changes;
-    long puts;
-    int longestKey;
-    int longestValue;
+    public Request(
+        @Nullable Instant time,
+        Range keys,
+        boolean replace,
+        boolean keepExpired,
+        boolean lowerVersions) {
+      this(
+          time,
+          keys,
+          replace,
+          keepExpired,
+          lowerVersions,
+          Key.EMPTY,
+          Key.EMPTY,
+          Path.of(System.getProperty("java.io.tmpdir")));
+    }
 
-    @Override
-    public void accept(StoredChange change) {
-      changes++;
-      if (change.kind() == StoredChange.Kind.PUT) {
-        puts++;
-        longestKey = Math.max(longestKey, change.key().length);
-        longestValue = Math.max(longestValue, change.value().length);
+    public Request into(Key from, Key to) {
+      return new Request(time, keys, replace, keepExpired, lowerVersions, from, to, scratch);
+    }
+
+    public Request scratch(Path directory) {
+      return new Request(
+          time, keys, replace, keepExpired, lowerVersions, oldPrefix, newPrefix, directory);
+    }
+
+    boolean isMoved() {
+      return newPrefix.length() > 0;
+    }
+
+    /** Returns the name that a key of the backup gets in the cluster. */
+    byte[] moved(byte[] key) {
+      if (!isMoved()) {
+        return key;
       }
+      int rest = key.length - oldPrefix.length();
+      byte[] moved = new byte[newPrefix.length() + rest];
+      newPrefix.copyTo(moved, 0);
+      System.arraycopy(key, oldPrefix.length(), moved, newPrefix.length(), rest);
+      return moved;
+    }
+
+    Range moved(Range range) {
+      byte[] end = range.end().toByteArray();
+      boolean endsPrefix = Arrays.equals(end, KeyRanges.endOfPrefix(oldPrefix.toByteArray()));
+      return new Range(
+          Key.of(moved(range.start().toByteArray())),
+          Key.of(endsPrefix ? KeyRanges.endOfPrefix(newPrefix.toByteArray()) : moved(end)));
     }
   }
 
@@ -63,11 +115,17 @@ public final class Restore {
 
   private final CairnClient client;
   private final Request request;
-  private final InstantSource clock;
+  private final BackupClock clock;
   private final BackupListener listener;
+  private final Origin cluster;
+  private final RestoreNote note;
   private final Selection selection;
   private final Destination destination;
-  private final Survey survey = new Survey();
+  private final SortedChanges copy;
+  private final Hold hold;
+  private boolean hasPuts;
+  private long keysToDelete;
+  private long keysToWrite;
 
   private Restore(BackupDirectory directory, CairnClient client, Request request)
       throws IOException {
@@ -75,8 +133,38 @@ public final class Restore {
     this.request = request;
     clock = directory.clock();
     listener = directory.listener();
-    selection = directory.select(request.time, request.keys);
-    destination = new Destination(client, request.keys);
+    cluster = Origin.of(client.describe());
+    note = new RestoreNote(client, request);
+    Choice choice = select(directory, request, note);
+    selection = new Selection(choice, request.keys);
+    destination =
+        new Destination(
+            client,
+            request.moved(request.keys),
+            selection.covered().ranges().stream().map(request::moved).toList());
+    copy = new SortedChanges(request.scratch);
+    hold = directory.hold(choice.file().run());
+  }
+
+  private static Choice select(BackupDirectory directory, Request request, RestoreNote note)
+      throws IOException {
+    UnfinishedRestore repeated = note.repeated().orElse(null);
+    if (repeated == null) {
+      return directory.choose(request.time, request.keys);
+    }
+    Optional<Choice> same = directory.find(repeated.getRun(), repeated.getCutTimeMillis());
+    if (same.isEmpty()) {
+      throw refusal(
+          "An unfinished restore of these keys took the cut of "
+              + Times.text(repeated.getCutTimeMillis())
+              + ", which "
+              + directory.place()
+              + " does not have. Choose another cut with a new --to-time, or run `cairn backup dismiss restore` first.");
+    }
+    directory
+        .listener()
+        .say("A restore of these keys is unfinished, so this one takes the same cut.");
+    return same.get();
   }
 
   /**
@@ -87,7 +175,7 @@ public final class Restore {
   public static void prepare(BackupDirectory directory, @Nullable Instant time, Path dataDirectory)
       throws IOException {
     try {
-      List<Span> spans = directory.select(time, ALL_KEYS).spans();
+      List<Span> spans = directory.choose(time, ALL_KEYS).cut().bounds().spans();
       Migration.createEmpty(
           dataDirectory, spans.stream().mapToLong(span -> span.bound().offset()).max().orElse(0));
     } catch (BadFileException bad) {
@@ -96,7 +184,7 @@ public final class Restore {
   }
 
   /**
-   * Chooses the cut, and reads all its files once.
+   * Chooses the cut, reads all its files, and reports the plan to the directory's listener.
    *
    * @throws BackupException if the restore can be known to fail
    */
@@ -104,41 +192,135 @@ public final class Restore {
       throws IOException, InterruptedException {
     try {
       Restore restore = new Restore(directory, client, request);
-      restore.check();
-      return restore;
+      try {
+        restore.describeCut();
+        restore.checkCluster();
+        restore.copyCut();
+        restore.countKeys();
+        return restore;
+      } catch (Throwable failed) {
+        restore.close();
+        throw failed;
+      }
     } catch (BadFileException bad) {
       throw refusal(bad);
     }
   }
 
-  private void check() throws IOException, InterruptedException {
-    listener.say(
-        "The cut is of "
-            + Times.text(selection.timeMillis())
-            + ", in run "
-            + selection.run()
-            + ".");
-    boolean isEverything = request.keys.equals(ALL_KEYS);
-    if (!request.replace && destination.hasKeys()) {
-      throw refusal(
-          (isEverything ? "The cluster has keys" : "The cluster has keys in this range")
-              + "; --replace deletes them first.");
+  private void describeCut() {
+    listener.say(PlanText.cut(selection, clock.millis()));
+    if (request.time != null && request.time.isAfter(clock.instant())) {
+      listener.say("Warning: --to-time " + request.time + " is in the future.");
     }
-    if (!request.lowerVersions && destination.wouldLowerVersions(selection.spans())) {
+    listener.say(PlanText.origin(cut().origin(), cluster));
+    List<Gap> gaps = selection.gaps();
+    gaps.forEach(gap -> listener.say(PlanText.gap(gap)));
+    if (cut().number() == 0) {
+      listener.say("An earlier release made it, which recorded no gaps of a salvage.");
+    } else if (gaps.isEmpty()) {
+      listener.say(cut().gaps().isEmpty() ? "It has no gaps." : "It has no gaps in this range.");
+    }
+  }
+
+  private void checkCluster() {
+    checkEmpty();
+    if (!request.lowerVersions
+        && !request.isMoved()
+        && destination.wouldLowerVersions(selection.spans())) {
       throw refusal(
           "This cluster would give the keys lower versions than they had, and locks lower tokens."
               + " Start it from a directory that --prepare has made, or give --lower-versions.");
     }
+  }
+
+  private void checkEmpty() {
+    if (!request.replace && destination.hasKeys()) {
+      String where = request.moved(request.keys).equals(ALL_KEYS) ? "" : " in this range";
+      throw refusal("The cluster has keys" + where + "; --replace deletes them first.");
+    }
+  }
+
+  private void copyCut() throws IOException, InterruptedException {
     try (Meter meter = listener.begin(Stage.VERIFY, selection.fileBytes())) {
       AtomicLong done = new AtomicLong();
-      selection.read(survey, part -> meter.update(done.addAndGet(part)));
+      selection.read(this::copyChange, part -> meter.update(done.addAndGet(part)));
     }
-    if (survey.puts == 0 && !isEverything) {
+    if (!hasPuts && !request.keys.equals(ALL_KEYS)) {
       throw refusal("The backup has no key in this range.");
     }
+  }
+
+  private void copyChange(StoredChange change) throws InterruptedException {
+    hasPuts |= change.kind() == StoredChange.Kind.PUT;
+    try {
+      copy.add(change);
+    } catch (IOException failed) {
+      throw new BackupException(
+          "The cut cannot be copied to "
+              + request.scratch
+              + " ("
+              + failed.getMessage()
+              + "). Give --scratch a writable directory with space for twice the run's size. Nothing was written.",
+          failed);
+    }
+  }
+
+  private void countKeys() throws IOException, InterruptedException {
+
+    LongAccumulator longestKey = new LongAccumulator(Math::max, 0);
+    LongAccumulator longestValue = new LongAccumulator(Math::max, 0);
+    long expired =
+        readKeys(
+            put -> {
+              keysToWrite++;
+              longestKey.accumulate(put.key().length);
+              longestValue.accumulate(put.value().length);
+            });
     Limits limits = client.describe().getLimits();
-    checkLimit("key", survey.longestKey, limits.getMaxKeyBytes());
-    checkLimit("value", survey.longestValue, limits.getMaxValueBytes());
+    checkLimit("key", longestKey.intValue(), limits.getMaxKeyBytes());
+    checkLimit("value", longestValue.intValue(), limits.getMaxValueBytes());
+    keysToDelete = request.replace ? destination.countKeys() : 0;
+    if (expired > 0 && !request.keepExpired) {
+      listener.say(
+          "Expired since the cut: " + keys(expired) + ". --keep-expired restores them too.");
+    }
+    listener.say(
+        "Plan for %s: delete %s, write %s."
+            .formatted(
+                PlanText.range(request.moved(request.keys)),
+                keys(keysToDelete),
+                keys(keysToWrite)));
+    if (keysToWrite == 0 || keysToWrite < keysToDelete / 2) {
+      listener.say(
+          "Warning: the cut has "
+              + (keysToWrite == 0 ? "no key to write" : "far fewer keys than the cluster")
+              + ". If it is from after a loss, --to-time chooses an earlier one.");
+    }
+  }
+
+  /**
+   * Passes on the keys to write, under their new names. A salvage may have found some keys of a
+   * missing range. These may be outdated, so they replace no live key.
+   *
+   * @return the number of keys that have expired
+   */
+  private long readKeys(RunReader.Sink sink) throws IOException, InterruptedException {
+    AtomicLong expired = new AtomicLong();
+    Predicate<byte[]> isLive = destination.liveKeys();
+    copy.read(
+        put -> {
+          byte[] key = request.moved(put.key());
+          if (put.expiresMillis() != 0 && put.expiresMillis() <= expiryClockMillis()) {
+            expired.incrementAndGet();
+          } else if (selection.covered().contains(Key.of(put.key())) || !isLive.test(key)) {
+            sink.accept(StoredChange.entry(key, put.value(), 0, put.expiresMillis()));
+          }
+        });
+    return expired.get();
+  }
+
+  private long expiryClockMillis() {
+    return request.keepExpired ? cut().timeMillis() : clock.millis();
   }
 
   private static void checkLimit(String what, int longest, int limit) {
@@ -165,37 +347,80 @@ public final class Restore {
     return new BackupException(sentence + " Nothing was written.");
   }
 
-  /** Returns the number of entries and changes that the cut has in the range. */
-  public long changes() {
-    return survey.changes;
+  /** Returns a number of keys in words, such as "1,000 keys". */
+  public static String keys(long count) {
+    return count == 1 ? "1 key" : String.format(Locale.ROOT, "%,d keys", count);
   }
 
-  /** Writes the cut to the cluster. After any failure the range is incomplete. */
-  public void write() throws IOException, InterruptedException {
+  public StoredCut cut() {
+    return selection.cut();
+  }
+
+  public long keysToDelete() {
+    return keysToDelete;
+  }
+
+  public long keysToWrite() {
+    return keysToWrite;
+  }
+
+  /** Returns advice that also holds for a cluster that keeps no note of the restore. */
+  public String howToRepeat() {
+    return "Repeat it with --replace --to-time " + Times.text(cut().timeMillis()) + ".";
+  }
+
+  /**
+   * Writes the cut to the cluster. After a failure the range may be incomplete.
+   *
+   * @return the number of keys written: those of the plan that have not expired since
+   */
+  public long write() throws IOException, InterruptedException {
+    if (!isSameCluster()) {
+      throw refusal("Another cluster has taken the place of the one in the plan.");
+    }
+    checkEmpty();
+    boolean isNoted = note.begin(selection);
+    if (!isNoted) {
+      listener.say(
+          "This cluster's release cannot remember the cut of an interrupted restore. If that happens: "
+              + howToRepeat());
+    }
     Replay replay =
         new Replay(
             client,
-            request.keepExpired ? selection::timeMillis : clock::millis,
+            this::expiryClockMillis,
             refusal -> listener.say("Waiting for the cluster. " + refusal.getMessage()));
     if (request.replace) {
-      replay.clear(request.keys.start().toByteArray(), request.keys.end().toByteArray());
+      for (KeyRange range : destination.ranges()) {
+        replay.clear(range);
+      }
     }
     split();
-    try (Meter meter = listener.begin(Stage.RESTORE, survey.changes)) {
-      AtomicLong done = new AtomicLong();
-      selection.read(
-          change -> {
-            replay.add(change);
-            meter.update(done.incrementAndGet());
-          },
-          part -> {});
+    AtomicLong written = new AtomicLong();
+    try (Meter meter = listener.begin(Stage.RESTORE, keysToWrite)) {
+      readKeys(
+          put -> {
+            replay.add(put);
+            meter.update(written.incrementAndGet());
+          });
       replay.finish();
     }
+    if (!isSameCluster()) {
+      throw new IOException("Another cluster has taken the place of the one in the plan");
+    }
+    if (isNoted) {
+      note.end();
+    }
+    return written.get();
+  }
+
+  private boolean isSameCluster() {
+    return Origin.of(client.describe()).continues(cluster);
   }
 
   /** A single node gains nothing by shards, and never merges them again. */
   private void split() throws InterruptedException {
-    if (client.describe().getNodesCount() > 1) {
+    if (!request.isMoved() && client.describe().getNodesCount() > 1) {
       List<Span> spans = selection.spans();
       try (Meter meter = listener.begin(Stage.SPLIT, spans.size())) {
         if (!destination.splitAt(spans, meter::update)) {
@@ -204,5 +429,12 @@ public final class Restore {
         }
       }
     }
+  }
+
+  /** Frees the scratch files, and lets the run be deleted. */
+  @Override
+  public void close() {
+    copy.close();
+    hold.close();
   }
 }

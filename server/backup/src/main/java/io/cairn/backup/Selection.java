@@ -1,8 +1,9 @@
 package io.cairn.backup;
 
-import io.cairn.backup.files.Run.CutFile;
+import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.StoredChange;
+import io.cairn.backup.files.StoredCut;
 import io.cairn.replication.core.position.Cut;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
@@ -12,63 +13,75 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/** The changes that a restore writes: those of one cut, within one range of keys. */
+/** The changes of one cut within one range of keys. */
 final class Selection {
 
-  private final RunReader reader;
-  private final CutFile file;
-  private final Cut cut;
-  private final Range keys;
+  private final BackupDirectory.Choice choice;
+  private final Cut bounds;
+  private final Range range;
+  private final KeySelection covered;
 
-  Selection(RunReader reader, CutFile file, Range keys) throws IOException {
-    this.reader = reader;
-    this.file = file;
-    this.cut = new Cut(reader.cut(file).bounds());
-    this.keys = keys;
+  Selection(BackupDirectory.Choice choice, Range range) {
+    this.choice = choice;
+    this.range = range;
+    bounds = new Cut(choice.cut().bounds());
+    covered = KeySelection.of(List.of(range)).without(choice.cut().keys(Gap.Kind.MISSING));
   }
 
-  long timeMillis() {
-    return file.timeMillis();
+  StoredCut cut() {
+    return choice.cut();
   }
 
   String run() {
-    return file.run().name();
+    return choice.file().run().name();
   }
 
-  /** Returns the cut's ranges and bounds within the selected keys. */
+  /** Returns the range without the parts that the cut is missing. */
+  KeySelection covered() {
+    return covered;
+  }
+
+  /** Returns the cut's gaps, clipped to the range. */
+  List<Gap> gaps() {
+    return cut().gaps().stream()
+        .filter(gap -> gap.keys().overlaps(range))
+        .map(gap -> new Gap(gap.kind(), gap.keys().and(range)))
+        .toList();
+  }
+
+  /** Returns the cut's ranges and bounds within the range. */
   List<Frontier.Span> spans() {
-    return cut.bounds().within(KeySelection.of(List.of(keys))).spans();
+    return cut().bounds().within(KeySelection.of(List.of(range))).spans();
   }
 
   /** Returns the size of the files that {@link #read} reads. */
   long fileBytes() {
-    return reader.bytesUpTo(file.lastPart());
+    return choice.reader().bytesUpTo(choice.file().lastPart());
   }
 
   /**
-   * Passes on the selected changes in order. Range deletes are clipped to the selected keys.
+   * Passes on the selected changes in order. A range delete may also cover other keys.
    *
    * @param onPart receives the size of each part that was read
    */
   void read(RunReader.Sink sink, LongConsumer onPart) throws IOException, InterruptedException {
-    reader.read(file, change -> pass(change, sink), onPart);
+    choice
+        .reader()
+        .read(
+            choice.file(),
+            change -> {
+              if (contains(change)) {
+                sink.accept(change);
+              }
+            },
+            onPart);
   }
 
-  private void pass(StoredChange change, RunReader.Sink sink)
-      throws IOException, InterruptedException {
+  private boolean contains(StoredChange change) {
     Key key = Key.of(change.key());
-    if (!cut.contains(key, change.version())) {
-      return;
-    }
-    if (change.kind() == StoredChange.Kind.RANGE_DELETE) {
-      Range clipped = keys.and(new Range(key, Key.of(change.value())));
-      if (!clipped.isEmpty()) {
-        byte[] start = clipped.start().toByteArray();
-        byte[] end = clipped.end().toByteArray();
-        sink.accept(new StoredChange(change.kind(), start, end, change.version(), 0));
-      }
-    } else if (keys.contains(key)) {
-      sink.accept(change);
-    }
+    return bounds.contains(key, change.version())
+        && (change.kind() == StoredChange.Kind.RANGE_DELETE
+            ? range.overlaps(new Range(key, Key.of(change.value())))
+            : range.contains(key));
   }
 }

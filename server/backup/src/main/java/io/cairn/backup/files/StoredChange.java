@@ -23,13 +23,13 @@ public record StoredChange(Kind kind, byte[] key, byte[] value, long version, lo
     private static final Kind[] ALL = values();
 
     /** Stands for the kind in files. */
-    private final char code;
+    final char code;
 
     Kind(char code) {
       this.code = code;
     }
 
-    private static Kind of(int code) throws IOException {
+    static Kind of(int code) throws IOException {
       for (Kind kind : ALL) {
         if (kind.code == code) {
           return kind;

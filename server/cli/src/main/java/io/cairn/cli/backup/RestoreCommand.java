@@ -1,5 +1,6 @@
 package io.cairn.cli.backup;
 
+import com.google.protobuf.ByteString;
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.Restore;
 import io.cairn.cli.data.RangeOptions;
@@ -10,7 +11,9 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.replication.core.record.Key;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,10 +27,12 @@ import picocli.CommandLine.Option;
     name = "restore",
     description = {
       "Write the keys of a backup to a running cluster of any size. Checks all files first.",
-      "It is not atomic: stop the programs that use these keys. If it is interrupted, repeat it with --replace."
+      "Prints its plan: whose backup it is, its age and gaps, and how many keys go and come.",
+      "It is not atomic: stop the programs that use these keys. If it is interrupted, repeat it with --replace: it takes the same cut."
     },
     footer = {
       "  cairn restore /backups --prefix users/ --to-time 2026-12-24T17:30:00Z --replace",
+      "  cairn restore /backups --prefix users/ --into old-users/     look before replacing",
       "  cairn restore /backups --prepare cairn-data     the first node of a new cluster",
       "  cairn restore /backups                          the newest cut, into that cluster",
       "  cairn restore /backups --lower-versions         into any empty node, as a trial"
@@ -48,7 +53,8 @@ public final class RestoreCommand extends ClientCommand {
   @Option(
       names = "--replace",
       order = 5,
-      description = "First delete the keys that the cluster has in the restored range.")
+      description =
+          "First delete the keys that the cluster has in the restored range. Asks at a terminal.")
   boolean replace;
 
   @Option(
@@ -71,6 +77,33 @@ public final class RestoreCommand extends ClientCommand {
           "Restore nothing, but make an empty data directory whose versions begin above those of"
               + " the backup.")
   @Nullable Path prepared;
+
+  @Option(
+      names = "--into",
+      order = 9,
+      paramLabel = "PREFIX",
+      description =
+          "Write the keys under this prefix. It takes the place of --prefix, if that is given.")
+  @Nullable String into;
+
+  @Option(
+      names = "--dry-run",
+      order = 10,
+      description = "Check and print the plan, but change nothing.")
+  boolean dryRun;
+
+  @Option(
+      names = "--yes",
+      order = 11,
+      description = "Do not ask. Without a terminal it never asks.")
+  boolean yes;
+
+  @Option(
+      names = "--scratch",
+      order = 12,
+      paramLabel = "DIR",
+      description = "A directory with space for twice the run's size. Default: the temporary one.")
+  @Nullable Path scratch;
 
   @Mixin BytesOption bytes;
 
@@ -97,8 +130,23 @@ public final class RestoreCommand extends ClientCommand {
     if (range.keys(bytes).isEmpty()) {
       throw CliException.usage("--from must be before --to.");
     }
-    if (prepared != null && (replace || keepExpired || lowerVersions || !range.isEverything())) {
+    boolean restores = replace || keepExpired || lowerVersions || dryRun || into != null;
+    if (prepared != null && (restores || !range.isEverything())) {
       throw CliException.usage("--prepare restores nothing: give these options to the restore.");
+    }
+    if (scratch != null && !Files.isDirectory(scratch)) {
+      throw CliException.usage("--scratch " + scratch + " is not a directory.");
+    }
+    if (into != null) {
+      byte[] prefix = bytes.parse("--into", into);
+      if (prefix.length == 0) {
+        throw CliException.usage(
+            "--into is empty; leave it out to restore the keys in their place.");
+      }
+      if (ByteString.copyFrom(range.prefix(bytes)).startsWith(ByteString.copyFrom(prefix))) {
+        throw CliException.usage(
+            "--into includes the live keys of --prefix: choose another prefix.");
+      }
     }
   }
 
@@ -114,19 +162,50 @@ public final class RestoreCommand extends ClientCommand {
                 + " name. Then restore into that.");
         return ExitCode.OK;
       }
-      Restore.Request request =
-          new Restore.Request(time, range.keys(bytes), replace, keepExpired, lowerVersions);
-      Restore restore = Restore.plan(backups, client, request);
-      try {
-        restore.write();
-      } catch (IOException | CairnException failed) {
-        String why = failed instanceof CairnException e ? explain(e) : failed.getMessage() + ".";
-        throw CliException.failed(
-            "The restore is incomplete. " + why + " Repeat it with --replace.", failed);
+      try (Restore restore = Restore.plan(backups, client, request())) {
+        if (dryRun) {
+          say("This was a dry run. Nothing was changed.");
+          return ExitCode.OK;
+        }
+        long planNanos = System.nanoTime() - beganNanos;
+        if (!isConfirmed(restore.keysToDelete())) {
+          say("Nothing was changed.");
+          return ExitCode.FAILED;
+        }
+        write(restore, planNanos);
+        return ExitCode.OK;
       }
-      String took = Units.duration(Duration.ofNanos(System.nanoTime() - beganNanos));
-      say("restored: " + Units.count(restore.changes()) + " keys and changes in " + took);
-      return ExitCode.OK;
+    }
+  }
+
+  private Restore.Request request() {
+    Restore.Request request =
+        new Restore.Request(time, range.keys(bytes), replace, keepExpired, lowerVersions);
+    if (into != null) {
+      request = request.into(Key.of(range.prefix(bytes)), Key.of(bytes.parse("--into", into)));
+    }
+    return scratch == null ? request : request.scratch(scratch);
+  }
+
+  /** Asks only where the question is seen. A script that captures stderr would wait for ever. */
+  private boolean isConfirmed(long keysToDelete) throws IOException {
+    if (yes || keysToDelete == 0 || !shell().inputIsTerminal() || !shell().errorsAreTerminal()) {
+      return true;
+    }
+    return shell()
+        .confirms("This deletes " + Restore.keys(keysToDelete) + " at " + endpoints() + ".");
+  }
+
+  private void write(Restore restore, long planNanos) throws InterruptedException {
+    long beganNanos = System.nanoTime();
+    try {
+      long written = restore.write();
+      String took = Units.duration(Duration.ofNanos(planNanos + System.nanoTime() - beganNanos));
+      say("restored: " + Restore.keys(written) + " in " + took);
+    } catch (IOException | CairnException failed) {
+      String why = failed instanceof CairnException e ? explain(e) : failed.getMessage() + ".";
+      throw CliException.failed(
+          "The restore is incomplete. " + why + " " + restore.howToRepeat(), failed);
     }
   }
 

@@ -8,7 +8,6 @@ import io.cairn.cli.shell.LevelOption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -28,8 +27,6 @@ import picocli.CommandLine.Option;
       "  cairn clear --from a --to b --yes"
     })
 public final class ClearCommand extends ClientCommand {
-
-  private static final int LONGEST_ANSWER_BYTES = 100;
 
   @Mixin RangeOptions range;
 
@@ -77,25 +74,13 @@ public final class ClearCommand extends ClientCommand {
 
   private boolean confirmed(CairnClient client) throws IOException {
     long keys = keysOnNode(client);
-    shell()
-        .err()
-        .printf(
-            Locale.ROOT,
-            "This deletes %s at %s%s. Type yes to continue: ",
-            range.isEverything() ? "every key" : "every key of the range",
-            endpoints(),
-            keys == 0 ? "" : String.format(Locale.ROOT, " (which has about %,d keys)", keys));
-    shell().err().flush();
-    return readLine(shell().in()).trim().equals("yes");
-  }
-
-  private static String readLine(InputStream in) throws IOException {
-    StringBuilder line = new StringBuilder();
-    int b = in.read();
-    while (b >= 0 && b != '\n' && line.length() < LONGEST_ANSWER_BYTES) {
-      line.append((char) b);
-      b = in.read();
-    }
-    return line.toString();
+    return shell()
+        .confirms(
+            String.format(
+                Locale.ROOT,
+                "This deletes %s at %s%s.",
+                range.isEverything() ? "every key" : "every key of the range",
+                endpoints(),
+                keys == 0 ? "" : String.format(Locale.ROOT, " (which has about %,d keys)", keys)));
   }
 }

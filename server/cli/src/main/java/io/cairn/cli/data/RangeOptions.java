@@ -91,6 +91,11 @@ public final class RangeOptions {
         : KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
   }
 
+  /** Returns the value of --prefix; empty if it is not given. */
+  public byte[] prefix(BytesOption bytes) {
+    return prefix == null ? new byte[0] : bytes.parse("--prefix", prefix);
+  }
+
   /** The first key and the end of that range. */
   public Range keys(BytesOption bytes) {
     if (prefix != null && (from != null || to != null)) {

@@ -6,6 +6,7 @@ import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,7 @@ public record Shell(
     Map<String, String> environment) {
 
   private static final int BUFFER_BYTES = 64 * 1024;
+  private static final int LONGEST_ANSWER_BYTES = 100;
 
   private static final byte[] ERASE_LINE = "\r\033[K".getBytes(StandardCharsets.US_ASCII);
 
@@ -58,6 +60,19 @@ public record Shell(
     err.writeBytes(ERASE_LINE);
     err.print(line);
     err.flush();
+  }
+
+  /** Prints a warning, and returns true if the user then types yes. */
+  public boolean confirms(String warning) throws IOException {
+    err.print(warning + " Type yes to continue: ");
+    err.flush();
+    StringBuilder line = new StringBuilder();
+    for (int b = in.read();
+        b >= 0 && b != '\n' && line.length() < LONGEST_ANSWER_BYTES;
+        b = in.read()) {
+      line.append((char) b);
+    }
+    return line.toString().trim().equals("yes");
   }
 
   public boolean inputIsTerminal() {

@@ -6,35 +6,58 @@ import static io.cairn.backup.files.TestRuns.delete;
 import static io.cairn.backup.files.TestRuns.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.backup.BackupClock;
+import io.cairn.backup.BackupDirectory;
+import io.cairn.backup.BackupListener;
+import io.cairn.backup.BackupListener.Meter;
+import io.cairn.backup.Restore;
 import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
+import io.cairn.backup.files.StoredCut;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
+import io.cairn.client.Change;
+import io.cairn.client.Changes;
+import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
+import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code cairn restore} of given runs, into a node with other shards and low limits. */
 class RestoreTest {
 
   private static final long HOUR = Duration.ofHours(1).toMillis();
+  private static final Range ALL = new Range(Key.EMPTY, Key.EMPTY);
 
   private static CairnNode node;
   private static CairnClient client;
@@ -177,6 +200,192 @@ class RestoreTest {
     Files.delete(part);
     assertRefused(part + " is missing", "--replace");
     assertThat(restored("--replace", "--to-time", "1970-01-01T00:00:01Z")).containsExactly("b=1");
+  }
+
+  @Test
+  void thePlanIsPrintedAndADryRunEndsThere() throws IOException {
+    cut(run, System.currentTimeMillis() - 50 * HOUR, 9, 9, put("b", "1", 1), clear("", "m", 2));
+    shell.run("put", "a", "live");
+
+    TestShell.Result result =
+        restore(folder, "--replace", "--dry-run", "--to-time", "2999-01-01T00:00Z");
+
+    assertThat(result.exitCode()).isZero();
+    assertThat(result.err())
+        .contains(
+            "2d 2h old",
+            "in the future",
+            "ANOTHER cluster, 'cluster'",
+            "delete 1 key, write 0 keys",
+            "no key to write");
+    assertThat(rows()).containsExactly("a=live");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "012, no, --verbose, a=live",
+    "012, '', --verbose, a=live",
+    "012, yes, --verbose, b=1",
+    "012, '', --yes, b=1",
+    "0, '', --verbose, b=1",
+    "12, '', --verbose, b=1"
+  })
+  void atATerminalItAsksBeforeItDeletes(String terminals, String answer, String option, String left)
+      throws IOException {
+    cut(run, 1, 9, 9, put("b", "1", 1));
+    shell.run("put", "a", "live");
+
+    TestShell.Result result =
+        TestNode.shell(node)
+            .withTerminals(terminals)
+            .withInput(answer)
+            .run("restore", folder.toString(), "--lower-versions", "--replace", option);
+
+    assertThat(rows()).containsExactly(left);
+    assertThat(result.exitCode()).isEqualTo(left.equals("b=1") ? ExitCode.OK : ExitCode.FAILED);
+  }
+
+  @Test
+  void onlyTheKeysOfTheCutAreWrittenAndCounted() throws IOException {
+    addJobs();
+    cut(run, 1, 9, 9, clear("job/", "job0", 2), put("k", "0", 3), put("k", "1", 4));
+
+    try (Changes watch = client.watch(WatchOptions.all())) {
+      List<Change> seen = new ArrayList<>(watch.next().changes());
+      assertThat(restore(folder).err()).contains("restored: 1 key in");
+      while (seen.isEmpty()) {
+        seen.addAll(watch.next().changes());
+      }
+      assertThat(seen).extracting(change -> new String(change.key(), UTF_8)).containsExactly("k");
+    }
+    assertThat(rows()).containsExactly("k=1");
+  }
+
+  /** Adds more than a restore keeps in memory. */
+  private void addJobs() throws IOException {
+    for (int job = 0; job < 6000; job++) {
+      run.add(put("job/" + job, "x".repeat(3000), 1));
+    }
+  }
+
+  @Test
+  void anotherPrefixLeavesTheLiveKeysAlone() throws IOException {
+    cut(run, 1, 9, 9, put("b/", "0", 1), put("b/1", "1", 2), put("x", "2", 1));
+    shell.run("put", "b/1", "live");
+
+    assertThat(restored("--prefix", "b/", "--into", "old/"))
+        .containsExactly("b/1=live", "old/=0", "old/1=1");
+    assertRefused("has keys in this range", "--into", "old/");
+    assertThat(restored("--into", "old/", "--replace"))
+        .containsExactly("b/1=live", "old/b/=0", "old/b/1=1", "old/x=2");
+    assertThat(restored("--from", "c", "--to", "y", "--into", "old/", "--replace")).hasSize(4);
+    assertRefused(
+        "limits.max-key", "--into", "n".repeat(client.describe().getLimits().getMaxKeyBytes() - 1));
+    for (String into : List.of("", "b", "b/")) {
+      assertThat(restore(folder, "--prefix", "b/", "--into", into, "--replace").exitCode())
+          .isEqualTo(ExitCode.USAGE);
+    }
+  }
+
+  @Test
+  void aMissingRangeIsNamedAndLeftAlone() throws IOException {
+    Range lost = new Range(Key.of("d".getBytes(UTF_8)), Key.of("f".getBytes(UTF_8)));
+    run.add(put("b", "1", 1));
+    run.add(put("d", "old", 1));
+    run.add(put("e", "found", 1));
+    run.cut(
+        new StoredCut(
+            1,
+            Origin.of(client.describe()),
+            Frontier.of(List.of(new Frontier.Span(ALL, new Bound(0, 1, 9)))),
+            1,
+            List.of(new Gap(Gap.Kind.MISSING, lost))),
+        RunWriter.NO_CURSOR);
+    shell.run("put", "d", "live");
+    shell.run("put", "d2", "live");
+    assertThat(restored()).containsExactly("b=1", "d=live", "d2=live", "e=found");
+    shell.run("put", "f", "live");
+
+    assertThat(restore(folder, "--replace").err())
+        .contains(
+            "of this cluster",
+            "MISSING: all keys from 'd' below 'f'",
+            "delete 2 keys, write 1 key");
+    assertThat(rows()).containsExactly("b=1", "d=live", "d2=live", "e=found");
+    assertRefused("MISSING", "--prefix", "d2", "--replace");
+  }
+
+  @Test
+  void filesThatVanishAfterThePlanAreNotNeeded() throws Exception {
+    cut(run, 1, 9, 9, put("b", "1", 1));
+    shell.run("put", "a", "live");
+
+    try (Restore restore = plan(replaceAll(null), sentence -> {})) {
+      Files.delete(folder.resolve(Run.partName(run.name(), 1)));
+      assertThat(restore.write()).isOne();
+    }
+    assertThat(rows()).containsExactly("b=1");
+  }
+
+  @Test
+  void aScratchDirectoryThatFailsEndsThePlan() throws IOException {
+    addJobs();
+    cut(run, 1, 9, 9);
+    Map<String, Long> files = new DirectoryTarget(folder).list();
+
+    assertThatThrownBy(
+            () -> plan(replaceAll(null).scratch(folder.resolve("absent")), sentence -> {}))
+        .hasMessageContainingAll("--scratch", "Nothing was written");
+    assertThat(new DirectoryTarget(folder).list()).as("no hold is left").isEqualTo(files);
+  }
+
+  @Test
+  void aRepeatedRestoreTakesTheSameCut(@TempDir Path other) throws Exception {
+    cut(run, 1000, 9, 9, put("b", "1", 1));
+    interrupt(null);
+    cut(run, 2000, 9, 9, put("b", "2", 2));
+    assertThat(shell.run("status").out()).containsIgnoringCase("unfinished");
+    assertThat(restore(other, "--replace").err()).contains("unfinished restore", "does not have");
+    assertThat(restored("--replace")).containsExactly("b=1");
+    assertThat(restored("--replace")).as("once it is finished").containsExactly("b=2");
+
+    Instant later = Instant.ofEpochSecond(60);
+    interrupt(later);
+    cut(run, 3000, 9, 9, put("b", "3", 3));
+    assertThat(restored("--replace", "--to-time", later.toString())).containsExactly("b=2");
+
+    interrupt(later);
+    assertThat(restored("--replace", "--to-time", "1970-01-01T00:00:01Z")).containsExactly("b=1");
+  }
+
+  private void interrupt(@Nullable Instant time) throws Exception {
+    BackupListener killer =
+        new BackupListener() {
+          @Override
+          public void say(String sentence) {}
+
+          @Override
+          public Meter begin(Stage stage, long total) {
+            if (stage == Stage.RESTORE) {
+              throw new IllegalStateException("killed");
+            }
+            return Meter.NONE;
+          }
+        };
+    try (Restore restore = plan(replaceAll(time), killer)) {
+      assertThatThrownBy(restore::write).hasMessage("killed");
+    }
+  }
+
+  private static Restore.Request replaceAll(@Nullable Instant time) {
+    return new Restore.Request(time, ALL, true, false, true);
+  }
+
+  private Restore plan(Restore.Request request, BackupListener listener) throws Exception {
+    return Restore.plan(
+        new BackupDirectory(new DirectoryTarget(folder), BackupClock.SYSTEM, listener),
+        client,
+        request);
   }
 
   @Test

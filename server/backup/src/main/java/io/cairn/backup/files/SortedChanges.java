@@ -1,0 +1,212 @@
+package io.cairn.backup.files;
+
+import io.cairn.backup.files.StoredChange.Kind;
+import io.cairn.replication.core.record.Key;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reduces any number of changes to the keys that are left after them, by an external merge sort.
+ * One thread.
+ *
+ * <p>The changes lie in layers: the newest in memory, and each older one in a {@link ScratchFile}.
+ * A layer is sorted, and has the last put or delete of each of its keys. Its range deletes apply
+ * only to older layers.
+ */
+public final class SortedChanges implements AutoCloseable {
+
+  /** Reads one layer. A value is read only when needed, so a merge holds one at a time. */
+  interface Cursor {
+    /** Moves to the next change, and returns its key; null at the end. */
+    byte @Nullable [] nextKeyOrNull() throws IOException;
+
+    /** Must be called once after each key. */
+    StoredChange change() throws IOException;
+  }
+
+  /**
+   * @param merges how often its changes have been merged
+   */
+  private record Layer(ScratchFile file, int merges) {}
+
+  private static final long MEMORY_BYTES = 16 << 20;
+  private static final int MERGED_FILES = 80;
+
+  /** The approximate memory of a change besides its key and value. */
+  private static final long CHANGE_BYTES = 150;
+
+  private final Path scratch;
+  private final long memoryBytes;
+  private final int mergedFiles;
+
+  /** The oldest first. */
+  private final List<Layer> layers = new ArrayList<>();
+
+  private final NavigableMap<Key, StoredChange> newest = new TreeMap<>();
+  private final List<StoredChange> rangeDeletes = new ArrayList<>();
+  private long bytes;
+
+  /**
+   * @param scratch a directory, which is used only if the changes exceed 16 MiB
+   */
+  public SortedChanges(Path scratch) {
+    this(scratch, MEMORY_BYTES, MERGED_FILES);
+  }
+
+  SortedChanges(Path scratch, long memoryBytes, int mergedFiles) {
+    this.scratch = scratch;
+    this.memoryBytes = memoryBytes;
+    this.mergedFiles = mergedFiles;
+  }
+
+  /** Adds a change that is later than all before it. A range must not be empty. */
+  public void add(StoredChange change) throws IOException, InterruptedException {
+    Key key = Key.of(change.key());
+    bytes += bytesOf(change);
+    if (change.kind() == Kind.RANGE_DELETE) {
+      byte[] end = change.value();
+      var deleted = end.length == 0 ? newest.tailMap(key) : newest.subMap(key, Key.of(end));
+      deleted.values().forEach(gone -> bytes -= bytesOf(gone));
+      deleted.clear();
+      rangeDeletes.add(change);
+    } else {
+      bytes -= bytesOf(newest.put(key, change));
+    }
+    if (bytes >= memoryBytes) {
+      spill();
+    }
+  }
+
+  private static long bytesOf(@Nullable StoredChange change) {
+    return change == null ? 0 : CHANGE_BYTES + change.bytes();
+  }
+
+  /** Moves the newest layer to a file, together with each full set of files of one size. */
+  private void spill() throws IOException, InterruptedException {
+    int first = layers.size();
+    int merges = 0;
+    while (first >= mergedFiles && layers.get(first - mergedFiles).merges == merges) {
+      first -= mergedFiles;
+      merges++;
+    }
+    ScratchFile file = new ScratchFile(scratch);
+    layers.add(new Layer(file, merges));
+    List<Layer> merged = layers.subList(first, layers.size() - 1);
+    file.fill(sink -> merge(merged, sink));
+    drop(merged);
+  }
+
+  /** Passes on the last put of each key that is left, in key order. May be called again. */
+  public void read(RunReader.Sink sink) throws IOException, InterruptedException {
+    merge(
+        layers,
+        change -> {
+          if (change.kind() == Kind.PUT) {
+            sink.accept(change);
+          }
+        });
+  }
+
+  /** The place of a merge in one layer. */
+  private static final class Head implements Comparable<Head> {
+    final Cursor cursor;
+
+    /** 0 for the newest layer. */
+    final int age;
+
+    byte[] key = {};
+
+    Head(Cursor cursor, int age) {
+      this.cursor = cursor;
+      this.age = age;
+    }
+
+    void advanceIn(PriorityQueue<Head> heads) throws IOException {
+      byte[] next = cursor.nextKeyOrNull();
+      if (next != null) {
+        key = next;
+        heads.add(this);
+      }
+    }
+
+    @Override
+    public int compareTo(Head other) {
+      int order = Arrays.compareUnsigned(key, other.key);
+      return order != 0 ? order : Integer.compare(age, other.age);
+    }
+  }
+
+  /** Passes on these layers and the newest as one layer. */
+  private void merge(List<Layer> older, RunReader.Sink sink)
+      throws IOException, InterruptedException {
+    PriorityQueue<Head> heads = new PriorityQueue<>();
+    new Head(newestCursor(), 0).advanceIn(heads);
+    for (int age = 1; age <= older.size(); age++) {
+      new Head(older.get(older.size() - age).file.cursor(), age).advanceIn(heads);
+    }
+    // By age: the farthest end of the layer's range deletes that have begun.
+    NavigableMap<Integer, byte[]> ends = new TreeMap<>();
+    byte[] lastKey = null;
+    for (Head head = heads.poll(); head != null; head = heads.poll()) {
+      StoredChange change = head.cursor.change();
+      if (change.kind() == Kind.RANGE_DELETE) {
+        ends.merge(head.age, change.value(), (a, b) -> a.length > 0 && isBelow(a, b) ? b : a);
+        sink.accept(change);
+      } else if (!Arrays.equals(change.key(), lastKey)) {
+        lastKey = change.key();
+        while (!ends.isEmpty() && !isBelow(lastKey, ends.firstEntry().getValue())) {
+          ends.pollFirstEntry();
+        }
+        if (ends.isEmpty() || ends.firstKey() >= head.age) {
+          sink.accept(change);
+        }
+      }
+      head.advanceIn(heads);
+    }
+  }
+
+  private static boolean isBelow(byte[] key, byte[] end) {
+    return end.length == 0 || Arrays.compareUnsigned(key, end) < 0;
+  }
+
+  private Cursor newestCursor() {
+    List<StoredChange> sorted = new ArrayList<>(newest.values());
+    sorted.addAll(rangeDeletes);
+    sorted.sort(Comparator.comparing(StoredChange::key, Arrays::compareUnsigned));
+    return new Cursor() {
+      private int next;
+
+      @Override
+      public byte @Nullable [] nextKeyOrNull() {
+        return next < sorted.size() ? sorted.get(next).key() : null;
+      }
+
+      @Override
+      public StoredChange change() {
+        return sorted.get(next++);
+      }
+    };
+  }
+
+  /** Forgets these layers and the newest. */
+  private void drop(List<Layer> older) {
+    older.forEach(layer -> layer.file.close());
+    older.clear();
+    newest.clear();
+    rangeDeletes.clear();
+    bytes = 0;
+  }
+
+  @Override
+  public void close() {
+    drop(layers);
+  }
+}
