@@ -55,7 +55,7 @@ final class StoreFolder {
   }
 
   /** Returns no text if the file is missing or has a bad sector. */
-  private static String textOf(Path file) throws IOException {
+  static String textOf(Path file) throws IOException {
     try {
       return Files.notExists(file) ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
     } catch (FileSystemException | ClosedChannelException notRead) {

@@ -2,6 +2,7 @@ package io.cairn.backup;
 
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
+import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
@@ -9,6 +10,7 @@ import io.cairn.backup.stopped.Salvage;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -33,27 +35,32 @@ public final class SalvagedBackup implements Salvage.Sink {
   /**
    * Stores all that can be read, and changes nothing in the data directories.
    *
-   * @param scratch an existing directory for the copy of one store at a time
+   * @param scratch an existing directory for the copies of one shard at a time
    */
   public static Result run(BackupDirectory directory, List<Path> from, Path scratch)
       throws IOException {
     SalvagedBackup backup = new SalvagedBackup(directory.beginRun(), directory.listener());
-    Salvage.Result found;
     try {
       backup.listener.say("Checking the logs.");
-      found = Salvage.run(from, scratch, backup);
-    } catch (IOException failed) {
+      Salvage.Result found = Salvage.run(from, scratch, backup);
+      Origin origin =
+          new Origin(found.identity().clusterId(), found.identity().randomId(), List.of());
+      directory.storeSalvagedCut(backup.run, origin, found.bounds(), gaps(found));
+      return new Result(backup.keys, found);
+    } catch (IOException | RuntimeException failed) {
       directory.discard(backup.run);
       throw failed;
     } finally {
       backup.meter.close();
     }
-    directory.storeSalvagedCut(
-        backup.run,
-        new Origin(found.identity().clusterId(), found.identity().randomId(), List.of()),
-        found.bounds(),
-        List.of());
-    return new Result(backup.keys, found);
+  }
+
+  private static List<Gap> gaps(Salvage.Result found) {
+    List<Gap> gaps = new ArrayList<>();
+    found.missing().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.MISSING, keys)));
+    found.inDoubt().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.IN_DOUBT, keys)));
+    found.behind().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.BEHIND, keys)));
+    return gaps;
   }
 
   @Override

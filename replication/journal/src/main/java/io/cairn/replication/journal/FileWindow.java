@@ -7,10 +7,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a file through a sliding buffer. The buffer may be stale if the file has changed; {@link
@@ -21,7 +23,10 @@ final class FileWindow implements AutoCloseable {
   private static final byte[] ZEROS = new byte[BUFFER_BYTES];
 
   private final Path file;
-  private final FileChannel channel;
+
+  /** Null if the file is missing. See {@link #openRemains}. */
+  private final @Nullable FileChannel channel;
+
   private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
   private long start;
   private int filled;
@@ -37,16 +42,17 @@ final class FileWindow implements AutoCloseable {
   private final boolean passesBadPages;
   private long badEnd;
 
-  private FileWindow(Path file, List<Patch> patches, boolean passesBadPages) throws IOException {
+  private FileWindow(
+      Path file, @Nullable FileChannel channel, List<Patch> patches, boolean passesBadPages) {
     this.file = file;
     this.passesBadPages = passesBadPages;
-    channel = DurableFiles.open(file, StandardOpenOption.READ);
+    this.channel = channel;
     this.patches = patches;
   }
 
   /** Opens a window that throws {@link LogCorruptedException} if a read fails. */
   static FileWindow open(Path file) throws IOException {
-    return new FileWindow(file, List.of(), false);
+    return new FileWindow(file, DurableFiles.open(file, StandardOpenOption.READ), List.of(), false);
   }
 
   /** Opens a window that shows unreadable pages as zeros. See {@link #badEnd}. */
@@ -55,7 +61,14 @@ final class FileWindow implements AutoCloseable {
   }
 
   static FileWindow openPastBadPages(Path file, List<Patch> patches) throws IOException {
-    return new FileWindow(file, patches, true);
+    return new FileWindow(file, DurableFiles.open(file, StandardOpenOption.READ), patches, true);
+  }
+
+  /** Like {@link #openPastBadPages}, but takes a missing file for an empty one. */
+  static FileWindow openRemains(Path file, List<Patch> patches) throws IOException {
+    return Files.notExists(file)
+        ? new FileWindow(file, null, patches, true)
+        : openPastBadPages(file, patches);
   }
 
   /** The end of the last page that could not be read so far; 0 if there is none. */
@@ -64,7 +77,7 @@ final class FileWindow implements AutoCloseable {
   }
 
   long fileBytes() throws IOException {
-    return channel.size();
+    return channel == null ? 0 : channel.size();
   }
 
   void forget() {
@@ -138,7 +151,9 @@ final class FileWindow implements AutoCloseable {
 
   private void read() throws IOException {
     try {
-      while (buffer.hasRemaining() && channel.read(buffer, start + buffer.position()) >= 0) {}
+      while (channel != null
+          && buffer.hasRemaining()
+          && channel.read(buffer, start + buffer.position()) >= 0) {}
     } catch (ClosedChannelException interrupted) {
       throw interrupted;
     } catch (IOException failed) {
@@ -177,6 +192,8 @@ final class FileWindow implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    channel.close();
+    if (channel != null) {
+      channel.close();
+    }
   }
 }

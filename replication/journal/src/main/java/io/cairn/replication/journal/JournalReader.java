@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +166,39 @@ final class JournalReader {
     }
   }
 
+  /** The bytes that a restart will copy from the journal to a segment. */
+  static final class Patches implements Visitor {
+    final List<FileWindow.Patch> list = new ArrayList<>();
+
+    /** The cause of a gap in the journal that no copy for this segment follows. */
+    @Nullable String gap;
+
+    private final long segmentSalt;
+
+    /** Reads the journal, if there is one and the segment is open. */
+    Patches(@Nullable Path journal, SegmentInfo segment) throws IOException {
+      segmentSalt = segment.salt();
+      if (journal != null && segment.sealOrNull() == null) {
+        visit(journal, this);
+      }
+    }
+
+    @Override
+    public void onCopy(long salt, long position, ByteBuffer entry) {
+      if (salt == segmentSalt) {
+        byte[] bytes = new byte[entry.remaining()];
+        entry.get(bytes);
+        list.add(new FileWindow.Patch(position, bytes));
+        gap = null;
+      }
+    }
+
+    @Override
+    public void onGap(String cause) {
+      gap = cause;
+    }
+  }
+
   /**
    * Visits all intact copies and the gaps between them, in the order of writing. A torn end is no
    * gap. Changes nothing.
@@ -221,7 +255,7 @@ final class JournalReader {
   /**
    * True if the file is unreadable or cut short after the cursor's last record. No crash does that.
    */
-  private static boolean hidesEnd(FileWindow window, SegmentCursor at) throws IOException {
+  static boolean hidesEnd(FileWindow window, SegmentCursor at) throws IOException {
     long end = at.endPosition();
     long bytes = window.fileBytes();
     return window.badEnd() > end

@@ -4,11 +4,8 @@ import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.SegmentInfo.Seal;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +22,6 @@ public final class LogInspector {
   private long problems;
   private long endOffset;
   private long lastEpoch;
-
-  /** The cause of a gap in the journal that no copy for this log follows. */
-  private @Nullable String journalGap;
 
   /** Receives the findings in the order of the log. */
   public interface Visitor {
@@ -149,7 +143,8 @@ public final class LogInspector {
 
   /** Reports a segment's records and problems. Returns the next segment's expected previous CRC. */
   private int walk(SegmentInfo segment, @Nullable Seal seal, Visitor visitor) throws IOException {
-    try (FileWindow window = FileWindow.openPastBadPages(fileOf(segment), patches(segment))) {
+    JournalReader.Patches copies = new JournalReader.Patches(journal, segment);
+    try (FileWindow window = FileWindow.openPastBadPages(fileOf(segment), copies.list)) {
       long limit = seal == null ? window.fileBytes() : seal.endPosition();
       SegmentCursor cursor = new SegmentCursor(window, segment, limit);
       for (LogRecord record = cursor.nextOrNull(); record != null; record = cursor.nextOrNull()) {
@@ -166,7 +161,7 @@ public final class LogInspector {
             true,
             "the page before this position cannot be read");
       }
-      String cause = journalGap == null ? new IncompleteLogs().causeOrNull(directory) : journalGap;
+      String cause = copies.gap == null ? new IncompleteLogs().causeOrNull(directory) : copies.gap;
       if (seal == null && cause != null) {
         tell(visitor, segment, cursor.endPosition(), true, IncompleteLogs.sentence(cause));
       }
@@ -177,32 +172,6 @@ public final class LogInspector {
       endOffset = seal == null ? segment.baseOffset() : seal.endOffset();
       return seal == null ? segment.previousCrc() : seal.lastCrc();
     }
-  }
-
-  /** Returns the bytes that a restart will copy from the shared journal to an unsealed segment. */
-  private List<FileWindow.Patch> patches(SegmentInfo segment) throws IOException {
-    List<FileWindow.Patch> patches = new ArrayList<>();
-    if (journal != null && segment.sealOrNull() == null) {
-      JournalReader.visit(
-          journal,
-          new JournalReader.Visitor() {
-            @Override
-            public void onCopy(long salt, long position, ByteBuffer entry) {
-              if (salt == segment.salt()) {
-                byte[] bytes = new byte[entry.remaining()];
-                entry.get(bytes);
-                patches.add(new FileWindow.Patch(position, bytes));
-                journalGap = null;
-              }
-            }
-
-            @Override
-            public void onGap(String cause) {
-              journalGap = cause;
-            }
-          });
-    }
-    return patches;
   }
 
   private void judge(

@@ -20,6 +20,7 @@ final class SegmentCursor {
 
   private static final int EPOCH_START = LogRecord.MAGIC | LogRecord.FORMAT_VERSION << 16 | 2 << 24;
   private static final int RECORD_LENGTH_POSITION = 4;
+  private static final int PREVIOUS_CRC_POSITION = 28;
 
   /**
    * The search ends after this many zero bytes in a row. No record is that long, so they cannot be
@@ -71,6 +72,15 @@ final class SegmentCursor {
     this.endPosition = position;
     this.nextOffset = nextOffset;
     this.lastCrc = lastCrc;
+  }
+
+  /** Returns the previous CRC that a file's first record names, without checking that record. */
+  static int firstPreviousCrc(FileWindow window) throws IOException {
+    long at = 0;
+    while (Entry.isMetadata(window.intAt(at))) {
+      at = Entry.end(at, window.intAt(at) & Entry.LENGTH_MASK);
+    }
+    return window.intAt(at + Entry.OVERHEAD_BYTES + PREVIOUS_CRC_POSITION);
   }
 
   void limit(long newLimit) {

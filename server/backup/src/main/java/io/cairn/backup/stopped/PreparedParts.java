@@ -7,7 +7,6 @@ import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
 import io.cairn.replication.core.transaction.TransactionPart;
-import io.cairn.storage.KeyValueStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -38,21 +37,16 @@ final class PreparedParts {
   private final Set<TransactionId> decided = new HashSet<>();
   private final Set<Integer> shards = new HashSet<>();
 
-  void add(
-      StoppedReplica replica,
-      KeyValueStore store,
-      KeySelection keys,
-      LongUnaryOperator wallMillis) {
-    OpenTransactions open = new OpenTransactions();
-    open.load(
-        store.systemEntries().stream()
-            .map(entry -> new OpenTransactions.Entry(Key.of(entry.key()), Key.of(entry.value())))
-            .toList());
-    shards.add(replica.shard());
+  /** Notes that all decisions of a shard were read. */
+  void onComplete(int shard) {
+    shards.add(shard);
+  }
+
+  void add(OpenTransactions open, KeySelection keys, long version, LongUnaryOperator wallMillis) {
     decided.addAll(open.decided());
     for (TransactionId id : open.prepared()) {
       TransactionPart part = Objects.requireNonNull(open.preparedOrNull(id));
-      parts.add(new Part(id, part.writes(), keys, replica.logEndOffset(), wallMillis));
+      parts.add(new Part(id, part.writes(), keys, version, wallMillis));
     }
   }
 
@@ -60,7 +54,7 @@ final class PreparedParts {
    * Writes the parts that commit.
    *
    * @param isMerged true for a shard that is gone, and so has no decision that a part awaits
-   * @return the keys of the parts that are left out because their deciding shard is missing
+   * @return the keys of the parts that are left out because their decision may be lost
    */
   KeySelection end(Salvage.Sink sink, IntPredicate isMerged) throws IOException {
     List<Range> inDoubt = new ArrayList<>();

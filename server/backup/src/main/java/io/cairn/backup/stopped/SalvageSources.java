@@ -1,49 +1,49 @@
 package io.cairn.backup.stopped;
 
+import io.cairn.node.data.DirectoryFormat;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.feed.Lineage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MergedShard;
+import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas that a {@link Salvage} can read, the best first. The logs decide, because the
+ * The shards that a {@link Salvage} can read, and the keys of each. The logs decide, because the
  * metadata of a survivor may be older than they are, or missing.
  */
 final class SalvageSources {
 
-  /** Where keys have changed shards, the later owner has had them since a higher offset. */
-  private static final Comparator<StoppedReplica> EARLIER_OWNER_FIRST =
-      Comparator.comparingLong(StoppedReplica::keysSinceOffset)
-          .thenComparing(StoppedReplica.OLDEST_FIRST);
+  private static final long NEWEST_EPOCH = Long.MAX_VALUE / 2;
 
   private final List<StoppedNode> nodes;
   private final ClusterMetadata metadata;
   private final Lineage lineage;
 
-  /** The replicas that were not tried yet, by shard, the newest first. */
-  private final Map<Integer, PriorityQueue<StoppedReplica>> untried = new TreeMap<>();
-
-  /** The newest replica of each shard, whether or not it can be read. */
-  private final Map<Integer, StoppedReplica> newest = new TreeMap<>();
+  private final Map<Integer, List<ReplicaRemains>> replicas = new TreeMap<>();
 
   /**
    * @param onTrouble gets a sentence for each thing that cannot be read
    * @throws IOException if the directories do not belong together
    */
-  SalvageSources(List<StoppedNode> nodes, Consumer<String> onTrouble) throws IOException {
+  SalvageSources(List<StoppedNode> nodes, Path scratch, Consumer<String> onTrouble)
+      throws IOException {
     this.nodes = nodes;
     ClusterMetadata latest = ClusterMetadata.empty();
     for (StoppedNode node : nodes) {
@@ -60,12 +60,12 @@ final class SalvageSources {
     metadata = latest;
     lineage = new Lineage(metadata);
     for (StoppedNode node : nodes) {
-      for (int shard : node.shards()) {
-        try {
-          add(node.replicaOrNull(shard));
-        } catch (IOException damaged) {
-          onTrouble.accept(unreadable(shard, node.identity().nodeId(), damaged));
-        }
+      Map<Integer, Long> ends = DirectoryFormat.committedEnds(node.path());
+      node.shards().forEach(shard -> ends.putIfAbsent(shard, 0L));
+      for (Map.Entry<Integer, Long> end : ends.entrySet()) {
+        ReplicaRemains replica = ReplicaRemains.survey(node, end.getKey(), end.getValue(), scratch);
+        replica.log().findings().forEach(found -> onTrouble.accept(replica.sentence(found)));
+        replicas.computeIfAbsent(replica.shard(), unused -> new ArrayList<>()).add(replica);
       }
     }
   }
@@ -85,63 +85,89 @@ final class SalvageSources {
     }
   }
 
-  static String unreadable(int shard, int nodeId, Exception why) {
-    return "Shard " + shard + " of node " + nodeId + " cannot be read: " + why.getMessage() + ".";
+  /**
+   * Returns the shards, the later owner of a key first: it has had the key since a higher offset.
+   */
+  List<ShardHistory> shards() {
+    return replicas.values().stream()
+        .map(ShardHistory::new)
+        .filter(shard -> shard.endOffset() > 0 || !hasKnownEnds(shard))
+        .sorted(
+            Comparator.comparing((ShardHistory shard) -> !isMerged(shard.shard()))
+                .thenComparingLong(ShardHistory::keysSinceOffset)
+                .thenComparingLong(ShardHistory::lastEpoch)
+                .thenComparingLong(ShardHistory::endOffset)
+                .reversed())
+        .toList();
   }
 
-  private void add(@Nullable StoppedReplica replica) {
-    if (replica != null && replica.logEndOffset() > 0) {
-      untried
-          .computeIfAbsent(
-              replica.shard(),
-              unused -> new PriorityQueue<>(StoppedReplica.OLDEST_FIRST.reversed()))
-          .add(replica);
-      newest.merge(replica.shard(), replica, BinaryOperator.maxBy(StoppedReplica.OLDEST_FIRST));
+  private static boolean hasKnownEnds(ShardHistory shard) {
+    return shard.replicas().stream().allMatch(replica -> replica.log().isEndKnown());
+  }
+
+  /** Returns a shard's metadata, unless that is older than its log. */
+  private @Nullable ShardMetadata agreedOrNull(ShardHistory shard) {
+    ShardMetadata agreed = metadata.shards().get(shard.shard());
+    return agreed != null && agreed.epoch() >= shard.lastEpoch() ? agreed : null;
+  }
+
+  /** Returns the keys that a shard had at its end; null if neither log nor metadata knows. */
+  @Nullable KeySelection keysOrNull(ShardHistory shard) {
+    List<Range> keys = new ArrayList<>();
+    LogRecord first = shard.epochStartOrNull();
+    if (first != null) {
+      keys.add(
+          Objects.requireNonNullElse(
+              KeySelection.keptOrNull(first), KeySelection.ALL.ranges().get(0)));
+    } else if (agreedOrNull(shard) != null
+        || metadata.former().mergedOrNull(shard.shard()) != null) {
+      long epoch = shard.lastEpoch() == 0 ? NEWEST_EPOCH : shard.lastEpoch();
+      keys.add(lineage.keysAt(shard.shard(), epoch, false));
+    } else {
+      return null;
     }
-  }
-
-  /** Returns the number of shards that were not read yet. */
-  int shardsLeft() {
-    return untried.size();
-  }
-
-  /** Returns the best replica that was not tried yet; null if none is left. */
-  @Nullable StoppedReplica nextOrNull() {
-    return untried.values().stream()
-        .filter(replicas -> !replicas.isEmpty())
-        .max(Comparator.comparing(PriorityQueue::element, EARLIER_OWNER_FIRST))
-        .map(PriorityQueue::remove)
-        .orElse(null);
-  }
-
-  /** Drops the other replicas of a shard that was read. */
-  void onRead(int shard) {
-    untried.remove(shard);
-  }
-
-  /** Returns the keys that a replica had at its end; null if neither log nor metadata knows. */
-  @Nullable Range keysOrNull(StoppedReplica replica) {
-    ShardMetadata agreed = metadata.shards().get(replica.shard());
-    boolean isKnown =
-        agreed == null
-            ? metadata.former().mergedOrNull(replica.shard()) != null
-            : agreed.epoch() >= replica.lastEpoch();
-    return replica.keys() == null && isKnown
-        ? lineage.keysAt(replica.shard(), replica.lastEpoch(), false)
-        : replica.keys();
-  }
-
-  /** True if the metadata or another log shows that this replica may lack confirmed writes. */
-  boolean wasBehind(StoppedReplica replica) {
-    ShardMetadata agreed = metadata.shards().get(replica.shard());
-    if (metadata.isMerged(replica.shard())) {
-      return true;
+    for (MergedShard gone : metadata.former().merged()) {
+      if (gone.into() == shard.shard()
+          && gone.sinceEpoch() > shard.lastEpoch()
+          && isInSync(shard)) {
+        keys.add(gone.keys()); // their copy was committed before the merge was agreed
+      }
     }
-    return (agreed != null && agreed.epoch() >= replica.lastEpoch())
-        ? agreed.memberOrNull(replica.nodeId()) == null
-        : StoppedReplica.OLDEST_FIRST.compare(
-                replica, newest.getOrDefault(replica.shard(), replica))
-            < 0;
+    return KeySelection.of(keys);
+  }
+
+  /** True if nothing suggests that the shard has confirmed writes after the end of its history. */
+  boolean isInSync(ShardHistory shard) {
+    ShardMetadata agreed = agreedOrNull(shard);
+    return !isMerged(shard.shard())
+        && shard.replicas().stream()
+            .filter(replica -> replica.log().isEndKnown())
+            .filter(replica -> replica.log().endOffset() >= shard.committedOffset())
+            .anyMatch(replica -> agreed == null ? hasKnownEnds(shard) : isMember(replica, agreed));
+  }
+
+  private static boolean isMember(ReplicaRemains replica, ShardMetadata agreed) {
+    return agreed.memberOrNull(replica.nodeId()) != null;
+  }
+
+  /** Returns the keys that other shards may have changed after the end of this one's history. */
+  KeySelection keysOfOthers(ShardHistory shard) {
+    return KeySelection.of(
+        metadata.shards().values().stream()
+            .filter(other -> agreedOrNull(shard) != null && other.shard() != shard.shard())
+            .filter(other -> !awaitsSplit(other, shard))
+            .map(other -> lineage.keysAt(other.shard(), NEWEST_EPOCH, true))
+            .toList());
+  }
+
+  /** True if an in-sync replica of a new shard was not made yet, so that nothing is committed. */
+  private boolean awaitsSplit(ShardMetadata child, ShardHistory parent) {
+    ShardKeys.Origin origin = child.keys().origin();
+    return origin != null
+        && origin.shard() == parent.shard()
+        && origin.endOffset() == parent.endOffset()
+        && !replicas.containsKey(child.shard())
+        && parent.replicas().stream().anyMatch(replica -> isMember(replica, child));
   }
 
   boolean isMerged(int shard) {

@@ -107,13 +107,17 @@ public final class StoppedNode implements Closeable {
     }
   }
 
+  Path folder(int shard) {
+    return path.resolve("shards").resolve(Integer.toString(shard));
+  }
+
   /**
    * Reads and checks the log of a shard.
    *
    * @return null if another node's copy was replacing the replica, so log and store may not match
    */
   public @Nullable StoppedReplica replicaOrNull(int shard) throws IOException {
-    Path folder = path.resolve("shards").resolve(Integer.toString(shard));
+    Path folder = folder(shard);
     return Files.exists(folder.resolve("snapshot").resolve("complete"))
         ? null
         : StoppedReplica.read(

@@ -3,9 +3,6 @@ package io.cairn.backup.stopped;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.StoreWriter;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
-import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.record.KeySelection;
-import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.LogInspector;
 import io.cairn.storage.KeyValueStore;
@@ -19,36 +16,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The log and the store of a shard on a {@link StoppedNode}.
+ * The log and the store of a shard on a {@link StoppedNode}, for a migration, which refuses damage.
  *
  * @param lastEpoch the epoch of the log's last record
  * @param logEndOffset above every version that the replica has
- * @param keys the range that the first record of that epoch names; null if the log no longer has it
- * @param keysSinceOffset the offset of that record, or else the start of the log
  */
 public record StoppedReplica(
-    int nodeId,
-    int shard,
-    Path folder,
-    Path journal,
-    long lastEpoch,
-    long logEndOffset,
-    @Nullable Range keys,
-    long keysSinceOffset) {
-
-  /** The log or the store is damaged or incomplete, while the machine that reads them is sound. */
-  static final class DamagedException extends IOException {
-    private static final long serialVersionUID = 1;
-
-    DamagedException(String message) {
-      super(message);
-    }
-  }
+    int nodeId, int shard, Path folder, Path journal, long lastEpoch, long logEndOffset) {
 
   /**
    * Orders the replicas of one shard. Every leader had all that was committed before its epoch. So
@@ -67,34 +44,13 @@ public record StoppedReplica(
     if (check.isDamaged) {
       throw new IOException("The end of the log in " + folder + " is damaged");
     }
-    LogRecord first = check.epochStart;
-    Range keys = null;
-    long since = log.startOffset();
-    if (first != null && first.epoch() == log.lastEpoch()) {
-      keys =
-          Objects.requireNonNullElse(
-              KeySelection.keptOrNull(first), new Range(Key.EMPTY, Key.EMPTY));
-      since = first.baseOffset();
-    }
-    return new StoppedReplica(
-        nodeId, shard, folder, journal, log.lastEpoch(), log.endOffset(), keys, since);
+    return new StoppedReplica(nodeId, shard, folder, journal, log.lastEpoch(), log.endOffset());
   }
 
-  /**
-   * Finds where the last epoch begins, and damage that hides where the log ends. Other damage
-   * matters only to a replay.
-   */
+  /** Finds damage that hides where the log ends. Other damage matters only to a replay. */
   private static final class EndCheck implements LogInspector.Visitor {
     private boolean isSealed = true;
     private boolean isDamaged;
-    private @Nullable LogRecord epochStart;
-
-    @Override
-    public void onRecord(LogInspector.RecordFound found) {
-      if (found.record().type() == LogRecord.Type.EPOCH_START) {
-        epochStart = found.record();
-      }
-    }
 
     @Override
     public void onSegment(LogInspector.SegmentFound segment) {
@@ -153,7 +109,7 @@ public record StoppedReplica(
     try (DirectoryStream<Path> found = Files.newDirectoryStream(folder.resolve("store"))) {
       found.forEach(files::add);
     } catch (NoSuchFileException missing) {
-      throw new DamagedException("There is no store in " + folder);
+      throw new IOException("There is no store in " + folder);
     }
     return files;
   }
@@ -192,7 +148,7 @@ public record StoppedReplica(
       apply(writer, directory);
     }
     if (store.appliedOffset() != logEndOffset) {
-      throw new DamagedException(
+      throw new IOException(
           "Data is damaged or missing in "
               + folder
               + ": its log ends at offset "

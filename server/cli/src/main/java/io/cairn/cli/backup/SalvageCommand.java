@@ -48,7 +48,8 @@ final class SalvageCommand extends BaseCommand {
       names = "--scratch",
       order = 2,
       paramLabel = "DIR",
-      description = "A directory with space for the largest shard. Default: the temporary one.")
+      description =
+          "A directory with space for the largest shard's replicas. Default: the temporary one.")
   Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Override
@@ -81,20 +82,24 @@ final class SalvageCommand extends BaseCommand {
 
   private int report(Salvage.Result result) {
     for (Range keys : result.missing().ranges()) {
-      say("MISSING: " + text(keys) + ". Restore this range from an older backup.");
+      say(
+          "MISSING: "
+              + text(keys)
+              + ". Keys that were still found there may be old or deleted ones."
+              + " An older backup may have the others.");
     }
     for (Range keys : result.inDoubt().ranges()) {
       say(
           "IN DOUBT: "
               + text(keys)
-              + ". A write is left out, because the shard that decided its transaction is missing.");
+              + ". A write is left out, because the decision of its transaction may be lost.");
     }
-    for (int shard : result.behind()) {
+    for (Range keys : result.behind().ranges()) {
       say(
-          "BEHIND: shard "
-              + shard
-              + ". Its replica was not in sync, so it may lack confirmed writes and parts of"
-              + " transactions.");
+          "BEHIND: "
+              + text(keys)
+              + ". Their replica was damaged or not in sync, so they may lack confirmed writes"
+              + " and parts of transactions.");
     }
     if (!result.hasAllNodes()) {
       say(
@@ -110,6 +115,9 @@ final class SalvageCommand extends BaseCommand {
   private static String text(Range keys) {
     if (keys.isSingleKey()) {
       return "the key " + text(keys.start());
+    }
+    if (keys.start().length() == 0 && keys.end().length() == 0) {
+      return "all keys";
     }
     return "the keys"
         + (keys.start().length() == 0 ? "" : " from " + text(keys.start()))

@@ -108,6 +108,8 @@ class SalvageTest {
     assertThat(result.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
     assertThat(result.err())
         .contains("MISSING: the keys below 'm'", "IN DOUBT: the key 'n'", "from 'q' below 'r'");
+    TestShell.Result listed = new TestShell().run("backup", "list", backup());
+    assertThat(listed.out() + listed.err()).contains("MISSING");
     assertThat(salvaged()).isEqualTo("n=old o=old p=old q1=old");
   }
 

@@ -3,6 +3,8 @@ package io.cairn.node.data;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -39,6 +41,14 @@ public final class DirectoryFormat {
     Matcher shards = SHARDS.matcher(hasIdentity(directory) ? IdentityFile.read(directory) : "");
     int count = shards.find() ? Integer.parseInt(shards.group(1)) : 0;
     return count > 1 ? count : 0;
+  }
+
+  /** Returns the {@link CommittedEnds} by shard; none if their file is damaged. */
+  public static Map<Integer, Long> committedEnds(Path directory) throws IOException {
+    CommittedEnds noted = new CommittedEnds(directory);
+    Map<Integer, Long> ends = new TreeMap<>();
+    noted.shards().forEach(shard -> ends.put(shard, noted.of(shard)));
+    return ends;
   }
 
   /** Refuses a directory of which a node would serve only some keys. */

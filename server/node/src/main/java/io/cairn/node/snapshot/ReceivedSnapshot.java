@@ -248,7 +248,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /** The position of the complete copy in this directory, or null. */
-  private static @Nullable Position completeOrNull(Path directory) throws IOException {
+  public static @Nullable Position completeOrNull(Path directory) throws IOException {
     Path file = directory.resolve(COMPLETE);
     if (Files.notExists(file)) {
       return null;

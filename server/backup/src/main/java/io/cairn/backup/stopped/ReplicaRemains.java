@@ -1,0 +1,68 @@
+package io.cairn.backup.stopped;
+
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.snapshot.ReceivedSnapshot;
+import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
+import io.cairn.replication.journal.LogRemains;
+import io.cairn.storage.StoreRemains;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log and the store of a shard on one node, for a {@link Salvage}. Either may be damaged.
+ *
+ * @param committedOffset the node is known to have had all operations below it
+ */
+record ReplicaRemains(int nodeId, int shard, LogRemains log, Path store, long committedOffset) {
+
+  /** See {@link StoppedReplica#OLDEST_FIRST}. */
+  static final Comparator<ReplicaRemains> OLDEST_FIRST =
+      Comparator.<ReplicaRemains>comparingLong(replica -> replica.log.lastEpoch())
+          .thenComparingLong(replica -> replica.log.endOffset());
+
+  /**
+   * @param notedOffset the committed end that the node has noted outside the shard's folder
+   */
+  static ReplicaRemains survey(StoppedNode node, int shard, long notedOffset, Path scratch)
+      throws IOException {
+    int nodeId = node.identity().nodeId();
+    Path folder = node.folder(shard);
+    Path store = folder.resolve("store");
+    Path log = folder.resolve("log");
+    Path snapshot = folder.resolve("snapshot");
+    if (Files.exists(snapshot.resolve("complete"))) { // it was about to replace log and store
+      store = Files.exists(snapshot.resolve("store")) ? snapshot.resolve("store") : store;
+      ReceivedSnapshot.Position at = positionOrNull(snapshot);
+      if (at != null) {
+        LogRemains empty = LogRemains.endingAt(at.previousEpoch(), at.appliedOffset());
+        return new ReplicaRemains(nodeId, shard, empty, store, at.appliedOffset());
+      }
+      log = snapshot; // which has no log
+    }
+    LogRemains remains = LogRemains.survey(log, node.path().resolve(DataDirectory.JOURNAL));
+    long committed = notedOffset;
+    if (!remains.isEndKnown() || remains.endOffset() == 0) {
+      try (StoreRemains stored =
+          StoreRemains.openOrNull(store, scratch, Long.MAX_VALUE, any -> {})) {
+        committed = Math.max(committed, stored == null ? 0 : stored.appliedOffset());
+      }
+    }
+    return new ReplicaRemains(nodeId, shard, remains, store, committed);
+  }
+
+  private static ReceivedSnapshot.@Nullable Position positionOrNull(Path snapshot)
+      throws IOException {
+    try {
+      return ReceivedSnapshot.completeOrNull(snapshot);
+    } catch (LogCorruptedException damaged) {
+      return null;
+    }
+  }
+
+  String sentence(String finding) {
+    return "Shard " + shard + " of node " + nodeId + " cannot be read in full: " + finding + ".";
+  }
+}

@@ -1,0 +1,191 @@
+package io.cairn.backup.stopped;
+
+import com.google.common.io.Closer;
+import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.RocksDbStore;
+import io.cairn.storage.StoreOptions;
+import io.cairn.storage.StoreRemains;
+import io.cairn.storage.StoreResources;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one shard for a {@link Salvage}. Each key comes from the first of these that has it, with
+ * the shard's history laid over it:
+ *
+ * <ol>
+ *   <li>a store that the history continues, or no store if the history has every operation;
+ *   <li>the newest other store: the key is {@link #behind};
+ *   <li>the other tables of a store that has lost the key's block: the key is {@link #missing}.
+ * </ol>
+ */
+final class ShardSalvage implements Closeable {
+  private static final KeySelection NONE = KeySelection.of(List.of());
+
+  /**
+   * @param store null for the history alone
+   * @param lost the keys for which the store has lost writes
+   * @param isCurrent true if the history leads from the store to its end without a gap
+   */
+  private record Source(
+      int nodeId, @Nullable StoreRemains store, KeySelection lost, boolean isCurrent) {
+    long appliedOffset() {
+      return store == null ? -1 : store.appliedOffset();
+    }
+  }
+
+  private interface Reader {
+    void read(ReplayedStore store) throws IOException;
+  }
+
+  private final ShardHistory history;
+  private final Path scratch;
+  private final Salvage.Sink sink;
+  private final Closer stores = Closer.create();
+
+  /** The best first. */
+  private final List<Source> sources = new ArrayList<>();
+
+  private KeySelection missing = NONE;
+  private KeySelection behind = NONE;
+  private long endVersion;
+  private @Nullable Range stored;
+
+  ShardSalvage(ShardHistory history, Path scratch, Salvage.Sink sink) {
+    this.history = history;
+    this.scratch = scratch;
+    this.sink = sink;
+    endVersion = history.endOffset();
+  }
+
+  /** Opens as many stores as these keys need. Call it first. */
+  void open(KeySelection keys) throws IOException {
+    long logStart = history.unbrokenStartOffset(history.endOffset());
+    boolean isLogWhole = logStart == 0 && history.endOffset() > 0;
+    KeySelection needed = keys;
+    for (ReplicaRemains replica : history.replicas()) {
+      if (needed.isEmpty()) {
+        break;
+      }
+      StoreRemains store =
+          StoreRemains.openOrNull(
+              replica.store(), scratch, logStart, found -> sink.onTrouble(replica.sentence(found)));
+      if (store == null) {
+        sink.onTrouble(replica.sentence("its store is missing"));
+        continue;
+      }
+      stores.register(store);
+      KeySelection lost =
+          store.isIntact()
+              ? NONE
+              : ReplayedStore.selection(store.scan(new byte[0], new byte[0], (key, record) -> {}));
+      boolean isCurrent = store.reachesLog() && history.includes(replica, store.appliedOffset());
+      sources.add(new Source(replica.nodeId(), store, lost, isCurrent));
+      needed = isCurrent ? needed.and(lost) : needed;
+      isLogWhole &= store.appliedOffset() <= history.endOffset();
+    }
+    int newest = history.replicas().get(0).nodeId();
+    sources.add(new Source(newest, null, isLogWhole ? NONE : KeySelection.ALL, isLogWhole));
+    sources.sort(
+        Comparator.comparing(Source::isCurrent)
+            .thenComparingLong(Source::appliedOffset)
+            .reversed());
+  }
+
+  /** True if neither a store nor a log is left. */
+  boolean isLost() {
+    return sources.size() == 1 && history.lastEpoch() == 0;
+  }
+
+  /** Returns the range from the shard's first key to its last. */
+  KeySelection storedKeys() throws IOException {
+    replay(sources.get(0), store -> store.scan(KeySelection.ALL, (key, record) -> enclose(key)));
+    return stored == null ? NONE : KeySelection.of(List.of(stored));
+  }
+
+  private void enclose(byte[] key) {
+    Range only = Range.only(Key.of(key));
+    stored = stored == null ? only : stored.hull(only);
+  }
+
+  /** Passes the keys to the sink, and the open transactions to {@code parts}. */
+  void copy(KeySelection keys, PreparedParts parts, int shardsLeft) throws IOException {
+    KeySelection unreadable = keys;
+    for (Source source : sources) {
+      unreadable = unreadable.and(source.lost);
+    }
+    missing = unreadable;
+    KeySelection left = keys;
+    for (Source source : sources) {
+      KeySelection taken = left.without(source.lost.without(unreadable));
+      if (!taken.isEmpty()) {
+        replay(
+            source,
+            store -> {
+              sink.onReplica(history.shard(), source.nodeId, shardsLeft, store.estimateKeys());
+              copyRecords(store, taken);
+              parts.add(store.transactions(), taken, endVersion, store.wallMillis());
+            });
+        behind = source.isCurrent ? behind : behind.or(taken);
+        left = left.without(taken);
+      }
+    }
+  }
+
+  private void copyRecords(ReplayedStore store, KeySelection keys) throws IOException {
+    LongUnaryOperator wallMillis = store.wallMillis();
+    StoreRemains.Visitor copier =
+        (key, record) -> {
+          endVersion = Math.max(endVersion, record.version() + 1);
+          long expiresMillis = wallMillis.applyAsLong(record.expiryMillis());
+          sink.put(key, record.value(), record.version(), expiresMillis);
+        };
+    missing = missing.or(store.scan(keys, copier));
+  }
+
+  private void replay(Source source, Reader reader) throws IOException {
+    Path folder = Files.createTempDirectory(scratch, "changes-");
+    StoreOptions options = StoreOptions.defaults();
+    try (StoreResources resources = StoreResources.open(options);
+        KeyValueStore changes = RocksDbStore.open(folder, options, resources)) {
+      reader.read(new ReplayedStore(source.store, history, changes));
+    } finally {
+      DurableFiles.delete(folder);
+    }
+  }
+
+  /** True if the open transactions at the end of the history are known. */
+  boolean isCurrent() {
+    return sources.get(0).isCurrent;
+  }
+
+  KeySelection missing() {
+    return missing;
+  }
+
+  KeySelection behind() {
+    return behind;
+  }
+
+  /** The bound leaves room for one more version: that of the parts that commit. */
+  Bound bound() {
+    return new Bound(history.shard(), history.lastEpoch(), endVersion + 1);
+  }
+
+  @Override
+  public void close() throws IOException {
+    stores.close();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.backup.stopped;
+
+import org.jspecify.annotations.NullMarked;
