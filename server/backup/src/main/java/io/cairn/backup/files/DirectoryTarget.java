@@ -9,9 +9,12 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -35,10 +38,14 @@ public final class DirectoryTarget implements Target {
     Path file = directory.resolve(name).toAbsolutePath();
     Path folder = file.resolveSibling("");
     try {
-      DurableFiles.createDirectory(folder);
+      if (!Files.isDirectory(folder)) {
+        DurableFiles.createDirectory(folder);
+        giveToOwner(folder);
+      }
       Path temporary = Files.createTempFile(folder, "", Run.UNFINISHED); // with mode 0600
       try {
         write(temporary, content);
+        giveToOwner(temporary);
         publish(temporary, file);
       } finally {
         Files.deleteIfExists(temporary);
@@ -51,6 +58,24 @@ public final class DirectoryTarget implements Target {
       String reason = failed instanceof FileSystemException e ? e.getReason() : failed.getMessage();
       throw new IOException(
           place(name) + " cannot be written: " + (reason == null ? failed : reason), failed);
+    }
+  }
+
+  /** After one backup by root, the directory's owner must still be able to read and delete all. */
+  private void giveToOwner(Path path) {
+    PosixFileAttributeView view =
+        Files.getFileAttributeView(path, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+    if (view == null) {
+      return;
+    }
+    try {
+      PosixFileAttributes wanted = Files.readAttributes(directory, PosixFileAttributes.class);
+      if (!view.getOwner().equals(wanted.owner())) {
+        view.setOwner(wanted.owner());
+        view.setGroup(wanted.group());
+      }
+    } catch (IOException notRoot) {
+      // Only root may give files away.
     }
   }
 
@@ -105,6 +130,9 @@ public final class DirectoryTarget implements Target {
       }
     } catch (NoSuchFileException deletedMeanwhile) {
       // Another process has deleted the run because of its age.
+    } catch (AccessDeniedException ofAnotherUser) {
+      // Backups continue. Every run has a first part, and whoever reads it reports the denial.
+      sizes.put(Run.partName(folder.toFile().getName(), 1), 0L);
     }
   }
 
