@@ -9,10 +9,10 @@ import net.jqwik.api.Tuple.Tuple1;
  * The seeds of a run. They are fixed, unless {@code -Dcairn.random.seeds=N} asks for N fresh ones
  * or {@code -Dcairn.random.seed=S} for one.
  */
-final class Seeds {
+public final class Seeds {
   private Seeds() {}
 
-  static Iterable<Tuple1<Long>> orElse(long... fixed) {
+  public static Iterable<Tuple1<Long>> orElse(long... fixed) {
     Long one = Long.getLong("cairn.random.seed");
     int fresh = Integer.getInteger("cairn.random.seeds", 0);
     LongStream seeds =

@@ -1,0 +1,96 @@
+package io.cairn.backup.year;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.Maps;
+import io.cairn.backup.Cutter;
+import io.cairn.client.CairnClient;
+import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
+import io.cairn.node.cluster.TestCluster;
+import io.cairn.node.releases.Recording;
+import io.cairn.replication.core.TestPorts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+
+/** The nodes that answer at one address: a standalone node, and later a cluster. */
+final class Site implements AutoCloseable {
+  static final int MEMBERS = Integer.getInteger("cairn.year.members", 1);
+
+  private final Path folder;
+
+  /** For each node the ports of clients, of peers and of the quorum. */
+  private final List<Integer> ports = TestPorts.take(3 * MEMBERS);
+
+  private final List<CairnNode> nodes = new ArrayList<>();
+  private int disks;
+  private boolean isCluster;
+
+  final CairnClient client;
+  final Cutter cutter =
+      new Cutter(address -> NettyChannelBuilder.forTarget(address).usePlaintext().build());
+
+  Site(Path folder) {
+    this.folder = folder;
+    start();
+    client = Recording.client(nodes.get(0));
+  }
+
+  void grow() {
+    isCluster = true;
+    restart();
+  }
+
+  /** Starts the same configuration on empty disks. */
+  void replace() {
+    disks++;
+    restart();
+  }
+
+  void restart() {
+    stop();
+    start();
+    await().ignoreExceptions().untilAsserted(this::data);
+  }
+
+  private void start() {
+    StringJoiner members = new StringJoiner(",");
+    for (int i = 0; i < MEMBERS; i++) {
+      members.add((i + 1) + "=127.0.0.1:" + ports.get(3 * i + 1) + "/" + ports.get(3 * i + 2));
+    }
+    for (int i = 0; i < (isCluster ? MEMBERS : 1); i++) {
+      Map<String, String> settings = new HashMap<>();
+      settings.put("listen", "127.0.0.1:" + ports.get(3 * i));
+      settings.put("metrics-listen", "off");
+      settings.put("split-keys", "b/5");
+      if (isCluster) {
+        settings.put("node-id", Integer.toString(i + 1));
+        settings.put("cluster.name", "shop");
+        settings.put("cluster.members", members.toString());
+        settings = TestCluster.withLongTimeouts(settings);
+      }
+      nodes.add(TestNodes.start(folder.resolve("disk-" + disks + "-" + i), settings));
+    }
+  }
+
+  private void stop() {
+    nodes.forEach(CairnNode::close);
+    nodes.clear();
+  }
+
+  Map<String, String> data() {
+    return Maps.transformValues(Recording.rows(client), Recording.Row::value);
+  }
+
+  @Override
+  public void close() {
+    cutter.close();
+    client.close();
+    stop();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.backup.year;
+
+import org.jspecify.annotations.NullMarked;
