@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -44,6 +46,9 @@ final class Retention {
 
   private final Set<Run> outdated = new HashSet<>();
 
+  /** The time of each run's last cut. A cut is never older than one that was stored before it. */
+  private final Map<Run, Long> endMillis = new HashMap<>();
+
   /** The earliest time among the present and the recent runs. No single clock can raise it. */
   private long surelyPastMillis;
 
@@ -54,6 +59,12 @@ final class Retention {
     this.listener = listener;
     ends = Lists.reverse(catalog.lastCuts());
     surelyPastMillis = catalog.nowMillis();
+    long latestMillis = 0;
+    for (CutFile cut : catalog.cuts()) {
+      long millis = Math.max(latestMillis, cut.timeMillis());
+      endMillis.put(cut.run(), millis);
+      latestMillis = catalog.isAhead(cut) ? latestMillis : millis;
+    }
     findOutdated();
   }
 
@@ -94,10 +105,10 @@ final class Retention {
    * True if the run is outdated by this machine's clock. One without a cut may still be growing.
    */
   boolean looksOld(Run run) {
-    CutFile end = run.lastCutOrNull();
+    Long end = endMillis.get(run);
     return end == null
         ? catalog.nowMillis() - Run.startMillis(run.name()) > Math.max(keepMillis, HOUR_MILLIS)
-        : catalog.nowMillis() - end.timeMillis() > keepMillis;
+        : catalog.nowMillis() - end > keepMillis;
   }
 
   /** True if a reader holds the run, and cannot be taken for killed yet. */

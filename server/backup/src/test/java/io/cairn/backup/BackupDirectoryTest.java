@@ -128,6 +128,18 @@ class BackupDirectoryTest {
   }
 
   @Test
+  void aLastCutByASlowClockMakesNoRunOld() throws Exception {
+    RunWriter run = directory.beginRun();
+    store(run);
+    now = now.minus(YEAR);
+    store(run);
+    now = now.plus(YEAR);
+    backUp();
+    IOException full = new IOException("No space left on device");
+    assertThat(directory.makeRoom(full, DAY.multipliedBy(7), List::of)).isFalse();
+  }
+
+  @Test
   void theCutsOfTwoWritersHaveOneOrder() throws IOException {
     List<RunWriter> writers = List.of(directory.beginRun(), directory.beginRun());
     List<String> order = new ArrayList<>(List.of(first));
