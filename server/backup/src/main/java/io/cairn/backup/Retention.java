@@ -29,9 +29,9 @@ final class Retention {
 
   /** The use of a run for a restore. */
   private enum Worth {
-    /** Its last cut is damaged, or is a salvage with gaps. */
+    /** Its last cut is damaged or has gaps. Another run may have a newer whole cut. */
     INCOMPLETE,
-    /** It has no key, or begins and ends during a restore. */
+    /** It has no key, or all its cuts are from during a restore. */
     READABLE,
     SOUND
   }
@@ -173,8 +173,14 @@ final class Retention {
       }
       Set<StoredChange.Kind> kinds = EnumSet.noneOf(StoredChange.Kind.class);
       reader.read(end, change -> kinds.add(change.kind()), bytes -> {});
-      boolean hasWholeCut = gaps.isEmpty() || reader.cut(end.run().cuts().get(0)).gaps().isEmpty();
-      return hasWholeCut && kinds.contains(StoredChange.Kind.PUT) ? Worth.SOUND : Worth.READABLE;
+      if (kinds.contains(StoredChange.Kind.PUT)) {
+        for (CutFile cut : Lists.reverse(end.run().cuts())) {
+          if (reader.cut(cut).gaps().isEmpty()) {
+            return cut.equals(end) ? Worth.SOUND : Worth.INCOMPLETE;
+          }
+        }
+      }
+      return Worth.READABLE;
     } catch (BadFileException bad) {
       listener.say("Warning: " + bad.getMessage() + ".");
       return Worth.INCOMPLETE;

@@ -140,6 +140,18 @@ class BackupDirectoryTest {
   }
 
   @Test
+  void aRunThatEndsDuringARestoreReplacesNoNewerWholeCut() throws Exception {
+    directory.keepAtLeast(1);
+    RunWriter followed = directory.beginRun();
+    followed.add(put("a", "1", 1));
+    store(followed);
+    String newestWhole = backUp();
+    now = now.plus(DAY);
+    store(followed, new Gap(Gap.Kind.RESTORING, ALL));
+    assertThat(keptWith(Duration.ZERO)).containsExactly(newestWhole, followed.name());
+  }
+
+  @Test
   void theCutsOfTwoWritersHaveOneOrder() throws IOException {
     List<RunWriter> writers = List.of(directory.beginRun(), directory.beginRun());
     List<String> order = new ArrayList<>(List.of(first));

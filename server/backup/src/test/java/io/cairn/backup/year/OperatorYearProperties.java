@@ -15,7 +15,8 @@ import net.jqwik.api.Tuple.Tuple1;
 /**
  * A year of backups, restores and mishaps on real nodes. A command that succeeds has done what it
  * said, and no command destroys the newest sound backup. {@link Operator} has the events, and
- * {@link Commands} the checks.
+ * {@link Commands} the checks. The seed repeats the draws, but not the race between an old run's
+ * last cut and a new run's first.
  */
 class OperatorYearProperties {
 
