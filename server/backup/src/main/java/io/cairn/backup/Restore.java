@@ -124,6 +124,7 @@ public final class Restore implements AutoCloseable {
   private final SortedChanges copy;
   private final Hold hold;
   private boolean hasPuts;
+  private long keysInGaps;
   private long keysToDelete;
   private long keysToWrite;
 
@@ -251,7 +252,10 @@ public final class Restore implements AutoCloseable {
   }
 
   private void copyChange(StoredChange change) throws InterruptedException {
-    hasPuts |= change.kind() == StoredChange.Kind.PUT;
+    if (change.kind() == StoredChange.Kind.PUT) {
+      hasPuts = true;
+      keysInGaps += selection.covered().contains(Key.of(change.key())) ? 0 : 1;
+    }
     try {
       copy.add(change);
     } catch (IOException failed) {
@@ -266,7 +270,6 @@ public final class Restore implements AutoCloseable {
   }
 
   private void countKeys() throws IOException, InterruptedException {
-
     LongAccumulator longestKey = new LongAccumulator(Math::max, 0);
     LongAccumulator longestValue = new LongAccumulator(Math::max, 0);
     long expired =
@@ -280,6 +283,15 @@ public final class Restore implements AutoCloseable {
     checkLimit("key", longestKey.intValue(), limits.getMaxKeyBytes());
     checkLimit("value", longestValue.intValue(), limits.getMaxValueBytes());
     keysToDelete = request.replace ? destination.countKeys() : 0;
+    if (keysInGaps > 0) {
+      listener.say(
+          "Warning: the cut has "
+              + keys(keysInGaps)
+              + " in MISSING ranges. They may be old or deleted ones, "
+              + (fillsGaps()
+                  ? "and are written where the cluster lacks them."
+                  : "and are left out. --into restores them under another prefix."));
+    }
     if (expired > 0 && !request.keepExpired) {
       listener.say(
           "Expired since the cut: " + keys(expired) + ". --keep-expired restores them too.");
@@ -306,17 +318,23 @@ public final class Restore implements AutoCloseable {
    */
   private long readKeys(RunReader.Sink sink) throws IOException, InterruptedException {
     AtomicLong expired = new AtomicLong();
-    Predicate<byte[]> isLive = destination.liveKeys();
+    Predicate<byte[]> isLeftAlone = fillsGaps() ? destination.liveKeys() : key -> true;
     copy.read(
         put -> {
           byte[] key = request.moved(put.key());
+          boolean isCovered = selection.covered().contains(Key.of(put.key()));
           if (put.expiresMillis() != 0 && put.expiresMillis() <= expiryClockMillis()) {
             expired.incrementAndGet();
-          } else if (selection.covered().contains(Key.of(put.key())) || !isLive.test(key)) {
+          } else if (isCovered || !isLeftAlone.test(key)) {
             sink.accept(StoredChange.entry(key, put.value(), 0, put.expiresMillis()));
           }
         });
     return expired.get();
+  }
+
+  /** In the salvaged cluster itself, keys of a missing range would undo its deletes. */
+  private boolean fillsGaps() {
+    return request.isMoved() || !cluster.continues(cut().origin());
   }
 
   private long expiryClockMillis() {

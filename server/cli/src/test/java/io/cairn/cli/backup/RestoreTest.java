@@ -287,8 +287,7 @@ class RestoreTest {
     }
   }
 
-  @Test
-  void aMissingRangeIsNamedAndLeftAlone() throws IOException {
+  private void salvageWithAGap(Origin origin) throws IOException {
     Range lost = new Range(Key.of("d".getBytes(UTF_8)), Key.of("f".getBytes(UTF_8)));
     run.add(put("b", "1", 1));
     run.add(put("d", "old", 1));
@@ -296,11 +295,26 @@ class RestoreTest {
     run.cut(
         new StoredCut(
             1,
-            Origin.of(client.describe()),
+            origin,
             Frontier.of(List.of(new Frontier.Span(ALL, new Bound(0, 1, 9)))),
             1,
             List.of(new Gap(Gap.Kind.MISSING, lost))),
         RunWriter.NO_CURSOR);
+  }
+
+  @Test
+  void aMissingRangeUndoesNoDeleteInItsOwnCluster() throws IOException {
+    salvageWithAGap(Origin.of(client.describe()));
+    shell.run("put", "d", "live");
+    assertThat(restore(folder, "--replace").err())
+        .contains("of this cluster", "2 keys in MISSING ranges", "left out");
+    assertThat(restored("--into", "x/"))
+        .containsExactly("b=1", "d=live", "x/b=1", "x/d=old", "x/e=found");
+  }
+
+  @Test
+  void aMissingRangeIsNamedAndKeepsItsLiveKeys() throws IOException {
+    salvageWithAGap(new Origin("lost", "", List.of()));
     shell.run("put", "d", "live");
     shell.run("put", "d2", "live");
     assertThat(restored()).containsExactly("b=1", "d=live", "d2=live", "e=found");
@@ -308,7 +322,7 @@ class RestoreTest {
 
     assertThat(restore(folder, "--replace").err())
         .contains(
-            "of this cluster",
+            "may be old or deleted ones",
             "MISSING: all keys from 'd' below 'f'",
             "delete 2 keys, write 1 key");
     assertThat(rows()).containsExactly("b=1", "d=live", "d2=live", "e=found");
