@@ -58,7 +58,11 @@ public final class BackupDirectory implements AutoCloseable {
 
   /** Java has no type for a full disk, and services have different codes. */
   private static final Pattern FULL =
-      Pattern.compile("(?i)no space|not enough space|quota|StorageFull|Insufficient ?Storage");
+      Pattern.compile(
+          "(?i)no space|not enough space|quota|storage cap|StorageFull|Insufficient ?Storage");
+
+  /** The content of a hold. A full disk usually still takes an empty file. */
+  private static final byte[] EMPTY = {};
 
   private final Target target;
   private final BackupClock clock;
@@ -103,7 +107,11 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   public Catalog catalog() throws IOException {
-    return new Catalog(target, clock);
+    return new Catalog(runs(), this::reader, clock);
+  }
+
+  private RunReader reader(Run run) {
+    return new RunReader(target, run);
   }
 
   /**
@@ -135,7 +143,7 @@ public final class BackupDirectory implements AutoCloseable {
             || (!hasCut && (!open.isEmpty() || run.name().compareTo(newest) < 0))) {
           continue;
         }
-        RunReader reader = new RunReader(target, run);
+        RunReader reader = reader(run);
         reader.checkPresent(run.lastPart());
         RunReader.Part last = reader.part(run.lastPart());
         if (last.cursor().length > 0) {
@@ -269,7 +277,7 @@ public final class BackupDirectory implements AutoCloseable {
 
   private Choice open(Catalog catalog, CutFile file) throws IOException {
     catalog.clockDoubt(file).ifPresent(doubt -> listener.say("Warning: " + doubt));
-    RunReader reader = new RunReader(target, file.run());
+    RunReader reader = reader(file.run());
     reader.checkPresent(file.lastPart());
     return new Choice(reader, file, reader.cut(file));
   }
@@ -283,7 +291,7 @@ public final class BackupDirectory implements AutoCloseable {
             .reduce(clock.millis(), Math::max);
     String file = run.newHoldName(millis);
     try {
-      target.create(file, new byte[] {'\n'});
+      target.create(file, EMPTY);
     } catch (IOException readOnly) {
       return Hold.NONE;
     }
@@ -307,7 +315,7 @@ public final class BackupDirectory implements AutoCloseable {
     AtomicLong readBytes = new AtomicLong();
     try (Meter meter = listener.begin(Stage.VERIFY, totalBytes)) {
       for (Run run : runs) {
-        RunReader reader = new RunReader(target, run);
+        RunReader reader = reader(run);
         CutFile last = run.lastCutOrNull();
         try {
           reader.checkPresent(last == null ? 0 : last.lastPart());
@@ -360,7 +368,7 @@ public final class BackupDirectory implements AutoCloseable {
       throws InterruptedException {
     boolean hasDeleted = false;
     try {
-      Retention retention = new Retention(target, catalog(), keep, listener);
+      Retention retention = new Retention(this::reader, catalog(), keep, listener);
       List<Run> spare =
           isFull
               ? retention.spare(retention::looksOld, Math.max(1, leastRuns - 1))
@@ -389,8 +397,11 @@ public final class BackupDirectory implements AutoCloseable {
         if (fresh == null) {
           break;
         }
-        if (retention.isHeld(fresh) || fresh.lastPart() > run.lastPart()) {
+        if (retention.isHeld(fresh)
+            || fresh.lastPart() > run.lastPart()
+            || fresh.cuts().size() > run.cuts().size()) {
           listener.say("The run " + run.name() + " stays: it is in use.");
+          redateHolds(fresh, retention);
           return false;
         }
         if (cutsOnly) {
@@ -407,6 +418,14 @@ public final class BackupDirectory implements AutoCloseable {
               + (refused instanceof AccessDeniedException ? ": permission denied" : "");
       listener.say("Warning: the run " + run.name() + " cannot be deleted. " + why);
       return false;
+    }
+  }
+
+  /** The reader of a hold from the future may be alive, so the hold only begins to age. */
+  private void redateHolds(Run run, Retention retention) throws IOException {
+    for (String hold : retention.futureHolds(run)) {
+      target.create(run.newHoldName(retention.latestMillis()), EMPTY);
+      target.delete(hold);
     }
   }
 

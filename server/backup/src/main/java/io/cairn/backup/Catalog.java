@@ -6,7 +6,6 @@ import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.StoredCut;
-import io.cairn.backup.files.Target;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -32,7 +32,7 @@ public final class Catalog {
   /** Sound clocks differ by less. */
   static final long SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
 
-  private final Target target;
+  private final Function<Run, RunReader> readers;
   private final List<Run> runs;
   private final long nowMillis;
   private final Map<CutFile, Optional<StoredCut>> read = new HashMap<>();
@@ -41,9 +41,10 @@ public final class Catalog {
   private final Set<CutFile> behind = new HashSet<>();
   private final List<CutFile> cuts;
 
-  Catalog(Target target, InstantSource clock) throws IOException {
-    this.target = target;
-    runs = Run.list(target);
+  Catalog(List<Run> runs, Function<Run, RunReader> readers, InstantSource clock)
+      throws IOException {
+    this.readers = readers;
+    this.runs = runs;
     nowMillis = clock.millis();
     for (Run run : runs) {
       if (!run.cuts().isEmpty()) {
@@ -66,6 +67,9 @@ public final class Catalog {
     int last = stretch.size() - 1;
     long low = describe(stretch.get(0)).map(StoredCut::number).orElse(-1L);
     long high = describe(stretch.get(last)).map(StoredCut::number).orElse(-1L);
+    if (low < 0 && high < 0 && describe(stretch.get(last / 2)).isEmpty()) {
+      return; // an archived run would cost a request for each of its cuts
+    }
     if (low > 0 && high - low == last) {
       for (int i = 0; i <= last; i++) {
         numbers.put(stretch.get(i), low + i);
@@ -124,7 +128,7 @@ public final class Catalog {
     Optional<StoredCut> content = read.getOrDefault(cut, Optional.empty());
     if (!read.containsKey(cut)) {
       try {
-        content = Optional.of(new RunReader(target, cut.run()).cut(cut));
+        content = Optional.of(readers.apply(cut.run()).cut(cut));
       } catch (BadFileException bad) {
         unreadable.add(String.valueOf(bad.getMessage()));
       }

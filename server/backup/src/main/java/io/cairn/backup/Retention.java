@@ -1,6 +1,7 @@
 package io.cairn.backup;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Run;
@@ -8,7 +9,6 @@ import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
-import io.cairn.backup.files.Target;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Judges for {@link BackupDirectory} which runs of one listing are outdated and not needed. */
@@ -27,16 +28,21 @@ final class Retention {
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
   private static final long HOLD_MILLIS = Duration.ofDays(2).toMillis();
 
+  /** A cluster that has shrunk by this factor may have suffered a wrong clear. */
+  private static final int LOSS_FACTOR = 10;
+
   /** The use of a run for a restore. */
   private enum Worth {
     /** Its last cut is damaged or has gaps. Another run may have a newer whole cut. */
     INCOMPLETE,
     /** It has no key, or all its cuts are from during a restore. */
     READABLE,
+    /** It is whole, but began without a key. Later keys may have come and gone between two cuts. */
+    BEGAN_EMPTY,
     SOUND
   }
 
-  private final Target target;
+  private final Function<Run, RunReader> readers;
   private final Catalog catalog;
   private final long keepMillis;
   private final BackupListener listener;
@@ -52,8 +58,9 @@ final class Retention {
   /** The earliest time among the present and the recent runs. No single clock can raise it. */
   private long surelyPastMillis;
 
-  Retention(Target target, Catalog catalog, Duration keep, BackupListener listener) {
-    this.target = target;
+  Retention(
+      Function<Run, RunReader> readers, Catalog catalog, Duration keep, BackupListener listener) {
+    this.readers = readers;
     this.catalog = catalog;
     this.keepMillis = keep.toMillis();
     this.listener = listener;
@@ -117,6 +124,20 @@ final class Retention {
         .anyMatch(millis -> millis + HOLD_MILLIS > surelyPastMillis);
   }
 
+  /** Returns the latest time among the present and two runs. No single clock can lower it. */
+  long latestMillis() {
+    return ends.stream()
+        .limit(2)
+        .mapToLong(CutFile::timeMillis)
+        .reduce(catalog.nowMillis(), Math::max);
+  }
+
+  /** Returns the files of the holds that a wrong clock has dated far ahead. */
+  List<String> futureHolds(Run run) {
+    return List.copyOf(
+        Maps.filterValues(run.holds(), millis -> millis - HOLD_MILLIS > latestMillis()).keySet());
+  }
+
   /**
    * Returns the candidates that are no last way back, the oldest first. If there is a candidate, it
    * reads the runs that are to remain.
@@ -125,26 +146,38 @@ final class Retention {
       throws IOException, InterruptedException {
     List<Run> spare = new ArrayList<>();
     boolean hasCandidate = ends.stream().skip(1).map(CutFile::run).anyMatch(isCandidate);
-    int sound = 0;
+    int whole = 0;
+    long largestCopyBytes = 0;
     boolean hasReadable = false;
     boolean hasLostHistory = false;
     for (CutFile end : hasCandidate ? ends : List.<CutFile>of()) {
       boolean isLostHistory = !hasLostHistory && hasWhatNewestLacks(end);
       boolean isNeeded = false;
-      if (sound < leastRuns || isLostHistory) {
+      long copyBytes = readers.apply(end.run()).bytesUpTo(lastPartOfCopy(end.run()));
+      boolean isWanted = whole < leastRuns || isLostHistory;
+      if (isWanted || copyBytes > LOSS_FACTOR * largestCopyBytes) {
         Worth worth = worthOf(end);
         isNeeded =
             switch (worth) {
               case SOUND -> true;
+              case BEGAN_EMPTY -> isWanted;
               case READABLE -> !hasReadable;
-              case INCOMPLETE -> sound == 0;
+              case INCOMPLETE -> whole == 0;
             };
         hasReadable |= worth != Worth.INCOMPLETE;
-        sound += worth == Worth.SOUND ? 1 : 0;
-        if (isLostHistory && worth == Worth.SOUND) {
+        boolean isWhole = worth == Worth.SOUND || worth == Worth.BEGAN_EMPTY;
+        whole += isWhole ? 1 : 0;
+        largestCopyBytes = Math.max(largestCopyBytes, worth == Worth.SOUND ? copyBytes : 0);
+        if (isLostHistory && isWhole) {
           hasLostHistory = true;
           listener.say(
               "The run " + end.run().name() + " stays: it has writes that the newest lacks.");
+        } else if (isNeeded && !isWanted) {
+          listener.say(
+              "Warning: the run "
+                  + end.run().name()
+                  + " stays: all newer ones have far less data."
+                  + " If that is intended, delete its folder.");
         }
       }
       if (!isNeeded) {
@@ -153,6 +186,11 @@ final class Retention {
     }
     catalog.runs().stream().filter(Run::isLeftover).forEach(spare::add);
     return Lists.reverse(spare).stream().filter(isCandidate).toList();
+  }
+
+  /** The first cut of a run follows its copy of all keys. */
+  private static int lastPartOfCopy(Run run) {
+    return run.cuts().get(0).lastPart();
   }
 
   /** True if the cluster was replaced since this cut, or went back to an old copy of its data. */
@@ -166,17 +204,25 @@ final class Retention {
 
   private Worth worthOf(CutFile end) throws IOException, InterruptedException {
     try {
-      RunReader reader = new RunReader(target, end.run());
+      RunReader reader = readers.apply(end.run());
       List<Gap> gaps = reader.cut(end).gaps();
       if (gaps.stream().anyMatch(gap -> gap.kind() != Gap.Kind.RESTORING)) {
         return Worth.INCOMPLETE;
       }
       Set<StoredChange.Kind> kinds = EnumSet.noneOf(StoredChange.Kind.class);
-      reader.read(end, change -> kinds.add(change.kind()), bytes -> {});
+      List<Boolean> hasPutByPart = new ArrayList<>();
+      reader.read(
+          end,
+          change -> kinds.add(change.kind()),
+          bytes -> hasPutByPart.add(kinds.contains(StoredChange.Kind.PUT)));
       if (kinds.contains(StoredChange.Kind.PUT)) {
+        Worth ifWhole =
+            hasPutByPart.indexOf(true) < lastPartOfCopy(end.run())
+                ? Worth.SOUND
+                : Worth.BEGAN_EMPTY;
         for (CutFile cut : Lists.reverse(end.run().cuts())) {
           if (reader.cut(cut).gaps().isEmpty()) {
-            return cut.equals(end) ? Worth.SOUND : Worth.INCOMPLETE;
+            return cut.equals(end) ? ifWhole : Worth.INCOMPLETE;
           }
         }
       }

@@ -1,11 +1,14 @@
 package io.cairn.backup;
 
 import static io.cairn.backup.files.TestRuns.cut;
+import static io.cairn.backup.files.TestRuns.delete;
 import static io.cairn.backup.files.TestRuns.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchIOException;
 
 import io.cairn.backup.files.DirectoryTarget;
+import io.cairn.backup.files.FakeBucket;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.Run;
@@ -32,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules of a directory, by a clock that the test sets. It begins with one backup . */
+/** The rules of a directory, by a clock that the test sets. It begins with one backup. */
 class BackupDirectoryTest {
 
   private static final Duration DAY = Duration.ofDays(1);
@@ -191,6 +194,102 @@ class BackupDirectoryTest {
   }
 
   @Test
+  void aHoldFromTheFutureCountsAndExpires() throws Exception {
+    now = now.plus(YEAR);
+    assertThat(directory.hold(directory.runs().get(0))).isNotSameAs(BackupDirectory.Hold.NONE);
+    now = now.minus(YEAR);
+    for (int day = 1; day <= 6; day++) {
+      backUp();
+      assertThat(keptWith(DAY).contains(first)).as("day " + day).isEqualTo(day < 6);
+    }
+  }
+
+  @Test
+  void aRunIsHeldOnAFullDisk() throws Exception {
+    backUp();
+    backUp();
+    BackupDirectory reader = new BackupDirectory(new SmallDisk(target, 0), () -> now, said::add);
+    BackupDirectory.Hold hold = reader.hold(directory.runs().get(0));
+    assertThat(keptWith(DAY)).contains(first);
+    hold.close();
+  }
+
+  @Test
+  void aRunWhoseCutTheListingLackedStays() throws Exception {
+    Path cut =
+        Path.of(
+            target.place(
+                target.list().keySet().stream()
+                    .filter(name -> name.endsWith(".cut"))
+                    .findAny()
+                    .orElseThrow()));
+    Path hidden = Files.move(cut, cut.resolveSibling("hidden"));
+    now = now.plus(YEAR);
+    directory.deleteOldRuns(
+        DAY,
+        () -> {
+          assertThat(hidden.toFile().renameTo(cut.toFile())).isTrue();
+          return List.of();
+        });
+    assertThat(chosen(null)).isEqualTo(first);
+  }
+
+  @Test
+  void theLastRunBeforeMostDataWasLostStays() throws Exception {
+    backUpMuch();
+    String beforeClear = backUpMuch();
+    List<String> after = List.of(backUp(), backUp(), backUp());
+    assertThat(keptWith(Duration.ZERO)).containsExactly(beforeClear, after.get(1), after.get(2));
+    assertThat(said).anyMatch(line -> line.contains("far less data"));
+    backUpMuch();
+    assertThat(keptWith(Duration.ZERO)).doesNotContain(beforeClear);
+  }
+
+  private String backUpMuch() throws IOException {
+    now = now.plus(DAY);
+    RunWriter run = directory.beginRun();
+    for (int i = 0; i < 1000; i++) {
+      run.add(put("key" + i, "1", 1));
+    }
+    return store(run);
+  }
+
+  @Test
+  void runsWhoseKeysCameAndWentReplaceNoSoundOne() throws Exception {
+    for (int day = 0; day < 4; day++) {
+      now = now.plus(DAY);
+      RunWriter run = directory.beginRun();
+      store(run);
+      run.add(put("job", "1", 1));
+      run.add(delete("job", 2));
+      store(run);
+    }
+    assertThat(keptWith(Duration.ZERO)).hasSize(3).contains(first);
+  }
+
+  @Test
+  void anArchivedRunStopsNothingAndAFullBucketGetsRoom() throws Exception {
+    try (FakeBucket bucket = new FakeBucket(FakeBucket.Conditions.HONOURED);
+        Target objects = Target.open(bucket.address(), FakeBucket.CREDENTIALS)) {
+      directory = new BackupDirectory(objects, () -> now, said::add);
+      RunWriter archived = directory.beginRun();
+      for (int i = 0; i < 5; i++) {
+        store(archived);
+      }
+      bucket.objects().keySet().forEach(key -> bucket.refuse(key, "InvalidObjectState"));
+      String later = backUp();
+      assertThat(chosen(null)).isEqualTo(later);
+      assertThat(directory.catalog().unreadable())
+          .hasSize(3)
+          .allMatch(line -> line.contains("is archived"));
+
+      bucket.refuse("more", "QuotaExceeded");
+      IOException full = catchIOException(() -> objects.create("more", new byte[1]));
+      assertThat(directory.makeRoom(full, Duration.ZERO, List::of)).isTrue();
+    }
+  }
+
+  @Test
   void aRefusedDeleteIsOnlyAWarning() throws Exception {
     backUp();
     backUp();
@@ -199,10 +298,11 @@ class BackupDirectoryTest {
     assertThat(said).anyMatch(line -> line.contains("cannot be deleted"));
   }
 
-  @Test
-  void aFullTargetGivesUpOutdatedRunsButNotTheLast() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"No space left on device", "storage cap exceeded"})
+  void aFullTargetGivesUpOutdatedRunsButNotTheLast(String error) throws Exception {
     String second = backUp();
-    IOException full = new IOException("No space left on device");
+    IOException full = new IOException(error);
     assertThat(directory.makeRoom(full, DAY, List::of)).isFalse();
     now = now.plus(YEAR);
     assertThat(directory.makeRoom(new IOException("Access denied"), DAY, List::of)).isFalse();
@@ -253,7 +353,7 @@ class BackupDirectoryTest {
 
     @Override
     public void create(String name, byte[] content) throws IOException {
-      if (files-- <= 0) {
+      if (content.length > 0 && files-- <= 0) {
         throw new IOException("No space left on device");
       }
       disk.create(name, content);

@@ -39,6 +39,7 @@ class LauncherTest {
         shift
       done
       echo "LC_ALL=${LC_ALL:-}"
+      echo "LANGUAGE=${LANGUAGE:-}"
       """;
 
   @TempDir Path folder;
@@ -112,6 +113,12 @@ class LauncherTest {
         .as("a locale that is not installed")
         .startsWith("LC_ALL=C.UTF-8\n");
     assertThat(runIn("LANG", "C.UTF-8")).startsWith("LC_ALL=\n");
+  }
+
+  @Test
+  void aBackupGetsTheEnglishWordsForAFullDisk() throws Exception {
+    assertThat(run("backup", Map.of("LANGUAGE", "de", "CAIRN_CDS", "off")))
+        .endsWith("LANGUAGE=C\n");
   }
 
   private String runIn(String variable, String locale) throws Exception {

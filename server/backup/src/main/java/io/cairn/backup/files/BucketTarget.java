@@ -14,6 +14,7 @@ import java.util.Map;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -109,6 +110,8 @@ final class BucketTarget implements Target {
       return s3.getObjectAsBytes(get -> get.bucket(bucket).key(prefix + name)).asByteArrayUnsafe();
     } catch (NoSuchKeyException missing) {
       throw new NoSuchFileException(place(name));
+    } catch (InvalidObjectStateException archived) {
+      throw new BadFileException(place(name), "is archived: the service must bring it back first");
     } catch (SdkException failed) {
       throw failure(name, "read", failed);
     }
@@ -143,8 +146,20 @@ final class BucketTarget implements Target {
   private IOException failure(String name, String verb, SdkException cause) {
     String hint =
         BucketClient.isUntrusted(cause) ? ". The option ca=FILE names a private authority" : "";
+    // For some vendors only the code shows that the bucket is full.
+    String code =
+        cause instanceof S3Exception e && e.awsErrorDetails() != null
+            ? e.awsErrorDetails().errorCode()
+            : null;
     return new IOException(
-        place(name) + " cannot be " + verb + ": " + cause.getMessage() + hint, cause);
+        place(name)
+            + " cannot be "
+            + verb
+            + ": "
+            + (code == null ? "" : code + ": ")
+            + cause.getMessage()
+            + hint,
+        cause);
   }
 
   @Override

@@ -102,7 +102,13 @@ public final class DirectoryTarget implements Target {
 
   @Override
   public byte[] read(String name) throws IOException {
-    return Files.readAllBytes(directory.resolve(name));
+    try {
+      return Files.readAllBytes(directory.resolve(name));
+    } catch (FileSystemException notOpened) {
+      throw notOpened;
+    } catch (IOException badSector) {
+      throw new BadFileException(place(name), "cannot be read: " + badSector.getMessage());
+    }
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.cairn.backup.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryTargetTest {
+
+  @Test
+  void aFailedReadIsTheFaultOfOneFile(@TempDir Path folder) throws IOException {
+    Files.createDirectory(folder.resolve("opens-but-fails"));
+    assertThatThrownBy(() -> new DirectoryTarget(folder).read("opens-but-fails"))
+        .isInstanceOf(BadFileException.class)
+        .hasMessageContaining("opens-but-fails");
+  }
 
   @Test
   @Tag("system")

@@ -48,6 +48,7 @@ public final class FakeBucket implements AutoCloseable {
   private final HttpServer server;
   private final Conditions conditions;
   private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private final Map<String, String> refusals = new ConcurrentSkipListMap<>();
   private volatile String lastSignature = "";
 
   public FakeBucket(Conditions conditions) throws IOException {
@@ -87,6 +88,11 @@ public final class FakeBucket implements AutoCloseable {
   /** Returns the objects themselves, which a test may change. */
   public Map<String, byte[]> objects() {
     return objects;
+  }
+
+  /** Answers each get and put of an object with this error code. */
+  public void refuse(String key, String code) {
+    refusals.put(key, code);
   }
 
   String lastSignature() {
@@ -129,11 +135,17 @@ public final class FakeBucket implements AutoCloseable {
   }
 
   private Answer get(String key) {
+    if (refusals.containsKey(key)) {
+      return Answer.error(403, refusals.get(key));
+    }
     byte[] content = objects.get(key);
     return content == null ? Answer.error(404, "NoSuchKey") : new Answer(200, content);
   }
 
   private Answer put(String key, Headers headers, byte[] content) {
+    if (refusals.containsKey(key)) {
+      return Answer.error(403, refusals.get(key));
+    }
     if (!Md5Utils.md5AsBase64(content).equals(headers.getFirst("Content-MD5"))) {
       return Answer.error(400, "InvalidRequest");
     }
