@@ -8,8 +8,9 @@ nodes: 3
 members: 3
 # Runs no node and no backup. The volumes stay.
 stopped: false
-# Lets `helm upgrade` restart the nodes, even while one is down. Otherwise server/deploy/restart-pods does it safely.
-rollingUpdate: false
+# `helm upgrade` restarts the nodes in turn, and refuses that while one is down. With false it restarts none, and you
+# run server/deploy/restart-pods.
+rollingUpdate: true
 
 # A Secret with tls.crt, tls.key (PKCS#8) and ca.crt. Every node uses it.
 tlsSecret: ""

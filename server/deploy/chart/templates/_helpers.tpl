@@ -59,6 +59,11 @@ storageClassName: {{ quote . }}
 {{ if or .Values.stopped (.Values.rescue).prepare }}true{{ end }}
 {{- end }}
 
+{{/* Not empty if an upgrade restarts the nodes. The reused values of an earlier chart lack rollingUpdate. */}}
+{{- define "cairn.rolls" -}}
+{{ if ne (toString .Values.rollingUpdate) "false" }}true{{ end }}
+{{- end }}
+
 {{/* The variables with which commands call as a node, which has all rights. */}}
 {{- define "cairn.callAsNode" -}}
 {{- if .Values.tlsSecret -}}

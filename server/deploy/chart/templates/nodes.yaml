@@ -1,10 +1,17 @@
 {{- $name := include "cairn.name" . }}
 {{- $labels := include "cairn.labels" (list . "node") }}
-{{- $zone := "topology.kubernetes.io/zone" }}
-{{- if and .Values.zones (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
-{{- fail (print "zones needs Kubernetes 1.35. Before that, set spreadOver=" $zone ".") }}
+{{- $pod := include "cairn.nodePod" . }}
+{{- $checksum := fromYaml $pod | toJson | sha256sum }}
+{{- /* A rolling update ignores the disruption budget, and would take a second pod while one is down. */}}
+{{- if and .Release.IsUpgrade (include "cairn.rolls" .) (not (include "cairn.stopped" .)) }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $changes := ne $checksum (dig "annotations" "checksum/pod" "" .metadata) }}
+{{- $resumes := and (eq .spec.updateStrategy.type "OnDelete") (lt (int .status.updatedReplicas) (int .status.replicas)) }}
+{{- if and (or $changes $resumes) (lt (int .status.readyReplicas) (int .spec.replicas)) }}
+{{- fail (printf "A node is down and this upgrade would restart pods: add --set rollingUpdate=false (with Helm 4 also --server-side=false), then run `server/deploy/restart-pods %s %s`." $.Release.Namespace $name) }}
 {{- end }}
-{{- $host := print "$(POD)." (include "cairn.domain" .) -}}
+{{- end }}
+{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ $name }}, labels: {{ $labels }}}
@@ -14,86 +21,21 @@ data:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: {{ $name }}, labels: {{ $labels }}}
+metadata: {name: {{ $name }}, labels: {{ $labels }}, annotations: {checksum/pod: {{ quote $checksum }}}}
 spec:
   replicas: {{ if include "cairn.stopped" . }}0{{ else }}{{ int .Values.nodes }}{{ end }}
   ordinals: {start: 1}
   podManagementPolicy: Parallel
-  # A rolling update ignores the disruption budget, and takes a second pod while one is down.
-  updateStrategy: {type: {{ if .Values.rollingUpdate }}RollingUpdate{{ else }}OnDelete{{ end }}, rollingUpdate: null}
+  {{- if include "cairn.rolls" . }}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
+  {{- else }}
+  # Only a client-side upgrade removes a rollingUpdate that Kubernetes has filled in.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- end }}
   serviceName: {{ $name }}-nodes
   selector: {matchLabels: {{ $labels }}}
   template:
-    metadata:
-      labels: {{ $labels }}
-      annotations: {{ merge (dict "checksum/settings" (include "cairn.settings" . | sha256sum)) .Values.podAnnotations | toJson }}
-    spec:
-      {{- include "cairn.pod" . | nindent 6 }}
-      serviceAccountName: {{ .Values.serviceAccountName | default "default" | quote }}
-      {{- if .Values.zones }}
-      topologySpreadConstraints:
-        - {topologyKey: {{ $zone }}, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $labels }}}}
-        # The members must be spread, or one zone could take their majority with it.
-        - topologyKey: {{ $zone }}
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels: {{ $labels }}
-            matchExpressions:
-              - {key: apps.kubernetes.io/pod-index, operator: In, values: {{ untilStep 1 (int (add1 .Values.members)) 1 | toStrings | toJson }}}
-      {{- end }}
-      {{- with .Values.spreadOver }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - {topologyKey: {{ quote . }}, labelSelector: {matchLabels: {{ $labels }}}}
-      {{- end }}
-      containers:
-        - name: cairn
-          {{- include "cairn.container" . | nindent 10 }}
-          args: [start, --config, /etc/cairn/settings/cairn.yaml]
-          env:
-            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: CAIRN_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
-            - {name: CAIRN_ADVERTISE, value: "{{ $host }}:7400"}
-            - {name: CAIRN_PEER_LISTEN, value: "{{ $host }}:7401"}
-            {{- if or .Values.zones (eq (toString .Values.spreadOver) $zone) }}
-            - {name: CAIRN_CLUSTER_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $zone }}']"}}}
-            {{- end }}
-            # For commands under `kubectl exec`.
-            - {name: CAIRN_ENDPOINTS, value: "{{ $host }}:7400"}
-            {{- include "cairn.callAsNode" . | nindent 12 }}
-            {{- range .Values.env }}
-            - {{ toJson . }}
-            {{- end }}
-          ports:
-            - {name: client, containerPort: 7400}
-            - {name: peer, containerPort: 7401}
-            - {name: metadata, containerPort: 7402}
-            - {name: metrics, containerPort: 7480}
-          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, failureThreshold: 900}
-          livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: "/readyz?strict", port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
-          resources: {{ toJson .Values.resources }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/cairn}
-            - {name: tmp, mountPath: /tmp}
-            - {name: settings, mountPath: /etc/cairn/settings}
-            {{- if .Values.tlsSecret }}
-            - {name: tls, mountPath: /etc/cairn/tls}
-            {{- end }}
-            {{- if .Values.accessSecret }}
-            - {name: access, mountPath: /etc/cairn/access}
-            {{- end }}
-      volumes:
-        - {name: tmp, emptyDir: {}}
-        - {name: settings, configMap: {name: {{ $name }}}}
-        {{- with .Values.tlsSecret }}
-        - {name: tls, secret: {secretName: {{ quote . }}}}
-        {{- end }}
-        {{- with .Values.accessSecret }}
-        - {name: access, secret: {secretName: {{ quote . }}}}
-        {{- end }}
+    {{- $pod | nindent 4 }}
   {{- include "cairn.claim" .Values.storage | nindent 2 }}
 ---
 # Nodes must find each other before they are ready.
