@@ -46,25 +46,38 @@ final class Source {
    * @throws BackupException if it is another cluster than before, or than the directory's
    */
   DescribeResponse describe() throws IOException {
-    DescribeResponse cluster = client.describe();
+    DescribeResponse cluster = ask();
     if (known != null && !Origin.of(cluster).continues(known)) {
       // A cluster that is being founded does not name its stores yet. A read waits until it serves.
       client.exists(new byte[1]);
-      cluster = client.describe();
+      cluster = ask();
     }
     Origin origin = Origin.of(cluster);
     if (known == null) {
       directory.refuseOtherCluster(directory.catalog(), earlier -> continues(origin, earlier));
     } else if (!continues(origin, known)) {
-      throw new BackupException(
-          "There is now another cluster at this address, or a node that has lost its data. The backups in "
-              + directory.place()
-              + " are unchanged: restore them, and give the new cluster a directory of its own.");
+      throw replaced();
     }
     if (known == null || !origin.storeIds().isEmpty()) {
       known = origin;
     }
     return cluster;
+  }
+
+  /** A client of several nodes itself refuses the description of another cluster. */
+  private DescribeResponse ask() {
+    try {
+      return client.describe();
+    } catch (CairnException failed) {
+      throw failed.reason() == Failure.OTHER_CLUSTER ? replaced() : failed;
+    }
+  }
+
+  private BackupException replaced() {
+    return new BackupException(
+        "There is now another cluster at this address, or a node that has lost its data. The backups in "
+            + directory.place()
+            + " are unchanged: restore them, and give the new cluster a directory of its own.");
   }
 
   /** The cuts of the first release name no stores, so the cluster is asked what it grew from. */

@@ -55,6 +55,7 @@ final class Commands implements AutoCloseable {
   private final Site site;
   private final Model model;
   private @Nullable Follower follower;
+  private int killedRestores;
 
   final Shelf shelf;
 
@@ -282,6 +283,7 @@ final class Commands implements AutoCloseable {
           if (stage == Stage.RESTORE) {
             going.clear();
             model.unfinished = new Unfinished(order, right.orElseThrow());
+            maybePostponeKill(job, coming);
           }
           if (right.isPresent() && isUnambiguous && shelf.takesFiles()) {
             runBeside(right.get(), meanwhile);
@@ -313,6 +315,26 @@ final class Commands implements AutoCloseable {
     assertThat(site.client.backups(BackupsRequest.getDefaultInstance()).getUnfinishedRestoresList())
         .as("unfinished restores in the status")
         .hasSize(model.unfinished == null ? 0 : 1);
+  }
+
+  /**
+   * Of the restores of two batches that would die after the clear, every other dies between them.
+   */
+  private void maybePostponeKill(Job job, Map<String, String> coming) {
+    Map<String, String> batch = job.diesNext() ? site.inFirstShard(coming) : Map.of();
+    if (batch.isEmpty() || batch.size() == coming.size() || killedRestores++ % 2 == 1) {
+      return;
+    }
+    job.killAfter(1);
+    job.onRestored =
+        keys -> {
+          if (keys > batch.size()) {
+            job.say("The first batch is sent.");
+            model.data.putAll(batch);
+            site.awaitData(model.data);
+            job.maybeDie();
+          }
+        };
   }
 
   private Optional<Backup> rightCut(Order order) throws IOException {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -45,13 +46,19 @@ final class Job implements Target, BackupListener {
   final List<StoredCut> reported = new ArrayList<>();
   Consumer<Stage> onStage = stage -> {};
 
+  /** Receives the number of keys that a restore has put into batches. */
+  LongConsumer onRestored = keys -> {};
+
   Job(Shelf shelf, Model model) {
     this.shelf = shelf;
     this.model = model;
     directory = new BackupDirectory(this, model.clock, this);
   }
 
-  /** A job can be killed before and after each change of a file, and when a stage begins. */
+  /**
+   * A job can be killed before and after each change of a file, at a new stage, and between
+   * batches.
+   */
   void killAfter(int moments) {
     life = moments;
   }
@@ -64,7 +71,11 @@ final class Job implements Target, BackupListener {
     return copying != null;
   }
 
-  private void maybeDie() {
+  boolean diesNext() {
+    return life == 0;
+  }
+
+  void maybeDie() {
     if (--life < 0) {
       throw new Killed();
     }
@@ -153,6 +164,6 @@ final class Job implements Target, BackupListener {
       onStage.accept(stage);
       maybeDie();
     }
-    return Meter.NONE;
+    return stage == Stage.RESTORE ? onRestored::accept : Meter.NONE;
   }
 }

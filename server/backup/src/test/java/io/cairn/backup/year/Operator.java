@@ -56,10 +56,6 @@ final class Operator implements AutoCloseable {
   void playYear() throws IOException {
     int loss = random.nextInt(STEPS / 3, 2 * STEPS / 3);
     int growth = random.nextInt(STEPS / 3, 5 * STEPS / 6);
-    if (Site.MEMBERS > 1) {
-      // A client of several nodes never accepts another cluster of the same name.
-      growth = Math.max(growth, loss + 1);
-    }
     int restart = random.nextInt(STEPS / 3);
     for (int step = 0; step < STEPS; step++) {
       model.clock.sleep(Duration.ofHours(random.nextInt(2 * HOURS_A_STEP + 1)));

@@ -12,6 +12,7 @@ import io.cairn.node.releases.Recording;
 import io.cairn.replication.core.TestPorts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,9 @@ import java.util.StringJoiner;
 final class Site implements AutoCloseable {
   static final int MEMBERS = Integer.getInteger("cairn.year.members", 1);
 
+  private static final String SPLIT_KEY = "b/5";
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
   private final Path folder;
 
   /** For each node the ports of clients, of peers and of the quorum. */
@@ -31,14 +35,18 @@ final class Site implements AutoCloseable {
   private int disks;
   private boolean isCluster;
 
-  final CairnClient client;
+  /** A running {@code follow} keeps this one when the disks are lost. */
+  private final CairnClient firstClient;
+
+  CairnClient client;
   final Cutter cutter =
       new Cutter(address -> NettyChannelBuilder.forTarget(address).usePlaintext().build());
 
   Site(Path folder) {
     this.folder = folder;
     start();
-    client = Recording.client(nodes.get(0));
+    firstClient = Recording.client(nodes.get(0));
+    client = firstClient;
   }
 
   void grow() {
@@ -49,13 +57,26 @@ final class Site implements AutoCloseable {
   /** Starts the same configuration on empty disks. */
   void replace() {
     disks++;
-    restart();
+    stop();
+    start();
+    client = Recording.client(nodes.get(0));
+    awaitData(Map.of());
   }
 
   void restart() {
     stop();
     start();
-    await().ignoreExceptions().untilAsserted(this::data);
+    await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::data);
+  }
+
+  void awaitData(Map<String, String> expected) {
+    await().atMost(PATIENCE).ignoreExceptions().until(this::data, expected::equals);
+  }
+
+  /** Returns those of the entries that the first shard would have. */
+  Map<String, String> inFirstShard(Map<String, String> entries) {
+    boolean isMerged = client.describe().getShardsCount() == 1;
+    return Maps.filterKeys(entries, key -> isMerged || key.compareTo(SPLIT_KEY) < 0);
   }
 
   private void start() {
@@ -67,7 +88,7 @@ final class Site implements AutoCloseable {
       Map<String, String> settings = new HashMap<>();
       settings.put("listen", "127.0.0.1:" + ports.get(3 * i));
       settings.put("metrics-listen", "off");
-      settings.put("split-keys", "b/5");
+      settings.put("split-keys", SPLIT_KEY);
       if (isCluster) {
         settings.put("node-id", Integer.toString(i + 1));
         settings.put("cluster.name", "shop");
@@ -90,6 +111,7 @@ final class Site implements AutoCloseable {
   @Override
   public void close() {
     cutter.close();
+    firstClient.close();
     client.close();
     stop();
   }
