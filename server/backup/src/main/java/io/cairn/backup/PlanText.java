@@ -32,13 +32,13 @@ final class PlanText {
 
   static String origin(Origin backup, Origin cluster) {
     if (cluster.continues(backup)) {
-      return "It is a backup of this cluster, '" + cluster.clusterId() + "'.";
+      return "It is a backup of this cluster, '" + cluster.shownId() + "'.";
     }
     return "Warning: it is a backup of ANOTHER cluster, '"
-        + backup.clusterId()
+        + backup.shownId()
         + (backup.clusterId().equals(cluster.clusterId())
             ? "'. This one only has the same name."
-            : "'. This one is '" + cluster.clusterId() + "'.");
+            : "'. This one is '" + cluster.shownId() + "'.");
   }
 
   static String gap(Gap gap) {

@@ -21,6 +21,11 @@ public record Origin(String clusterId, String randomId, List<String> storeIds) {
         cluster.getNodesList().stream().map(NodeDescription::getStoreId).toList());
   }
 
+  /** Returns the id that {@code cairn cluster status} prints. */
+  public String shownId() {
+    return randomId.isEmpty() ? clusterId : randomId;
+  }
+
   /** True if this is the same cluster, or has grown from that standalone node. */
   public boolean continues(Origin earlier) {
     boolean sharesStore = !Collections.disjoint(storeIds, earlier.storeIds);

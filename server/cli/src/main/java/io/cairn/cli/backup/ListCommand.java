@@ -158,7 +158,7 @@ final class ListCommand extends BaseCommand {
           last == null ? "-" : Times.text(run.cuts().get(0).timeMillis()),
           last == null ? "-" : Times.text(last.timeMillis()),
           cut == null || cut.number() == 0 ? "-" : Long.toString(cut.number()),
-          cut == null ? "-" : cut.origin().clusterId(),
+          cut == null ? "-" : cut.origin().shownId(),
           cut == null || cut.number() == 0 ? "-" : Units.count(cut.gaps().size()));
     }
     table.print(shell().out());

@@ -118,12 +118,13 @@ class BackupCommandTest {
     Frontier bounds = Frontier.of(new Range(Key.EMPTY, Key.EMPTY), new Bound(0, 1, 9));
     Gap gap = new Gap(Gap.Kind.MISSING, new Range(Key.of(new byte[] {'m', 27}), Key.EMPTY));
     run.cut(
-        new StoredCut(4000, new Origin("shop", "", List.of()), bounds, 7, List.of(gap)),
+        new StoredCut(4000, new Origin("shop", "id-of-status", List.of()), bounds, 7, List.of(gap)),
         RunWriter.NO_CURSOR);
 
     TestShell.Result result = list("--verify");
     assertThat(result.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
     assertThat(result.err()).contains("MISSING").doesNotContain("intact", "\033");
+    assertThat(result.out()).contains("id-of-status");
     assertThat(list("-o", "json").out())
         .contains("\"number\":7,\"cluster_id\":\"shop\"", "{\"kind\":\"MISSING\",\"from\":\"m");
   }
