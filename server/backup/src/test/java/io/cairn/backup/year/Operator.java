@@ -224,7 +224,9 @@ final class Operator implements AutoCloseable {
     commands.shelf.become(State.READ_ONLY, 0);
     commands.dismissRestore();
     for (Backup backup : Lists.reverse(model.intact(commands.shelf.files()))) {
-      commands.restore(new Order(backup.time(), "", "", true), false, IMMORTAL, () -> {});
+      // Without a hold, 2 is after the clear. The repetition must find the cut by itself.
+      commands.restore(new Order(backup.time(), "", "", true), false, 2, () -> {});
+      commands.restore(new Order(null, "", "", true), false, IMMORTAL, () -> {});
     }
   }
 
