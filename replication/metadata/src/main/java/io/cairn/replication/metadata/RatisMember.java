@@ -16,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.conf.Parameters;
@@ -33,6 +34,7 @@ import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +43,7 @@ import org.slf4j.LoggerFactory;
 final class RatisMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisMember.class);
   private static final long RECONNECT_MILLIS = 1_000;
+  private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** A candidate reconnects only at one of so many checks: a new connection delays its votes. */
   private static final int CANDIDATE_CHECKS = 5;
@@ -322,5 +325,15 @@ final class RatisMember implements AutoCloseable {
       LOG.warn("the metadata quorum was not closed cleanly", e);
     }
     aside.shutdownNow();
+    awaitClosed();
+  }
+
+  /** After a failure Ratis closes on a thread of its own, and its folder is locked until then. */
+  private void awaitClosed() {
+    long began = System.nanoTime();
+    while (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSING
+        && System.nanoTime() - began < CLOSE_NANOS) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+    }
   }
 }

@@ -442,6 +442,24 @@ class RatisFaultsTest {
   }
 
   @Test
+  void aMemberThatRatisHasStoppedFreesItsFolderWhenClosed() throws Exception {
+    try (RatisCluster cluster = RatisCluster.ofThree(directory)) {
+      cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
+      int controller = cluster.controller();
+      int failing = controller % 3 + 1;
+      Path note = cluster.options(failing).directory().resolve(Promises.MEMBERS + ".tmp");
+      Files.createDirectories(note.resolve("obstacle"));
+      cluster.stop(controller); // the next one writes the members again
+      await().atMost(LIMIT).until(cluster.member(failing).stopped()::isDone);
+      cluster.stop(failing);
+
+      Files.move(note, directory.resolve("removed"));
+      cluster.start(failing);
+      cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(2)));
+    }
+  }
+
+  @Test
   void aDirectoryIsUsedByOneMember() throws Exception {
     try (RatisCluster cluster = RatisCluster.ofThree(directory)) {
       int controller = cluster.controller();
