@@ -208,10 +208,10 @@ class RightsTest {
   void eachBuiltInRoleHasItsCallsAndNoOthers() throws Exception {
     Map<String, List<String>> allowed =
         Map.of(
-            "orders", List.of("Describe"),
-            "monitor", List.of("Describe", "Status"),
-            "operator", List.of("Describe", "Status", "Change", "Digest"),
-            "backup", List.of("Describe", "Status", "Cut"));
+            "orders", List.of("Describe", "Backups"), // a user may restore their own keys
+            "monitor", List.of("Describe", "Backups", "Status"),
+            "operator", List.of("Describe", "Backups", "Status", "Change", "Digest"),
+            "backup", List.of("Describe", "Backups", "Status", "Cut"));
     for (var user : allowed.entrySet()) {
       ManagedChannel channel = channel(user.getKey());
       for (MethodDescriptor<?, ?> method : ClusterGrpc.getServiceDescriptor().getMethods()) {
