@@ -317,9 +317,7 @@ final class Commands implements AutoCloseable {
         .hasSize(model.unfinished == null ? 0 : 1);
   }
 
-  /**
-   * Of the restores of two batches that would die after the clear, every other dies between them.
-   */
+  /** Delays every second kill of a restore until its first batch is written. */
   private void maybePostponeKill(Job job, Map<String, String> coming) {
     Map<String, String> batch = job.diesNext() ? site.inFirstShard(coming) : Map.of();
     if (batch.isEmpty() || batch.size() == coming.size() || killedRestores++ % 2 == 1) {
