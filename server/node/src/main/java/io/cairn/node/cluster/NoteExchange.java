@@ -94,7 +94,7 @@ public final class NoteExchange {
     save();
     List<Integer> others = others();
     if (!others.isEmpty()) {
-      exchange(others.get(Math.floorMod(turn++, others.size())), answered -> save());
+      exchange(others.get(Math.floorMod(turn++, others.size())), false, answered -> save());
     }
   }
 
@@ -119,16 +119,18 @@ public final class NoteExchange {
     Runnable change =
         () -> {
           if (notes.apply(request)) {
-            new Round(answer, fail).begin(save());
+            // A full disk must not hold up a backup. The regular exchange saves its note later.
+            boolean needsDisk = !request.hasStoredCut();
+            new Round(answer, fail).begin(save() || !needsDisk, needsDisk);
           } else {
             fail.accept(TOO_MANY);
           }
         };
     boolean onlyReads = request.getChangeCase() == BackupsRequest.ChangeCase.CHANGE_NOT_SET;
-    thread.execute(() -> new Round(onlyReads ? answer : change, fail).begin(true));
+    thread.execute(() -> new Round(onlyReads ? answer : change, fail).begin(true, false));
   }
 
-  /** Takes the notes of another node, and answers once they are on disk. */
+  /** Takes the notes of another node, and answers. The call then fails unless they are on disk. */
   void onNotes(BackupNoteList theirs, StreamObserver<BackupNoteList> caller) {
     if (!isTakenIn()) {
       caller.onError(Status.UNAVAILABLE.asRuntimeException());
@@ -142,8 +144,8 @@ public final class NoteExchange {
     thread.execute(
         () -> {
           places.release();
+          caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
           if (save()) {
-            caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
             caller.onCompleted();
           } else {
             caller.onError(Status.UNAVAILABLE.asRuntimeException());
@@ -191,10 +193,10 @@ public final class NoteExchange {
       this.otherwise = otherwise;
     }
 
-    void begin(boolean countsItself) {
+    void begin(boolean countsItself, boolean needsDisk) {
       List<Integer> others = others();
       silent = others.size() + 1;
-      others.forEach(nodeId -> exchange(nodeId, counts -> onAnswer(nodeId, counts)));
+      others.forEach(nodeId -> exchange(nodeId, needsDisk, counts -> onAnswer(nodeId, counts)));
       onAnswer(self.nodeId(), countsItself);
     }
 
@@ -221,10 +223,11 @@ public final class NoteExchange {
   }
 
   /**
+   * @param needsDisk true if only a node that has saved the notes counts
    * @param then gets true if the node has answered. An older release keeps no notes, but counts, so
    *     that backups and restores continue during an upgrade.
    */
-  private void exchange(int nodeId, Consumer<Boolean> then) {
+  private void exchange(int nodeId, boolean needsDisk, Consumer<Boolean> then) {
     Channel channel = network == null ? null : network.channelOrNull(nodeId);
     if (channel == null || !isTakenIn()) {
       then.accept(false);
@@ -238,8 +241,11 @@ public final class NoteExchange {
                 .addAllNotes(notes.all())
                 .build(),
             new StreamObserver<>() {
+              private boolean hasAnswered;
+
               @Override
               public void onNext(BackupNoteList theirs) {
+                hasAnswered = true;
                 notes.merge(theirs.getNotesList());
               }
 
@@ -247,7 +253,7 @@ public final class NoteExchange {
               public void onError(Throwable failed) {
                 boolean isOlder =
                     Status.fromThrowable(failed).getCode() == Status.Code.UNIMPLEMENTED;
-                thread.execute(() -> then.accept(isOlder));
+                thread.execute(() -> then.accept(isOlder || (hasAnswered && !needsDisk)));
               }
 
               @Override

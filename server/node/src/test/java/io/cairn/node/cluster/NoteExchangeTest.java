@@ -13,6 +13,7 @@ import io.cairn.v1.KeyRange;
 import io.cairn.v1.LastCut;
 import io.cairn.v1.UnfinishedRestore;
 import io.grpc.ManagedChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -60,6 +61,25 @@ class NoteExchangeTest {
       assertThat(status.getLastCut().getCut()).isEqualTo(7);
       assertThat(status.getFormerClusterId()).isEqualTo(formerId);
       assertThat(askUntilAnswered(cluster.startNew(4), READ).getLastCut().getCut()).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void nodesThatCannotWriteHoldUpARestoreButNoBackup() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      for (int id = 1; id <= 3; id++) {
+        Files.createDirectories(cluster.dataDirectory(id).resolve("backup-notes/obstacle"));
+      }
+      askUntilAnswered(cluster.node(1), READ);
+
+      ask(cluster.node(1), READ.toBuilder().setStoredCut(LastCut.newBuilder().setCut(7)).build());
+
+      assertThat(askUntilAnswered(cluster.node(2), READ).getLastCut().getCut()).isEqualTo(7);
+      BackupsRequest restore =
+          READ.toBuilder().setBeginRestore(UnfinishedRestore.getDefaultInstance()).build();
+      assertThatThrownBy(() -> ask(cluster.node(1), restore)).hasMessageContaining("cannot write");
     }
   }
 
