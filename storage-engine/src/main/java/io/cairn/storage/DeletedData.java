@@ -82,7 +82,8 @@ final class DeletedData implements AutoCloseable {
     }
   }
 
-  private long inMemory(String what) throws RocksDBException {
+  /** Returns the number of "entries" or "deletes" in the write buffers. */
+  long inMemory(String what) throws RocksDBException {
     return property("num-" + what + "-active-mem-table")
         + property("num-" + what + "-imm-mem-tables");
   }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.PerfContext;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
@@ -14,15 +15,22 @@ import org.rocksdb.Slice;
 import org.rocksdb.TableProperties;
 
 /**
- * Estimates how many keys a store has. Those in memory are counted. For the files, RocksDB knows
- * only the number of entries, which include old values and deleted keys. Samples show which share
- * of them are live keys. Keys lie next to their values, so every limit here is also one of bytes.
+ * Estimates how many keys a store has. RocksDB knows only the number of entries in memory and in
+ * files, which include old values and deleted keys. Samples show which share of them are live keys.
+ * Keys lie next to their values, so every limit here is also one of bytes.
  */
 final class KeyEstimate {
-  /** A store whose files are within both limits is counted exactly. */
+  /** A store within these three limits, two for files and one for memory, is counted exactly. */
   private static final long COUNTED_ENTRIES = 100_000;
 
   private static final long COUNTED_BYTES = 32 << 20;
+  private static final long COUNTED_MEMORY_KEYS = 8192;
+
+  /** RocksDB counts up to this many entries in memory exactly. */
+  private static final int MEMORY_SAMPLE_ENTRIES = 32;
+
+  /** Ends the search for a sample at a key with many old values. */
+  private static final int MOST_HALVINGS = 256;
 
   private static final int ATTEMPTS = 3;
   private static final int SAMPLES = 32;
@@ -48,12 +56,12 @@ final class KeyEstimate {
     inFiles = RangeSize.inFiles(handles);
   }
 
-  /** Tries again if a compaction has replaced files, because the samples then miss old entries. */
+  /** Tries again if the files have changed, because the samples then miss entries. */
   long estimate() throws RocksDBException {
     for (int attempt = 1; ; attempt++) {
       List<LiveFileMetaData> files = handles.dataFiles();
       long keys = estimate(files);
-      if (attempt == ATTEMPTS || names(handles.dataFiles()).containsAll(names(files))) {
+      if (attempt == ATTEMPTS || names(handles.dataFiles()).equals(names(files))) {
         return keys;
       }
     }
@@ -75,8 +83,12 @@ final class KeyEstimate {
         tables.values().stream()
             .mapToLong(one -> one.getRawKeySize() + one.getRawValueSize())
             .sum();
-    if (entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
-      return walk(ReadTier.READ_ALL_TIER, FIRST, END).keys;
+    long inMemory = walk(ReadTier.MEMTABLE_TIER, FIRST, END, COUNTED_MEMORY_KEYS).keys;
+    if (inMemory == COUNTED_MEMORY_KEYS) {
+      double share = memoryShares(FIRST, END, 0, SAMPLES, MOST_HALVINGS) / SAMPLES;
+      inMemory = Math.max(inMemory, Math.round(share * handles.deleted.inMemory("entries")));
+    } else if (entries > 0 && entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
+      return walk(ReadTier.READ_ALL_TIER, FIRST, END, Long.MAX_VALUE).keys;
     }
     double step = (double) entries / SAMPLES;
     double next = step / 2;
@@ -92,8 +104,40 @@ final class KeyEstimate {
       }
       next -= own;
     }
-    return Math.round(entries * shares / Math.max(1, samples))
-        + walk(ReadTier.MEMTABLE_TIER, FIRST, END).keys;
+    return Math.round(entries * shares / Math.max(1, samples)) + inMemory;
+  }
+
+  /**
+   * Returns the sum of the live shares of a range's samples in memory. The range has the samples
+   * from {@code first} to {@code end}, and its halves get them in proportion to their entries.
+   */
+  private double memoryShares(byte[] from, byte[] to, double first, double end, int halvings)
+      throws RocksDBException {
+    long samples = Math.round(end) - Math.round(first);
+    if (samples == 0) {
+      return 0;
+    }
+    byte[] middle = halvings == 0 ? null : RangeSize.betweenOrNull(from, to);
+    if (middle != null) {
+      long before = memoryEntries(from, middle);
+      long all = before + memoryEntries(middle, to);
+      if (all > MEMORY_SAMPLE_ENTRIES) {
+        double border = first + (end - first) * before / all;
+        return memoryShares(from, middle, first, border, halvings - 1)
+            + memoryShares(middle, to, border, end, halvings - 1);
+      }
+    }
+    Walk walk = walk(ReadTier.MEMTABLE_TIER, from, to, samples * SAMPLE_KEYS);
+    // An iterator jumps over most old values of a key, so its own count is the second choice.
+    long entries = walk.keys < samples * SAMPLE_KEYS ? memoryEntries(from, to) : walk.entries;
+    return samples * Math.min(1, (double) walk.keys / Math.max(1, entries));
+  }
+
+  private long memoryEntries(byte[] from, byte[] to) {
+    try (Slice first = new Slice(from);
+        Slice end = new Slice(to)) {
+      return handles.db.getApproximateMemTableStats(handles.data, new Range(first, end)).count;
+    }
   }
 
   private static String name(String path) {
@@ -119,7 +163,7 @@ final class KeyEstimate {
       all = walk(iterator, most);
       end = iterator.isValid() ? iterator.key() : END;
     }
-    Walk memory = walk(ReadTier.MEMTABLE_TIER, place, end);
+    Walk memory = walk(ReadTier.MEMTABLE_TIER, place, end, most);
     long keys = Math.max(0, all.keys - memory.keys);
     return (double) keys / Math.max(Math.max(1, keys), all.entries - memory.entries);
   }
@@ -127,13 +171,13 @@ final class KeyEstimate {
   /** The live keys that an iterator has passed, and all entries that it has passed. */
   private record Walk(long keys, long entries) {}
 
-  private Walk walk(ReadTier tier, byte[] from, byte[] to) throws RocksDBException {
+  private Walk walk(ReadTier tier, byte[] from, byte[] to, long mostKeys) throws RocksDBException {
     try (Slice end = new Slice(to);
         ReadOptions options =
             new ReadOptions().setFillCache(false).setReadTier(tier).setIterateUpperBound(end);
         RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
       iterator.seek(from);
-      Walk walk = walk(iterator, Long.MAX_VALUE);
+      Walk walk = walk(iterator, mostKeys);
       iterator.status();
       return walk;
     }

@@ -61,6 +61,16 @@ class StoreSizeTest {
     assertKeys(keys / 4);
   }
 
+  @Test
+  void aLargeWriteBufferIsSampled() {
+    put(0, 60_000, 1);
+    assertThat(store.estimateKeys()).isCloseTo(60_000, withinPercentage(2));
+    for (int i = 0; i < 2_000; i++) {
+      put(30_000, 30_010, 1);
+    }
+    assertThat(store.estimateKeys()).isCloseTo(60_000, withinPercentage(40));
+  }
+
   private void assertKeys(long keys) {
     assertThat(store.estimateKeys()).isCloseTo(keys, withinPercentage(20));
   }

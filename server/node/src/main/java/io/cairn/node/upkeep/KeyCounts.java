@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class KeyCounts {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCounts.class);
 
-  /** While a shard is written, estimates take one part in this many of the thread's time. */
+  /** Estimates take one part in this many of the thread's time. */
   private static final int TIME_PARTS = 100;
 
   /** Small, because all that an idle node has saved is spent in the first seconds of a load. */
@@ -37,6 +37,12 @@ final class KeyCounts {
 
   private static final int SHRUNK_PARTS = 8;
 
+  /** A quiet store with at most this many keys and changes is counted outside the budget. */
+  private static final long TINY_ENTRIES = 1000;
+
+  /** A larger one is this often, so that its count is right soon after an import. */
+  private static final long EXTRA_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   /** An estimate, and the state of the store before it was made. */
   private record Count(
       KeyValueStore store,
@@ -48,6 +54,7 @@ final class KeyCounts {
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
   private final Map<Integer, Long> seenOffsets = new HashMap<>();
+  private final Map<Integer, Long> extraAtNanos = new HashMap<>();
   private final LongSupplier nanos;
   private long savedNanos = MOST_SAVED_NANOS;
   private long lastNanos;
@@ -69,6 +76,7 @@ final class KeyCounts {
     Set<Integer> numbers = held.stream().map(Shard::number).collect(Collectors.toSet());
     counts.keySet().retainAll(numbers);
     seenOffsets.keySet().retainAll(numbers);
+    extraAtNanos.keySet().retainAll(numbers);
     List<Shard> ordered =
         held.stream().sorted(Comparator.comparing(shard -> madeAt(shard, now))).toList();
     for (Shard shard : ordered) {
@@ -93,7 +101,7 @@ final class KeyCounts {
     long applied = store.appliedOffset();
     // By the log: the store of a busy shard may get a batch only once a second.
     boolean isQuiet = Long.valueOf(logEnd).equals(seenOffsets.put(shard, logEnd));
-    if (last != null && last.store == store && !isDue(last, applied, isQuiet)) {
+    if (last != null && last.store == store && !isDue(shard, last, applied, isQuiet)) {
       return;
     }
     long bytes = liveBytes(store);
@@ -107,7 +115,7 @@ final class KeyCounts {
     }
   }
 
-  private boolean isDue(Count last, long applied, boolean isQuiet) {
+  private boolean isDue(int shard, Count last, long applied, boolean isQuiet) {
     if (applied == last.appliedOffset && !last.hadDeleted) {
       return false;
     }
@@ -118,7 +126,17 @@ final class KeyCounts {
     boolean hasChanged =
         applied - last.appliedOffset > last.keys / CHANGED_PARTS
             || last.hadDeleted != (last.store.deletedBytes() > 0);
-    return hasChanged && (isQuiet || savedNanos > 0);
+    boolean isTiny = last.keys + applied - last.appliedOffset <= TINY_ENTRIES;
+    return hasChanged && (savedNanos > 0 || (isQuiet && (isTiny || takeExtra(shard))));
+  }
+
+  private boolean takeExtra(int shard) {
+    Long last = extraAtNanos.get(shard);
+    if (last != null && lastNanos - last < EXTRA_EVERY_NANOS) {
+      return false;
+    }
+    extraAtNanos.put(shard, lastNanos);
+    return true;
   }
 
   /** Leaves out the data in memory, which comes and goes with each flush. */

@@ -52,6 +52,24 @@ class KeyCountsTest {
   }
 
   @Test
+  void burstsPayOnlyTheirShareForEstimates() {
+    for (int i = 0; i < 20; i++) {
+      halfASecondWith(10_000);
+      halfASecondWith(0);
+    }
+    assertThat(estimates).isBetween(2, 4);
+  }
+
+  @Test
+  void aTinyShardIsCountedAtEachPause() {
+    for (int i = 0; i < 10; i++) {
+      halfASecondWith(50);
+      halfASecondWith(0);
+      assertThat(counts.of(0)).isEqualTo(written);
+    }
+  }
+
+  @Test
   void aShardIsCountedAsSoonAsItIsQuiet() {
     halfASecondWith(10_000);
     halfASecondWith(10_000);
