@@ -5,8 +5,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -33,10 +32,9 @@ final class Network implements AutoCloseable {
   }
 
   /** Uses one thread, which ends with {@link #close}. */
+  @SuppressWarnings("deprecation") // the successor needs Netty 4.2, which older gRPC lacks
   static Network withOwnThread() {
-    return new Network(
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("cairn-client", true), NioIoHandler.newFactory()));
+    return new Network(new NioEventLoopGroup(1, new DefaultThreadFactory("cairn-client", true)));
   }
 
   ManagedChannel open(Endpoints.Endpoint endpoint, ChannelCredentials credentials) {

@@ -1,11 +1,11 @@
 package io.cairn.client;
 
+import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
 import io.grpc.Status;
-import io.grpc.StatusOr;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -88,14 +88,14 @@ final class UnderscoreNames extends NameResolverProvider {
       Objects.requireNonNull(args.getOffloadExecutor()).execute(() -> lookUp(told));
     }
 
-    private void lookUp(Listener2 told) {
+    private void lookUp(Listener told) {
       try {
         List<EquivalentAddressGroup> found = new ArrayList<>();
         for (InetAddress address : InetAddress.getAllByName(host)) {
           found.add(new EquivalentAddressGroup(new InetSocketAddress(address, port)));
         }
-        told.onResult(
-            ResolutionResult.newBuilder().setAddressesOrError(StatusOr.fromValue(found)).build());
+        // The other ways to report are either missing in old gRPC or deprecated in new.
+        args.getSynchronizationContext().execute(() -> told.onAddresses(found, Attributes.EMPTY));
       } catch (UnknownHostException unknown) {
         told.onError(Status.UNAVAILABLE.withCause(unknown));
       }

@@ -1,11 +1,9 @@
 package io.cairn.node.thread;
 
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.TimeUnit;
@@ -18,17 +16,19 @@ public final class EventLoops implements AutoCloseable {
   private final EventLoopGroup group;
 
   /** Uses epoll where it is available. */
+  @SuppressWarnings("deprecation") // the successor needs Netty 4.2, which older gRPC lacks
   public EventLoops(String name, int threads, FailStop failStop) {
     this(
         name,
-        threads,
         failStop,
-        Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        Epoll.isAvailable()
+            ? new EpollEventLoopGroup(threads, new DefaultThreadFactory(name, true))
+            : new NioEventLoopGroup(threads, new DefaultThreadFactory(name, true)));
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the listener handles both endings
-  EventLoops(String name, int threads, FailStop failStop, IoHandlerFactory io) {
-    group = new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), io);
+  EventLoops(String name, FailStop failStop, EventLoopGroup group) {
+    this.group = group;
     for (EventExecutor loop : group) {
       loop.terminationFuture()
           .addListener(

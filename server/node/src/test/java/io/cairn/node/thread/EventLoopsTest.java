@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.reflect.Reflection;
 import io.grpc.netty.shaded.io.netty.channel.IoHandler;
 import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +31,8 @@ class EventLoopsTest {
                 return method.invoke(real, arguments);
               });
         };
-    try (EventLoops loops = new EventLoops("cairn-test", 2, failStop, dying)) {
+    try (EventLoops loops =
+        new EventLoops("cairn-test", failStop, new MultiThreadIoEventLoopGroup(2, dying))) {
       loops.group().execute(() -> {});
       assertThat(failure.get().reason()).isEqualTo("cairn-test failed: planted");
     }
