@@ -18,6 +18,9 @@
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-files</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>net.openhft</groupId><artifactId>chronicle-queue</artifactId></dependency>
+    <!-- Chronicle's own JNA has no library for Arm Macs. Named here, so that programs get the newer one too. -->
+    <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></dependency>
+    <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna-platform</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId><scope>test</scope><type>test-jar</type></dependency>

@@ -10,13 +10,15 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -24,10 +26,29 @@ import java.util.stream.Stream;
  * surviving a power cut stand once. A change is on disk only where the method says so.
  */
 public final class DurableFiles {
+  /** The pauses between attempts double up to this one, so they add up to about a second. */
+  private static final long LONGEST_PAUSE_MILLIS = 512;
+
+  /** Only tests replace it. */
+  static volatile FileCalls system = new FileCalls();
+
+  private interface Change<T> {
+    T run() throws IOException;
+  }
+
   private DurableFiles() {}
 
+  /**
+   * True on Windows. There a file that is open or mapped may keep itself and its folders from being
+   * renamed, replaced or deleted. A mapped file cannot be truncated, and no directory can be
+   * forced.
+   */
+  public static boolean hasWindowsRules() {
+    return system.hasWindowsRules();
+  }
+
   public static FileChannel open(Path file, OpenOption... options) throws IOException {
-    return FileChannel.open(file, options);
+    return system.open(file, options);
   }
 
   /** Replaces a file atomically. When this returns, the file is on disk. */
@@ -81,7 +102,28 @@ public final class DurableFiles {
 
   /** Renames a file or a directory atomically. */
   public static void moveUnforced(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    retryWhileInUse(() -> system.move(from, to));
+  }
+
+  /** On Windows a reader, such as a virus scanner, blocks changes to a file for a moment. */
+  private static <T> T retryWhileInUse(Change<T> change) throws IOException {
+    for (long pauseMillis = 1; ; pauseMillis *= 2) {
+      try {
+        return change.run();
+      } catch (FileSystemException refused) {
+        if (!hasWindowsRules()
+            || refused instanceof NoSuchFileException
+            || pauseMillis > LONGEST_PAUSE_MILLIS) {
+          throw refused;
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMillis));
+      }
+    }
+  }
+
+  /** Shortens a file to at most this length. */
+  public static void truncate(Path file, long bytes) throws IOException {
+    system.truncate(file, bytes);
   }
 
   /** Gives a file a second name. */
@@ -106,7 +148,7 @@ public final class DurableFiles {
           delete(entry);
         }
       }
-      return Files.deleteIfExists(path);
+      return retryWhileInUse(() -> system.delete(path));
     } catch (NoSuchFileException deletedMeanwhile) {
       return false;
     }
@@ -128,8 +170,14 @@ public final class DurableFiles {
     }
   }
 
-  /** Forces the entries of a directory to disk, such as a file that was created or renamed. */
+  /**
+   * Forces the entries of a directory to disk, such as a file that was created or renamed. Does
+   * nothing on Windows, where Java cannot open a directory.
+   */
   public static void forceDirectory(Path directory) throws IOException {
+    if (hasWindowsRules()) {
+      return;
+    }
     try (FileChannel channel = open(directory, READ)) {
       channel.force(true);
     }

@@ -128,6 +128,7 @@ final class ActiveSegment implements AutoCloseable {
     } catch (Throwable e) {
       closeQuietly(channel);
       closeQuietly(queue);
+      ChronicleSetup.maybeAwaitUnmapping();
       Directories.deleteQuietly(directory);
       throw e;
     }
@@ -135,7 +136,11 @@ final class ActiveSegment implements AutoCloseable {
 
   private static FileChannel createFile(Path file) throws IOException {
     return DurableFiles.open(
-        file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        file,
+        StandardOpenOption.CREATE_NEW,
+        StandardOpenOption.SPARSE,
+        StandardOpenOption.READ,
+        StandardOpenOption.WRITE);
   }
 
   private static void closeQuietly(@Nullable AutoCloseable resource) {
@@ -432,6 +437,7 @@ final class ActiveSegment implements AutoCloseable {
     appender.singleThreadedCheckReset();
     closeQuietly(appender);
     closeQuietly(queue);
+    ChronicleSetup.maybeAwaitUnmapping();
     synchronized (this) {
       closed = true;
       closeQuietly(channel);

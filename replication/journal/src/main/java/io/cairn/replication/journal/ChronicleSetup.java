@@ -89,6 +89,16 @@ public final class ChronicleSetup {
     return queue;
   }
 
+  /**
+   * Waits until the files of closed queues are unmapped, if only then they can be truncated or
+   * deleted. Chronicle Queue unmaps them in the background.
+   */
+  static void maybeAwaitUnmapping() {
+    if (DurableFiles.hasWindowsRules()) {
+      BackgroundResourceReleaser.releasePendingResources();
+    }
+  }
+
   static void add(Failable log) {
     OPEN.add(log);
   }

@@ -2,11 +2,9 @@ package io.cairn.replication.journal;
 
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -32,11 +30,20 @@ final class Directories {
 
   /** Truncates a sealed segment's file, to free the preallocated pages after its end. */
   static void shrink(Path file, long endPosition) throws IOException {
-    try (FileChannel channel = DurableFiles.open(file, StandardOpenOption.WRITE)) {
+    try {
       long pages = (endPosition + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES;
-      channel.truncate(pages * Disk.PAGE_BYTES);
+      DurableFiles.truncate(file, pages * Disk.PAGE_BYTES);
     } catch (NoSuchFileException e) {
       // Deleted meanwhile.
+    }
+  }
+
+  /** Deletes a segment that the manifest no longer has. On Windows a reader may prevent that. */
+  static void deleteDropped(Path directory) throws IOException {
+    if (DurableFiles.hasWindowsRules()) {
+      deleteQuietly(directory);
+    } else {
+      DurableFiles.delete(directory);
     }
   }
 

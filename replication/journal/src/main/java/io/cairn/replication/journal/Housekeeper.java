@@ -1,5 +1,6 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.LogFullException;
@@ -140,12 +141,29 @@ final class Housekeeper implements AutoCloseable {
         options = options.holding(recordBytes);
         discardPrepared();
       }
+      if (DurableFiles.hasWindowsRules()) {
+        return createInPlace(recordBytes, target);
+      }
       prepare();
       ActiveSegment segment = Invariant.checkPresent(prepared, "a segment is prepared");
       segment.reserve(recordBytes);
       segment.moveTo(target);
       prepared = null;
       return segment;
+    }
+  }
+
+  /** Windows cannot rename the folder of a mapped file, so no segment is prepared there. */
+  private ActiveSegment createInPlace(int recordBytes, Path target) throws IOException {
+    SegmentTemplate template = SegmentTemplate.of(directory, options, disk);
+    ActiveSegment segment = ActiveSegment.create(directory, target, template, options, disk);
+    try {
+      segment.reserve(recordBytes);
+      return segment;
+    } catch (IOException full) {
+      segment.close();
+      Directories.deleteQuietly(target);
+      throw full;
     }
   }
 
@@ -420,7 +438,7 @@ final class Housekeeper implements AutoCloseable {
    * segment. It takes little space until it is filled.
    */
   private void prepareNext() throws IOException {
-    if (prepared == null && mayPrepare()) {
+    if (prepared == null && !DurableFiles.hasWindowsRules() && mayPrepare()) {
       synchronized (preparing) {
         if (!resting) {
           prepare();

@@ -82,6 +82,7 @@ final class SegmentTemplate {
         return new SegmentTemplate(metadata, cycle.array());
       }
     } finally {
+      ChronicleSetup.maybeAwaitUnmapping();
       Directories.deleteQuietly(directory);
     }
   }

@@ -1,6 +1,5 @@
 package io.cairn.replication.journal;
 
-import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog.LogClosedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
@@ -313,7 +312,7 @@ final class SegmentWriter {
 
   private void deleteOnceWritten(List<Segment> dropped) {
     for (Segment segment : dropped) {
-      onceWritten.add(() -> DurableFiles.delete(segment.directory()));
+      onceWritten.add(() -> Directories.deleteDropped(segment.directory()));
     }
   }
 
