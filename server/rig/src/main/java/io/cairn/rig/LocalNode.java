@@ -18,6 +18,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +50,7 @@ public final class LocalNode implements AutoCloseable {
   private @Nullable Run run;
   private @Nullable ManagedChannel channel;
   private boolean closed;
+  private boolean paused;
 
   /**
    * While the node is paused: a process that resumes it if this one ends, so that it can end too.
@@ -210,7 +212,7 @@ public final class LocalNode implements AutoCloseable {
 
   /** True if its process runs and is not paused. */
   public synchronized boolean isRunning() {
-    return run != null && handle().isAlive() && guard == null;
+    return run != null && handle().isAlive() && !paused;
   }
 
   /** True from a start until {@link #kill} or {@link #stop}, even if the process has ended. */
@@ -229,40 +231,55 @@ public final class LocalNode implements AutoCloseable {
   /** Returns the log of all its processes; empty before the first start. */
   public String log() {
     try {
-      return Files.exists(logFile) ? Files.readString(logFile) : "";
+      return Files.exists(logFile)
+          ? new String(Files.readAllBytes(logFile), StandardCharsets.UTF_8)
+          : "";
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }
   }
 
-  /** Makes the process hang with SIGSTOP. Its connections stay open. */
+  /** Makes the process hang. Its connections stay open. */
   public synchronized void pause() {
     if (!isRunning()) {
       throw doesNotRun();
     }
-    String pid = Long.toString(handle().pid());
-    guard = spawn(new ProcessBuilder("sh", "-c", "read -r end; kill -CONT $0", pid));
-    signal("STOP");
+    if (WindowsProcesses.isWindows()) {
+      WindowsProcesses.endWithThisProcess(handle());
+      WindowsProcesses.suspend(handle());
+    } else {
+      String pid = Long.toString(handle().pid());
+      guard = spawn(new ProcessBuilder("sh", "-c", "read -r end; kill -CONT $0", pid));
+      signal("STOP");
+    }
+    paused = true;
   }
 
   /** Resumes the process if it is paused. */
   public synchronized void resume() {
-    if (guard != null) {
-      signal("CONT");
-      endGuard();
+    if (!paused) {
+      return;
     }
+    if (WindowsProcesses.isWindows()) {
+      WindowsProcesses.resume(handle());
+    } else {
+      signal("CONT");
+    }
+    endPause();
   }
 
-  private void endGuard() {
+  private void endPause() {
+    paused = false;
     if (guard != null) {
       guard.destroyForcibly();
       guard = null;
     }
   }
 
-  /** Sends a signal such as HUP. */
+  /** Sends a signal such as HUP; not on Windows. Small images have only the shell's own kill. */
   public void signal(String name) {
-    Process kill = spawn(new ProcessBuilder("kill", "-s", name, Long.toString(handle().pid())));
+    Process kill =
+        spawn(new ProcessBuilder("sh", "-c", "kill -s $0 $1", name, Long.toString(handle().pid())));
     if (kill.onExit().join().exitValue() != 0) {
       throw new IllegalStateException("kill -s " + name + " ended with " + kill.exitValue());
     }
@@ -278,11 +295,18 @@ public final class LocalNode implements AutoCloseable {
         .join();
   }
 
-  /** Stops the node with SIGTERM, and returns its exit code. */
+  /**
+   * Stops the node gracefully, and returns its exit code. On Windows, only one of {@link
+   * Program#java}.
+   */
   public int stop() {
     Process process = run().process();
-    // Process.destroy would also close the node's input, which tells NodeMain that its parent died.
-    process.toHandle().destroy();
+    if (process.supportsNormalTermination()) {
+      // Process.destroy would also close the input, which tells NodeMain that its parent died.
+      process.toHandle().destroy();
+    } else {
+      askToStop(process);
+    }
     if (!awaitEnd(STOP_SECONDS)) {
       throw new IllegalStateException("The node did not stop within " + STOP_SECONDS + " s.");
     }
@@ -290,9 +314,21 @@ public final class LocalNode implements AutoCloseable {
     return process.exitValue();
   }
 
+  private static void askToStop(Process process) {
+    try {
+      process.getOutputStream().write('\n');
+      process.getOutputStream().flush();
+    } catch (IOException ended) {
+      // It has stopped already.
+    }
+  }
+
   /** Kills the process with SIGKILL, if there is one. Returns when it is gone. */
   public synchronized void kill() {
     if (run != null) {
+      if (WindowsProcesses.isWindows()) {
+        WindowsProcesses.killChildren(handle()); // cairn.cmd stays as the parent of Java
+      }
       run.process().destroyForcibly().onExit().join();
       run = null;
     }
@@ -300,7 +336,7 @@ public final class LocalNode implements AutoCloseable {
       channel.shutdown(); // answers that the node has sent still arrive
       channel = null;
     }
-    endGuard();
+    endPause();
   }
 
   /** Kills the node, and prevents further starts. */

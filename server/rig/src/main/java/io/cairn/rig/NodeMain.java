@@ -14,7 +14,7 @@ final class NodeMain {
   private NodeMain() {}
 
   /**
-   * Runs a node until SIGTERM.
+   * Runs a node until SIGTERM, or until a byte arrives on stdin: Windows has no such signal.
    *
    * @param args the folder to delete if the parent process is gone, then settings as --name=value
    */
@@ -46,7 +46,9 @@ final class NodeMain {
         new Thread(
             () -> {
               try {
-                while (System.in.read() >= 0) {}
+                while (System.in.read() >= 0) {
+                  new Thread(() -> System.exit(0), "cairn-stop").start();
+                }
               } catch (IOException closed) {
                 // also means that the parent is gone
               }

@@ -1,6 +1,10 @@
 package io.cairn.rig;
 
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,9 +37,23 @@ public interface Program {
     List<String> words = new ArrayList<>();
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.addAll(jvmOptions);
-    words.addAll(List.of("-Djava.io.tmpdir=" + folder, "-cp", classPath));
+    words.addAll(List.of("-Djava.io.tmpdir=" + folder, "-Dproject.build.directory=" + folder));
+    words.add("@" + writeArgumentFile(classPath, folder));
     words.addAll(List.of(NodeMain.class.getName(), folder.toString()));
     return () -> new ProcessBuilder(new ArrayList<>(words));
+  }
+
+  /** A class path may be longer than a command line: 32 K characters on Windows. */
+  private static Path writeArgumentFile(String classPath, Path folder) {
+    String escaped = classPath.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    Charset ofFileNames = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+    try {
+      Files.createDirectories(folder);
+      return Files.write(
+          folder.resolve("class-path"), ("-cp \"" + escaped + "\"\n").getBytes(ofFileNames));
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
   }
 
   /** Adds variables to the environment. The map is read at each start. */

@@ -31,8 +31,7 @@ public final class TestNode {
           "-Dslf4j.internal.verbosity=ERROR",
           "-Dio.grpc.netty.shaded.io.netty.transport.noNative=true",
           "-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true",
-          "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
-          "-Dproject.build.directory=/dev/null");
+          "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false");
 
   private final LocalNode node;
 
@@ -65,7 +64,7 @@ public final class TestNode {
     node.start();
   }
 
-  /** Kills the process with SIGKILL. Returns when it is gone. */
+  /** Kills the process, as SIGKILL does. Returns when it is gone. */
   public void kill() {
     node.kill();
   }
@@ -78,12 +77,12 @@ public final class TestNode {
     node.stop();
   }
 
-  /** Pauses the process with SIGSTOP. It hangs, and its connections stay open. */
+  /** Pauses the process, as SIGSTOP does. It hangs, and its connections stay open. */
   public void pause() {
     node.pause();
   }
 
-  /** Resumes a paused process with SIGCONT. */
+  /** Resumes a paused process. */
   public void resume() {
     node.resume();
   }
