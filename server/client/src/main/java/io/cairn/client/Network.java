@@ -11,7 +11,10 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Opens channels to nodes, and owns the thread that serves them if the client has its own. */
+/**
+ * Opens a client's channels. One thread serves them all, so that the calls that follow the answers
+ * of one node reach the others in few messages.
+ */
 final class Network implements AutoCloseable {
 
   /**
@@ -21,12 +24,14 @@ final class Network implements AutoCloseable {
   private static final int MAX_ANSWER_BYTES = 64 << 20;
 
   private final @Nullable EventLoopGroup ownThread;
+  private @Nullable SharedLoop shared; // guarded by this
+  private boolean isClosed; // guarded by this
 
   private Network(@Nullable EventLoopGroup ownThread) {
     this.ownThread = ownThread;
   }
 
-  /** Uses the threads that gRPC shares in this process. */
+  /** Uses one of the threads that the clients of this process share. */
   static Network shared() {
     return new Network(null);
   }
@@ -37,7 +42,7 @@ final class Network implements AutoCloseable {
     return new Network(new NioEventLoopGroup(1, new DefaultThreadFactory("cairn-client", true)));
   }
 
-  ManagedChannel open(Endpoints.Endpoint endpoint, ChannelCredentials credentials) {
+  synchronized ManagedChannel open(Endpoints.Endpoint endpoint, ChannelCredentials credentials) {
     GrpcProviders.complete();
     NettyChannelBuilder builder =
         endpoint.host().contains("_")
@@ -52,6 +57,9 @@ final class Network implements AutoCloseable {
         .keepAliveTimeout(5, TimeUnit.SECONDS);
     if (ownThread != null) {
       builder.eventLoopGroup(ownThread).channelType(NioSocketChannel.class);
+    } else if (!isClosed) {
+      shared = shared == null ? SharedLoop.join() : shared;
+      builder.eventLoopGroup(shared.group()).channelType(SharedLoop.channelType());
     }
     return builder.build();
   }
@@ -59,6 +67,12 @@ final class Network implements AutoCloseable {
   /** Ends the client's own thread. Returns when it has ended, after a second at most. */
   @Override
   public void close() {
+    synchronized (this) {
+      if (shared != null && !isClosed) {
+        shared.leave();
+      }
+      isClosed = true;
+    }
     if (ownThread != null) {
       ownThread
           .shutdownGracefully(0, 1, TimeUnit.SECONDS)

@@ -16,6 +16,8 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +70,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private volatile boolean started;
   private volatile boolean retired;
   private volatile @Nullable End end;
+  private volatile @Nullable EventExecutor loop;
+  private final Runnable sendPlanned = this::sendPlanned;
+  private boolean isSendPlanned; // only used on the loop
   private boolean halfClosed; // only used in write
 
   private record End(FailureStatus failure, @Nullable Throwable cause, boolean unknownMethod) {}
@@ -144,7 +149,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     public void start() {
       outgoing.add(this);
       deadlines.watch(deadlineNanos);
-      outgoing.drain();
+      sendSoon();
     }
 
     /** Called just before the request is sent. Returns false if the exchange has already ended. */
@@ -219,6 +224,22 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     }
   }
 
+  /** On the network thread, sends when that has read the answers of all nodes; else at once. */
+  private void sendSoon() {
+    EventExecutor own = loop;
+    if (own == null || !own.inEventLoop() || own.isShuttingDown()) {
+      outgoing.drain();
+    } else if (!isSendPlanned) {
+      isSendPlanned = true;
+      own.execute(sendPlanned);
+    }
+  }
+
+  private void sendPlanned() {
+    isSendPlanned = false;
+    outgoing.drain();
+  }
+
   /** Sends the queued operations. The queue runs this method on one thread at a time. */
   private void write() {
     End over = end;
@@ -288,11 +309,17 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   public void onMessage(PipelineResponse response) {
     if (response.hasLimits()) {
       connection = call.getAttributes();
+      loop = ThreadExecutorMap.currentExecutor();
       maxUnansweredBytes =
           Math.min(MAX_UNANSWERED_BYTES, response.getLimits().getMaxUnansweredBytes());
       maxMessageBytes = response.getLimits().getMaxMessageBytes();
     }
-    outgoing.gather(() -> response.getAnswersList().forEach(this::onAnswer));
+    if (loop == null) {
+      outgoing.gather(() -> response.getAnswersList().forEach(this::onAnswer));
+    } else {
+      response.getAnswersList().forEach(this::onAnswer);
+      sendSoon(); // operations may wait for the bytes that are now answered
+    }
     call.request(1);
   }
 
