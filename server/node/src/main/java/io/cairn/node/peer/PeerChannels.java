@@ -10,6 +10,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
@@ -27,7 +28,7 @@ final class PeerChannels implements AutoCloseable {
   private final ChannelCredentials credentials;
   private final FailStop failStop;
 
-  /** The event loops of the links; null until there is one. */
+  /** The event loops that send to other nodes and receive from them; null until needed. */
   private @Nullable EventLoops loops; // guarded by this
 
   PeerChannels(@Nullable TlsFiles tls, FailStop failStop) {
@@ -49,12 +50,12 @@ final class PeerChannels implements AutoCloseable {
         .build();
   }
 
-  synchronized EventLoop nextLoop() {
+  synchronized EventLoopGroup loops() {
     if (loops == null) {
       int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
       loops = new EventLoops("cairn-peer", threads, failStop);
     }
-    return loops.group().next();
+    return loops.group();
   }
 
   private NettyChannelBuilder builder(String address, ClientInterceptor... interceptors) {

@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import io.cairn.node.thread.Round;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
@@ -56,7 +57,7 @@ final class PeerLink implements AutoCloseable {
 
   private final int nodeId;
   private final Function<String, ManagedChannel> newChannel;
-  private final Executor loop;
+  private final Runnable wakeLoop;
   private final Runnable drain = this::drain;
   private final BooleanSupplier isReady = this::isReady;
   private final Hello hello;
@@ -95,7 +96,7 @@ final class PeerLink implements AutoCloseable {
     this.nodeId = nodeId;
     this.addresses = List.copyOf(addresses);
     this.newChannel = newChannel;
-    this.loop = loop;
+    wakeLoop = () -> loop.execute(drain); // it ends only after the link is closed
     this.hello = hello;
     this.timer = timer;
     this.listener = listener;
@@ -166,7 +167,7 @@ final class PeerLink implements AutoCloseable {
       return false;
     }
     if (outbox.add(message)) {
-      loop.execute(drain); // it ends only after the link is closed
+      Round.atEnd(wakeLoop);
     }
     return true;
   }

@@ -2,6 +2,7 @@ package io.cairn.node.peer;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
@@ -98,6 +99,9 @@ public final class PeerNetwork implements AutoCloseable {
     try {
       Server started =
           NettyServerBuilder.forAddress(address.resolve(), TlsFiles.ofPeerPort(tls))
+              .bossEventLoopGroup(channels.loops())
+              .workerEventLoopGroup(channels.loops())
+              .channelType(EventLoops.serverChannel())
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES)
               .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
@@ -158,7 +162,7 @@ public final class PeerNetwork implements AutoCloseable {
             known.mayBeAt(places);
             return;
           }
-          EventLoop loop = channels.nextLoop();
+          EventLoop loop = channels.loops().next();
           PeerLink link =
               new PeerLink(
                   nodeId,

@@ -8,9 +8,9 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -33,15 +33,15 @@ public final class Lanes implements AutoCloseable {
   public Lanes(Iterable<EventExecutor> loops, FailStop failStop) {
     replies = Executors.newSingleThreadExecutor(NodeThread.factory("cairn-reply", failStop));
     for (EventExecutor loop : loops) {
-      lanes.add(new ReplyLane(lanes.size(), loop, loop::inEventLoop));
+      lanes.add(new ReplyLane(loop, loop::inEventLoop));
       this.loops.add(loop);
     }
-    lanes.add(new ReplyLane(lanes.size(), replies, () -> false));
+    lanes.add(new ReplyLane(replies));
   }
 
   /** Adds a {@link ReplyLane} for a single thread of this node that makes requests of its own. */
-  public ReplyLane addThread(Executor thread, BooleanSupplier isCurrent) {
-    ReplyLane lane = new ReplyLane(lanes.size(), thread, isCurrent);
+  public ReplyLane addThread(ScheduledExecutorService thread, BooleanSupplier isCurrent) {
+    ReplyLane lane = new ReplyLane(thread, isCurrent);
     lanes.add(lane);
     return lane;
   }

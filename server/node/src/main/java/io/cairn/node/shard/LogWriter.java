@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Round;
 import io.cairn.node.thread.Worker;
 import io.cairn.replication.core.log.ReplicaLog;
 import java.util.ArrayList;
@@ -31,6 +32,8 @@ final class LogWriter extends Worker<ShardLog> {
   private final ScheduledThreadPoolExecutor pool;
   private final List<ShardLog> appended = new ArrayList<>();
   private final List<ReplicaLog> logs = new ArrayList<>();
+  private final Runnable wake = this::wake;
+  private final Runnable finish = this::finish;
 
   LogWriter(Engines engines, FailStop failStop) {
     super("cairn-log", failStop);
@@ -48,6 +51,12 @@ final class LogWriter extends Worker<ShardLog> {
     stop();
     join();
     NodeThread.end(pool, CLOSE_SECONDS);
+  }
+
+  /** Appends the log's records, with those that other logs get in the caller's round. */
+  void inGroup(ShardLog log) {
+    put(log);
+    Round.atEnd(wake);
   }
 
   /** Runs work of a single log in the pool. The work must handle its own failures. */
@@ -69,6 +78,10 @@ final class LogWriter extends Worker<ShardLog> {
     } catch (Throwable failure) {
       failStop.fail("Writing the journal failed", failure);
     }
+    Round.run(finish);
+  }
+
+  private void finish() {
     for (int i = 0; i < appended.size(); i++) {
       ReplicaLog log = logs.get(i);
       if (appended.size() == 1 || log.durableEndOffset() == log.endOffset()) {

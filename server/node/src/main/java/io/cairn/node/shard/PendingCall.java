@@ -8,6 +8,9 @@ public abstract sealed class PendingCall permits PendingWrite, PendingRead {
   private final ReplyLane lane;
   private final long beganNanos;
 
+  /** The era in which a {@link HoldRule} released it; 0 if none did. */
+  long era;
+
   /**
    * @param beganNanos time at which the request arrived, by {@link System#nanoTime}
    */

@@ -11,6 +11,7 @@ import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
 final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaThread.class);
   private static final Object TICK = new Object();
+  private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
 
   private final int shard;
   private final Replica replica;
@@ -49,7 +51,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private final AtomicBoolean tickIsDue = new AtomicBoolean();
   private final Consumer<Effect> effects = this::carryOut;
   private final List<Effect.Send> sends = new ArrayList<>();
-  private final List<List<PendingCall>> answers = new ArrayList<>();
+  private final List<ReplyLane.Settled> answers = new ArrayList<>();
   private List<Proposal> proposals = new ArrayList<>();
   private List<ReadBarrier> reads = new ArrayList<>();
   private Role lastRole = Role.RECOVERING;
@@ -59,6 +61,12 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   /** The total time spent running this replica. Written by the thread that currently runs it. */
   private volatile long workedNanos;
+
+  /** When this replica last confirmed a write. */
+  private long confirmedNanos = System.nanoTime() - PROMPT_NANOS;
+
+  private boolean hasConfirmed;
+  private volatile boolean answersPromptly;
 
   /**
    * @param logReads reads the log for followers that are behind
@@ -128,12 +136,32 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       proposals = new ArrayList<>();
     }
     pacing.release(applier.backlog(), began);
+    notePromptness(began);
     carryOn();
     if (replica.status().role() != lastRole) {
       onRoleChange();
     }
     long worked = workedNanos + System.nanoTime() - began;
     workedNanos = worked;
+  }
+
+  private void notePromptness(long nowNanos) {
+    if (hasConfirmed) {
+      hasConfirmed = false;
+      confirmedNanos = nowNanos;
+    }
+    boolean isPrompt =
+        nowNanos - confirmedNanos < PROMPT_NANOS
+            && !pacing.isSlowed()
+            && !replica.hasBlockedWrites();
+    if (isPrompt != answersPromptly) {
+      answersPromptly = isPrompt;
+    }
+  }
+
+  /** False if its writes may take long, so that no others should wait for them. Any thread. */
+  boolean answersPromptly() {
+    return answersPromptly;
   }
 
   private void onTick() {
@@ -288,6 +316,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   public void onCompleteWrite(Effect.CompleteWrite complete) {
     PendingWrite write = (PendingWrite) complete.proposal().context();
     write.settle(complete.result());
+    hasConfirmed |= complete.result() instanceof WriteResult.Confirmed;
     pacing.onComplete(complete, write);
   }
 
@@ -316,38 +345,23 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   }
 
   private void answerLater(PendingCall call) {
-    int lane = call.lane().index();
-    while (answers.size() <= lane) {
-      answers.add(new ArrayList<>());
+    int at = 0;
+    while (at < answers.size() && answers.get(at).lane() != call.lane()) {
+      at++;
     }
-    answers.get(lane).add(call);
+    if (at == answers.size()) {
+      answers.add(
+          new ReplyLane.Settled(
+              call.lane(), new ArrayList<>(), System.nanoTime(), metrics, failStop));
+    }
+    answers.get(at).calls().add(call);
   }
 
   private void handOverAnswers() {
-    for (int lane = 0; lane < answers.size(); lane++) {
-      List<PendingCall> calls = answers.get(lane);
-      if (!calls.isEmpty()) {
-        answers.set(lane, new ArrayList<>());
-        long since = System.nanoTime();
-        calls.get(0).lane().executor().execute(() -> answer(calls, since));
-      }
+    for (int i = 0; i < answers.size(); i++) {
+      answers.get(i).lane().answerSoon(answers.get(i));
     }
-  }
-
-  /**
-   * Answers the calls, on their {@link ReplyLane}. After a failure nothing is confirmed, but every
-   * call is answered.
-   */
-  private void answer(List<PendingCall> calls, long sinceNanos) {
-    try {
-      for (PendingCall call : calls) {
-        call.answer(failStop.hasFailed());
-      }
-      calls.forEach(PendingCall::flush);
-    } catch (Error failed) { // an event loop would only log it
-      failStop.fail("Answering a call of shard " + shard + " failed", failed);
-    }
-    metrics.replied(System.nanoTime() - sinceNanos);
+    answers.clear();
   }
 
   private void onRoleChange() {

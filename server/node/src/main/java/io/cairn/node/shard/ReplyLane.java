@@ -1,70 +1,116 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.metrics.ShardMetrics;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.Round;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The thread on which calls arrive and are answered: an event loop, or the thread for calls from
  * this process. Handing over to another thread is expensive, so calls are handed over in batches.
- * The replica is woken when the loop has read everything from the network, and all answers return
- * as one task.
+ * One task gives the answers of all shards, and then steps the replicas with the calls that have
+ * arrived, unless the {@link HoldRule} lets more proposals gather.
  */
 public final class ReplyLane {
-  private final int index;
+
+  /** The calls of one lane that a replica has settled in one turn. */
+  record Settled(
+      ReplyLane lane,
+      List<PendingCall> calls,
+      long sinceNanos,
+      ShardMetrics metrics,
+      FailStop failStop) {}
+
   private final Executor executor;
-  private final BooleanSupplier gathers;
-  private final List<ReplicaThread> toWake = new ArrayList<>();
+  private final @Nullable ScheduledExecutorService timer;
+  private final BooleanSupplier isCurrent;
+  private final Queue<Settled> settled = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean isPlanned = new AtomicBoolean();
+  private final Runnable plan = this::plan;
+  private final Runnable serve = this::serve;
+  private final Runnable stepReplicas = this::stepReplicas;
 
-  /**
-   * @param index numbers the lanes of a node from 0
-   * @param gathers returns true on the executor's own thread, where more calls may arrive before
-   *     the next task runs
-   */
-  public ReplyLane(int index, Executor executor, BooleanSupplier gathers) {
-    this.index = index;
+  // Used only by the lane's own thread
+  private final HoldRule rule = new HoldRule();
+  private final List<Proposal> held = new ArrayList<>();
+  private final List<Shard> heldFor = new ArrayList<>();
+  private final List<ReplicaThread> toStep = new ArrayList<>();
+  private boolean isTimerSet;
+
+  /** A lane whose calls come from any thread, and go to their replicas at once. */
+  public ReplyLane(Executor executor) {
     this.executor = executor;
-    this.gathers = gathers;
+    timer = null;
+    isCurrent = () -> false;
   }
 
-  int index() {
-    return index;
+  /** A lane of a single thread, on which more calls may arrive before the next task runs. */
+  public ReplyLane(ScheduledExecutorService thread, BooleanSupplier isCurrent) {
+    executor = thread;
+    timer = thread;
+    this.isCurrent = isCurrent;
   }
 
-  /** True on the executor's own thread. */
+  /** True on the lane's own thread. */
   public boolean isCurrent() {
-    return gathers.getAsBoolean();
+    return isCurrent.getAsBoolean();
   }
 
   public Executor executor() {
     return executor;
   }
 
-  /** Hands a proposal or an input to a shard's replica. */
+  /** Hands a proposal or a read barrier to a shard's replica. */
   void submit(Shard shard, Object item) {
-    // Read only once: the shard may be rebuilt meanwhile, and the replica that got the item must be
-    // woken.
-    ReplicaThread replica = shard.replicaThreadOrNull();
-    if (replica == null) {
-      refuse(item);
+    if (!isCurrent()) {
+      ReplicaThread replica = putOrRefuse(shard, item);
+      if (replica != null) {
+        replica.wake();
+      }
       return;
     }
-    replica.put(item);
-    if (!gathers.getAsBoolean()) {
-      replica.wake();
-    } else if (!toWake.contains(replica)) {
-      toWake.add(replica);
-      if (toWake.size() == 1) {
-        executor.execute(this::wakeAll);
-      }
+    if (item instanceof Proposal proposal) {
+      held.add(proposal);
+      heldFor.add(shard);
+      rule.onHeld(proposal.recordBytes(), ((PendingCall) proposal.context()).beganNanos());
+    } else {
+      putForStep(shard, item);
+    }
+    plan();
+  }
+
+  private void putForStep(Shard shard, Object item) {
+    ReplicaThread replica = putOrRefuse(shard, item);
+    if (replica == null) {
+      rule.onStall();
+    } else if (!toStep.contains(replica)) {
+      toStep.add(replica);
     }
   }
 
-  /** Refuses the request because other nodes hold the shard. */
+  /** Returns the replica that must be woken, or null if other nodes hold the shard. */
+  private @Nullable ReplicaThread putOrRefuse(Shard shard, Object item) {
+    ReplicaThread replica = shard.replicaThreadOrNull();
+    if (replica == null) {
+      refuse(item);
+    } else {
+      replica.put(item);
+    }
+    return replica;
+  }
+
   private void refuse(Object item) {
     PendingCall call;
     if (item instanceof Proposal proposal) {
@@ -83,10 +129,110 @@ public final class ReplyLane {
         });
   }
 
-  private void wakeAll() {
-    for (ReplicaThread replica : toWake) {
-      replica.workOrWake();
+  /** Answers the calls, together with those that other shards settle in this round. Any thread. */
+  void answerSoon(Settled calls) {
+    settled.add(calls);
+    if (isCurrent()) {
+      plan();
+    } else {
+      Round.atEnd(plan);
     }
-    toWake.clear();
+  }
+
+  private void plan() {
+    if (!isPlanned.get() && isPlanned.compareAndSet(false, true)) {
+      executor.execute(serve);
+    }
+  }
+
+  private void serve() {
+    isPlanned.set(false);
+    if (!settled.isEmpty()) {
+      answerAll();
+    }
+    if (!held.isEmpty() || !toStep.isEmpty()) {
+      Round.run(stepReplicas);
+    }
+  }
+
+  /** After a failure nothing is confirmed, but every call is answered. */
+  private void answerAll() {
+    List<Settled> all = new ArrayList<>();
+    for (Settled next = settled.poll(); next != null; next = settled.poll()) {
+      all.add(next);
+    }
+    for (Settled ofShard : all) {
+      for (PendingCall call : ofShard.calls) {
+        rule.onAnswered(call.era);
+        try {
+          call.answer(ofShard.failStop.hasFailed());
+        } catch (RuntimeException | Error failed) {
+          onFailure(ofShard.failStop, failed);
+        }
+      }
+    }
+    for (Settled ofShard : all) {
+      for (PendingCall call : ofShard.calls) {
+        try {
+          call.flush();
+        } catch (RuntimeException | Error failed) {
+          onFailure(ofShard.failStop, failed);
+        }
+      }
+    }
+    long nowNanos = System.nanoTime();
+    for (Settled ofShard : all) {
+      ofShard.metrics.replied(nowNanos - ofShard.sinceNanos);
+    }
+  }
+
+  /** Leaves an exception to the executor, in a task of its own: the other calls must go on. */
+  private void onFailure(FailStop failStop, Throwable failed) {
+    if (failed instanceof RuntimeException exception) {
+      executor.execute(
+          () -> {
+            throw exception;
+          });
+    } else {
+      failStop.fail("Answering a call failed", failed); // an event loop would only log it
+    }
+  }
+
+  private void stepReplicas() {
+    boolean releases = !held.isEmpty() && !holdsOn();
+    if (releases) {
+      long era = rule.onReleased();
+      for (int i = 0; i < held.size(); i++) {
+        ((PendingCall) held.get(i).context()).era = era;
+        putForStep(heldFor.get(i), held.get(i));
+      }
+      held.clear();
+      heldFor.clear();
+    }
+    for (int i = 0; i < toStep.size(); i++) {
+      toStep.get(i).workOrWake();
+      if (releases && !toStep.get(i).answersPromptly()) {
+        rule.onStall();
+      }
+    }
+    toStep.clear();
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the task only plans another one
+  private boolean holdsOn() {
+    long nanos = rule.nanosToHold(System.nanoTime());
+    if (nanos == 0 || timer == null) {
+      return false;
+    }
+    if (!isTimerSet) {
+      isTimerSet = true;
+      timer.schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
+    }
+    return true;
+  }
+
+  private void onTimer() {
+    isTimerSet = false;
+    plan();
   }
 }

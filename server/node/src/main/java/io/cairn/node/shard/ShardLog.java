@@ -144,8 +144,7 @@ final class ShardLog implements Effect.LogHandler {
     if (isUpkeepDue || isStopping || queuedBytes.get() > SharedJournal.MOST_BYTES_OF_A_LOG) {
       writer.inPool(this::workAlone, 0);
     } else {
-      writer.put(this);
-      writer.wake();
+      writer.inGroup(this);
     }
   }
 

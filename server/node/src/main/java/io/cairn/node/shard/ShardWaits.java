@@ -62,7 +62,7 @@ public final class ShardWaits {
     List<Shard> waitedFor =
         shards.known().stream().filter(shard -> shard.slot().isStarted()).toList();
     CountDownLatch applied = new CountDownLatch(waitedFor.size());
-    ReplyLane lane = new ReplyLane(0, Runnable::run, () -> false);
+    ReplyLane lane = new ReplyLane(Runnable::run);
     for (Shard shard : waitedFor) {
       shard.whenApplied(
           new PendingRead(lane, System.nanoTime()) {

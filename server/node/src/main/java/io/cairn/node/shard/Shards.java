@@ -5,6 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.Round;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -269,7 +270,7 @@ public final class Shards {
   /** Advances the time of all replicas by {@link #TICK_MILLIS}. Called by one thread. */
   public void tick() {
     runtime.onTick();
-    open.values().forEach(Shard::onTick);
+    Round.run(() -> open.values().forEach(Shard::onTick));
     onTick.forEach(Runnable::run);
   }
 

@@ -154,7 +154,7 @@ public final class SnapshotSource implements AutoCloseable {
   private static void awaitApplied(Shard shard) throws IOException {
     CompletableFuture<Boolean> applied = new CompletableFuture<>();
     shard.whenApplied(
-        new PendingRead(new ReplyLane(0, Runnable::run, () -> false), System.nanoTime()) {
+        new PendingRead(new ReplyLane(Runnable::run), System.nanoTime()) {
           @Override
           protected void onReadable() {
             applied.complete(true);

@@ -1,9 +1,12 @@
 package io.cairn.node.thread;
 
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +33,7 @@ public final class EventLoops implements AutoCloseable {
   EventLoops(String name, FailStop failStop, EventLoopGroup group) {
     this.group = group;
     for (EventExecutor loop : group) {
+      Round.eachPassOf(loop, failStop);
       loop.terminationFuture()
           .addListener(
               ended -> {
@@ -38,6 +42,11 @@ public final class EventLoops implements AutoCloseable {
                 }
               });
     }
+  }
+
+  /** Returns the kind of channel with which a server listens on such loops. */
+  public static Class<? extends ServerChannel> serverChannel() {
+    return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
   }
 
   public EventLoopGroup group() {

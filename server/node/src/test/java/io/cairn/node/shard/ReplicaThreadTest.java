@@ -32,7 +32,7 @@ class ReplicaThreadTest {
   @Test
   void afterAFailureNothingIsConfirmedAndEverybodyIsAnswered() {
     Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    ReplyLane lane = new ReplyLane(0, tasks::add, () -> false);
+    ReplyLane lane = new ReplyLane(tasks::add);
     List<Object> answers = new ArrayList<>();
     OneShard one =
         OneShard.open(data, Map.of(), new TestEngines(directory, new InMemoryStore()), failStop);
@@ -49,7 +49,7 @@ class ReplicaThreadTest {
             new Write(lane, answers)),
         lane);
     await().until(() -> tasks.size() == 1);
-    shard.whenApplied(new Read(lane, answers));
+    shard.whenApplied(new Read(new ReplyLane(tasks::add), answers));
     await().until(() -> tasks.size() == 2);
     failStop.fail("planted", new IllegalStateException());
     tasks.forEach(Runnable::run);

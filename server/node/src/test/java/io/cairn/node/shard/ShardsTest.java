@@ -310,7 +310,7 @@ class ShardsTest {
   }
 
   private static void put(Shard shard, int valueBytes, Runnable then) {
-    ReplyLane lane = new ReplyLane(0, Runnable::run, () -> false);
+    ReplyLane lane = new ReplyLane(Runnable::run);
     shard.propose(
         new Proposal(
             Operation.put(

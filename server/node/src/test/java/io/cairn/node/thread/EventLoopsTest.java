@@ -33,8 +33,8 @@ class EventLoopsTest {
         };
     try (EventLoops loops =
         new EventLoops("cairn-test", failStop, new MultiThreadIoEventLoopGroup(2, dying))) {
-      loops.group().execute(() -> {});
       assertThat(failure.get().reason()).isEqualTo("cairn-test failed: planted");
+      loops.group().terminationFuture().await();
     }
   }
 

@@ -233,6 +233,10 @@ final class Leader {
     return status.role() == Role.OPENING_EPOCH || waiting.waitForStore();
   }
 
+  boolean hasBlockedWrites() {
+    return writes.areBlocked();
+  }
+
   long heapBytes() {
     return writes.heapBytes();
   }

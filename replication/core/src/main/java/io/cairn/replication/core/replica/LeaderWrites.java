@@ -224,6 +224,10 @@ final class LeaderWrites {
     return awaitedEndOffset > status.highWatermark();
   }
 
+  boolean areBlocked() {
+    return blocked.memoryBytes() > 0;
+  }
+
   /** True if no accepted write is on its way into the log. */
   boolean isAtRest() {
     return gathered.count() == 0;

@@ -93,7 +93,7 @@ public record Proposal(
         : (int) guard.largest().stream().filter(Operation::isRangeDelete).count();
   }
 
-  int recordBytes() {
+  public int recordBytes() {
     return guard == null ? operation.length : Guard.bytes(guard.largest());
   }
 }

@@ -116,6 +116,11 @@ public final class Replica {
         || account.isTight(log.pendingTail.heapBytes());
   }
 
+  /** True if writes wait for a locked key, or for the end of a pause. */
+  public boolean hasBlockedWrites() {
+    return leader != null && leader.hasBlockedWrites();
+  }
+
   /**
    * Returns the offset to recover from. {@link Input.Recovered} begins with the record that holds
    * it. If it is the log end, there is nothing to recover.

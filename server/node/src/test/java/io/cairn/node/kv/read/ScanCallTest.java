@@ -41,7 +41,7 @@ class ScanCallTest {
                   Long.MAX_VALUE,
                   shard -> ScanCall.View.STORED,
                   true),
-              new ReplyLane(0, Runnable::run, () -> false),
+              new ReplyLane(Runnable::run),
               new ScanSink.Keys(client, metrics.call(NodeMetrics.Call.KEYS), 1024),
               new Answers(
                   new NodeIdentity("cluster", "", 1, "store", 1),
