@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes every fdatasync and fsync of a node fail from a random moment under load (libfiu). The node
- * must acknowledge no write that was sent later, and must end by itself. After a restart it must
- * have all acknowledged writes.
+ * Makes every msync, fdatasync and fsync of a node fail from a random moment under load (libfiu).
+ * The node must acknowledge no write that was sent later, and must end by itself. After a restart
+ * it must have all acknowledged writes.
  */
 final class FailedSyncs {
   private static final int END_LIMIT_SECONDS = 60;
@@ -58,6 +58,8 @@ final class FailedSyncs {
         "fiu-ctrl",
         "-f",
         control.toString(),
+        "-c",
+        "enable name=posix/mm/msync,failinfo=5",
         "-c",
         "enable name=posix/io/sync/fdatasync,failinfo=5",
         "-c",

@@ -149,6 +149,42 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
     return 0;                                                                                          \
   }
 
+// The log forces records by msync, which names no file. So each descriptor's last shared mapping is noted. The log keeps
+// the descriptor open. Of several notes with an address the newest counts, because the others were unmapped.
+enum { DESCRIPTORS = 1 << 16 };
+static struct { char *start, *end; long number; } mappings[DESCRIPTORS];
+static long mapping_count;
+static int descriptor_end;
+static pthread_mutex_t noting = PTHREAD_MUTEX_INITIALIZER;
+
+#define MMAP(call) void *call(void *wish, size_t n, int access, int flags, int fd, off_t at) {         \
+    char *start = (char *) syscall(SYS_mmap, wish, n, access, flags, fd, at);                          \
+    if (start == MAP_FAILED || !(flags & MAP_SHARED) || fd < 0 || fd >= DESCRIPTORS) return start;     \
+    pthread_mutex_lock(&noting);                                                                       \
+    mappings[fd] = (__typeof__(*mappings)) {start, start + n, ++mapping_count};                        \
+    if (fd >= descriptor_end) descriptor_end = fd + 1;                                                 \
+    pthread_mutex_unlock(&noting);                                                                     \
+    return start;                                                                                      \
+  }
+
+static int descriptor_of(char *address) {
+  int found = -1;
+  pthread_mutex_lock(&noting);
+  for (int fd = 0; fd < descriptor_end; fd++) {
+    int has_it = mappings[fd].start <= address && address < mappings[fd].end;
+    if (has_it && (found < 0 || mappings[fd].number > mappings[found].number)) found = fd;
+  }
+  pthread_mutex_unlock(&noting);
+  return found;
+}
+
+int msync(void *start, size_t n, int flags) {
+  int fd = flags & MS_SYNC ? descriptor_of(start) : -1;
+  GUARD(msync, SYNCS, fd, 0, 0, 0, start, n, flags)
+}
+
+MMAP(mmap)
+MMAP(mmap64)
 FREAD(fread)
 FREAD(fread_unlocked)
 OPEN(open)

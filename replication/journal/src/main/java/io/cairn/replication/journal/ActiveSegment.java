@@ -5,11 +5,13 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicLong;
 import net.openhft.chronicle.bytes.Bytes;
+import net.openhft.chronicle.core.io.IOTools;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueue;
 import net.openhft.chronicle.wire.DocumentContext;
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A segment that this process created and appends to: a Chronicle queue with one cycle file, filled
- * with zeros ahead of the records.
+ * with zeros ahead of the records. Every page is written before it is touched through a mapping,
+ * where a full disk would end the process.
  *
  * <p>Any thread may create one and fill it. Everything else is for one thread at a time: the log
  * thread, once the segment is {@link #activate}d.
@@ -39,6 +42,9 @@ final class ActiveSegment implements AutoCloseable {
    */
   private static final int PLAIN_WRITE_BYTES = 4 << 10;
 
+  /** The unit of writes to pages that only one large record uses. */
+  private static final int LARGE_WRITE_BYTES = 128 << 10;
+
   private final Disk disk;
   private final Path log;
   private final JournalOptions options;
@@ -47,7 +53,12 @@ final class ActiveSegment implements AutoCloseable {
   private final FileChannel channel;
   private final ByteBuffer zeros = ZEROS.duplicate();
   private final ByteBuffer zeroPage = ZEROS.duplicate();
-  private final CachedPages cached;
+
+  /** Only names pages for the kernel, and is never read or written. Null except on Linux. */
+  private final @Nullable MappedByteBuffer mapping;
+
+  private final @Nullable CachedPages cached;
+  private final SegmentForces forces;
 
   private Path directory;
 
@@ -58,23 +69,14 @@ final class ActiveSegment implements AutoCloseable {
   private ChronicleSetup.@Nullable Failable owner;
   private boolean closed;
 
-  /** Held by the log thread while it forces. */
-  private final Object forcing = new Object();
-
-  /** The same for other threads. Not this object's lock, or a force would wait for each fill. */
-  private final Object forcingAside = new Object();
-
-  /** The error of a force, by any thread. Final, because Linux reports it to one caller only. */
-  private volatile @Nullable IOException forceFailure;
-
   /** The end of the pages that {@link #refresh} has written, or that hold records. */
   private long freshEnd;
 
+  /** No page before this position is populated: it already is, or large records are near. */
+  private long populateFrom;
+
   /** The thread that has appended last. */
   private @Nullable Thread appending;
-
-  /** Everything before this position is on disk in this segment's file. */
-  private volatile long forcedEnd;
 
   /** End of the last entry. An index page may lie between it and the next entry. */
   private final AtomicLong position = new AtomicLong();
@@ -84,6 +86,9 @@ final class ActiveSegment implements AutoCloseable {
    */
   private volatile long filledEnd;
 
+  /** The end of the space that was taken without zeros. Advances only under this object's lock. */
+  private volatile long allocatedEnd;
+
   private ActiveSegment(
       Disk disk,
       Path log,
@@ -91,7 +96,8 @@ final class ActiveSegment implements AutoCloseable {
       JournalOptions options,
       SingleChronicleQueue queue,
       ExcerptAppender appender,
-      FileChannel channel) {
+      FileChannel channel)
+      throws IOException {
     this.disk = disk;
     this.log = log;
     this.directory = directory;
@@ -100,7 +106,12 @@ final class ActiveSegment implements AutoCloseable {
     this.queue = queue;
     this.appender = appender;
     this.channel = channel;
-    cached = new CachedPages(disk, channel, options.segmentBytes(), System.nanoTime());
+    mapping =
+        Linux.IS_THIS_SYSTEM && options.segmentBytes() <= Integer.MAX_VALUE
+            ? channel.map(FileChannel.MapMode.READ_WRITE, 0, options.segmentBytes())
+            : null;
+    cached = mapping == null ? null : new CachedPages(disk, mapping, System.nanoTime());
+    forces = new SegmentForces(disk, channel, mapping);
   }
 
   /**
@@ -231,6 +242,11 @@ final class ActiveSegment implements AutoCloseable {
     return filledEnd;
   }
 
+  /** Everything before this position has its space on the disk. */
+  long ownedEnd() {
+    return Math.max(filledEnd, allocatedEnd);
+  }
+
   long segmentBytes() {
     return options.segmentBytes();
   }
@@ -249,11 +265,31 @@ final class ActiveSegment implements AutoCloseable {
    * filled stays. Does nothing if the segment is closed.
    */
   synchronized void fillTo(long wantedEnd) throws IOException {
+    while (filledEnd < Math.min(wantedEnd, options.segmentBytes()) && !closed) {
+      writeZeros(Math.min(wantedEnd, filledEnd + FILL_BYTES), Disk.PAGE_BYTES);
+      forces.onFilledAhead();
+    }
+  }
+
+  /** Like {@link #fillTo}, but only takes the space, if the file system can do that. */
+  synchronized void allocateTo(long wantedEnd) throws IOException {
+    long end = Math.min(wantedEnd, options.segmentBytes());
+    if (closed || end <= ownedEnd()) {
+      return;
+    }
+    if (disk.allocate(file, ownedEnd(), end)) {
+      allocatedEnd = end;
+    } else {
+      fillTo(end);
+    }
+  }
+
+  private synchronized void writeZeros(long wantedEnd, int unitBytes) throws IOException {
     long end = Math.min(wantedEnd, options.segmentBytes());
     while (filledEnd < end && !closed) {
       long start = filledEnd;
       zeros.clear().limit((int) Math.min(FILL_BYTES, end - start));
-      disk.write(channel, file, zeros, start);
+      disk.write(channel, file, zeros, start, unitBytes);
       filledEnd = start + zeros.limit();
     }
   }
@@ -262,20 +298,24 @@ final class ActiveSegment implements AutoCloseable {
     return needed(recordBytes) <= filledEnd;
   }
 
-  /** Allocates disk space for the next record, unless it was filled ahead, as it usually is. */
+  /**
+   * Writes the zeros for the next record, unless they were filled ahead. Records replace these
+   * zeros in the kernel's cache, before a force takes them to the disk.
+   */
   void reserve(int recordBytes) throws IOException {
     long needed = needed(recordBytes);
     if (needed > filledEnd) {
-      fillTo(needed);
+      long lastPage =
+          pageEnd(Math.min(allocatedEnd, position.get() + recordBytes)) - Disk.PAGE_BYTES;
+      writeZeros(lastPage, LARGE_WRITE_BYTES);
+      writeZeros(pageEnd(needed), Disk.PAGE_BYTES);
     }
   }
 
   /** Forces the zeros that were filled ahead to disk, so that the log thread need not do it. */
   synchronized void forceFilled() throws IOException {
     if (!closed) {
-      synchronized (forcingAside) {
-        forceFile();
-      }
+      forces.forceAside(file, 0);
     }
   }
 
@@ -303,7 +343,9 @@ final class ActiveSegment implements AutoCloseable {
             "an entry lies after the last one, in the filled part",
             start,
             filledEnd);
-        refresh(start, start + Entry.PREFIX_BYTES + bytes.length);
+        if (start + Entry.PREFIX_BYTES + bytes.length + Entry.OVERHEAD_BYTES > freshEnd) {
+          refresh(target, start, start + Entry.PREFIX_BYTES + bytes.length);
+        }
         target.writeLong(durableEndOffset);
         target.writeInt(Entry.check(salt, durableEndOffset, record.crc()));
         writeBytes(target, bytes);
@@ -325,20 +367,27 @@ final class ActiveSegment implements AutoCloseable {
    * Rewrites the zeros of the pages that an entry is about to use, and of the page where the next
    * entry begins. They were filled long ago, and the kernel may have evicted them since. A write
    * through the mapping would then wait for the kernel to read them back, in units of up to 2 MB.
-   * Each force would also write a whole unit ({@link Disk#write}).
+   * Each force would also write a whole unit ({@link Disk#write}). Pages that are still cached are
+   * made writable instead, many at once.
    *
    * @param start position of the entry's contents; everything after it is zeros
    */
-  private void refresh(long start, long end) throws IOException {
+  private void refresh(Bytes<?> target, long start, long end) throws IOException {
     long first = pageEnd(start);
     if (end - start >= PLAIN_WRITE_BYTES) {
       first = Math.max(first, pageEnd(end) - Disk.PAGE_BYTES); // writeBytes covers earlier pages
+      populateFrom = end + CachedPages.WINDOW_BYTES;
     }
     long last = Math.min(pageEnd(end + Entry.OVERHEAD_BYTES), options.segmentBytes());
     for (long page = Math.max(first, freshEnd); page < last; page += Disk.PAGE_BYTES) {
-      if (!cached.has(page, System.nanoTime())) {
+      if (cached == null || !cached.has(page, System.nanoTime())) {
         zeroPage.clear().limit((int) Math.min(Disk.PAGE_BYTES, last - page));
         disk.write(channel, file, zeroPage, page);
+      } else if (page >= populateFrom) {
+        populateFrom = Math.min(cached.windowEnd(), filledEnd);
+        if (target.bytesStore().inside(page, populateFrom - page)) {
+          Linux.maybePopulate(target.bytesStore().addressForWrite(page), populateFrom - page);
+        }
       }
     }
     freshEnd = Math.max(freshEnd, last);
@@ -360,42 +409,18 @@ final class ActiveSegment implements AutoCloseable {
     } else {
       long start = target.writePosition();
       target.writePosition(start + bytes.length); // first: a rollback clears only up to here
-      disk.write(channel, file, ByteBuffer.wrap(bytes), start);
+      disk.write(channel, file, ByteBuffer.wrap(bytes), start, LARGE_WRITE_BYTES);
     }
   }
 
   /** Forces all records to disk. {@link #activate} has already made the segment's name durable. */
   void force() throws IOException {
-    long end = position.get();
-    synchronized (forcing) {
-      forceFile();
-    }
-    synchronized (forcingAside) { // waits for another thread's force, which may have got the error
-      checkNoForceFailed();
-      forcedEnd = Math.max(forcedEnd, end);
-    }
-  }
-
-  private void forceFile() throws IOException {
-    checkNoForceFailed();
-    try {
-      disk.force(channel, file, false);
-    } catch (IOException e) {
-      forceFailure = e;
-      throw e;
-    }
-  }
-
-  private void checkNoForceFailed() throws IOException {
-    IOException failed = forceFailure;
-    if (failed != null) {
-      throw new IOException("a force of " + file + " has failed: " + failed.getMessage(), failed);
-    }
+    forces.force(file, position.get());
   }
 
   /** True if this segment's own file has all records on disk. */
   boolean isForced() {
-    return forcedEnd >= position.get();
+    return forces.forcedEnd() >= position.get();
   }
 
   /**
@@ -409,9 +434,9 @@ final class ActiveSegment implements AutoCloseable {
       return isForced();
     }
     long end = position.get();
-    if (forcedEnd < end) {
+    if (forces.forcedEnd() < end) {
       try {
-        forceAside(end);
+        forces.forceAside(file, end);
       } catch (IOException e) {
         Invariant.checkPresent(owner, "a log writes this segment")
             .fail("forcing the records that are in the shared journal failed: " + e, e);
@@ -419,16 +444,6 @@ final class ActiveSegment implements AutoCloseable {
       }
     }
     return true;
-  }
-
-  private void forceAside(long end) throws IOException {
-    synchronized (forcingAside) {
-      forceFile();
-      synchronized (forcing) { // waits for the log thread's force, which may have got the error
-        checkNoForceFailed();
-      }
-      forcedEnd = Math.max(forcedEnd, end);
-    }
   }
 
   /** Closes the files without changing them. */
@@ -441,6 +456,9 @@ final class ActiveSegment implements AutoCloseable {
     synchronized (this) {
       closed = true;
       closeQuietly(channel);
+      if (mapping != null) {
+        IOTools.clean(mapping); // it would keep the file's space after its deletion
+      }
     }
   }
 }

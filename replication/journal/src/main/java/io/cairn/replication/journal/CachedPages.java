@@ -1,6 +1,6 @@
 package io.cairn.replication.journal;
 
-import java.nio.channels.FileChannel;
+import java.nio.MappedByteBuffer;
 
 /**
  * Finds out if the kernel still caches the zeros that a busy log is about to use. One question then
@@ -8,26 +8,24 @@ import java.nio.channels.FileChannel;
  */
 final class CachedPages {
 
-  private static final int WINDOW_BYTES = 256 << 10;
+  static final int WINDOW_BYTES = 64 << 10;
 
   /** An answer is trusted this long, because the kernel may evict the pages at any time. */
-  private static final long TRUSTED_NANOS = 100_000_000;
+  private static final long TRUSTED_NANOS = 500_000_000;
 
   /** A slower log would not use up a window in that time, and asks nothing. */
   private static final long BUSY_NANOS = TRUSTED_NANOS / (WINDOW_BYTES / Disk.PAGE_BYTES);
 
   private final Disk disk;
-  private final FileChannel channel;
-  private final long fileBytes;
+  private final MappedByteBuffer mapping;
   private long lastPageNanos;
   private long askedNanos;
   private long windowEnd;
   private boolean isWindowCached;
 
-  CachedPages(Disk disk, FileChannel channel, long fileBytes, long nowNanos) {
+  CachedPages(Disk disk, MappedByteBuffer mapping, long nowNanos) {
     this.disk = disk;
-    this.channel = channel;
-    this.fileBytes = fileBytes;
+    this.mapping = mapping;
     lastPageNanos = nowNanos - BUSY_NANOS;
   }
 
@@ -40,9 +38,14 @@ final class CachedPages {
         return false;
       }
       askedNanos = nowNanos;
-      windowEnd = Math.min(fileBytes, page + WINDOW_BYTES);
-      isWindowCached = disk.isCached(channel, page, windowEnd);
+      windowEnd = Math.min(mapping.capacity(), page + WINDOW_BYTES);
+      isWindowCached = disk.isCached(mapping, (int) page, (int) windowEnd);
     }
     return isWindowCached;
+  }
+
+  /** The end of the pages for which the last true answer holds. */
+  long windowEnd() {
+    return windowEnd;
   }
 }

@@ -2,13 +2,13 @@ package io.cairn.replication.journal;
 
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import net.openhft.chronicle.core.io.IOTools;
 
 /** The log's disk operations that can fail, so that tests can make them fail. */
 interface Disk {
@@ -16,6 +16,22 @@ interface Disk {
   /** Forces a file's bytes to disk, with all metadata or only what is needed to read them. */
   default void force(FileChannel channel, Path file, boolean metadata) throws IOException {
     channel.force(metadata);
+  }
+
+  /**
+   * Forces a part of a file, however it was written, with the metadata needed to read it. Only
+   * Linux promises that: elsewhere the bytes may stay in the drive's cache.
+   *
+   * @param mapping made from the channel, at position 0
+   */
+  default void forcePages(
+      FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
+      throws IOException {
+    try {
+      mapping.force(start, end - start);
+    } catch (UncheckedIOException failed) {
+      throw failed.getCause();
+    }
   }
 
   /** Forces the names in a directory to disk. */
@@ -30,11 +46,17 @@ interface Disk {
    */
   default void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
       throws IOException {
+    write(channel, file, bytes, position, PAGE_BYTES);
+  }
+
+  /** Writes all bytes, in calls that end at multiples of the unit. */
+  default void write(FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
+      throws IOException {
     int end = bytes.limit();
     long at = position;
     while (bytes.position() < end) {
-      int toPageEnd = PAGE_BYTES - (int) (at % PAGE_BYTES);
-      bytes.limit(Math.min(end, bytes.position() + toPageEnd));
+      int toUnitEnd = unitBytes - (int) (at % unitBytes);
+      bytes.limit(Math.min(end, bytes.position() + toUnitEnd));
       while (bytes.hasRemaining()) {
         at += channel.write(bytes, at);
       }
@@ -42,19 +64,14 @@ interface Disk {
     }
   }
 
-  /** True if the kernel has all these bytes of the file in its cache now. */
-  default boolean isCached(FileChannel channel, long start, long end) {
-    MappedByteBuffer window;
-    try {
-      window = channel.map(FileChannel.MapMode.READ_ONLY, start, end - start);
-    } catch (IOException noMapping) {
-      return false;
-    }
-    try {
-      return window.isLoaded();
-    } finally {
-      IOTools.clean(window); // a mapping would keep the file's space after its deletion
-    }
+  /** Takes the disk space for a part of a file without writing it. Returns false if it cannot. */
+  default boolean allocate(Path file, long start, long end) {
+    return Linux.allocate(file, start, end);
+  }
+
+  /** True if the kernel has all these bytes of the mapped file in its cache now. */
+  default boolean isCached(MappedByteBuffer mapping, int start, int end) {
+    return mapping.slice(start, end - start).isLoaded();
   }
 
   /**

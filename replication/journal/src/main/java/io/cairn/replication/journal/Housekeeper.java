@@ -43,6 +43,7 @@ final class Housekeeper implements AutoCloseable {
   private final Shares.Share share;
   private final RecentRecords recent;
   private final ChronicleSetup.Failable log;
+  private final ZerosAhead zeros = new ZerosAhead();
   private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean isQueued = new AtomicBoolean();
@@ -207,6 +208,13 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
+  /** Called when a group of records has become durable. Log thread. */
+  void onDurable(long groupBytes) {
+    if (zeros.onGroup(groupBytes)) {
+      wake();
+    }
+  }
+
   /** Work on a segment's files. */
   interface Chore {
     void run() throws IOException;
@@ -282,7 +290,7 @@ final class Housekeeper implements AutoCloseable {
   long filledBytes() {
     ActiveSegment current = active;
     ActiveSegment next = prepared;
-    return (current == null ? 0 : current.filledEnd()) + (next == null ? 0 : next.filledEnd());
+    return (current == null ? 0 : current.ownedEnd()) + (next == null ? 0 : next.ownedEnd());
   }
 
   private void run() {
@@ -350,18 +358,22 @@ final class Housekeeper implements AutoCloseable {
     long filled = filledBytes() - segment.position();
     claim(Math.max(0, Math.max(ahead, filled) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
     long wantedEnd = segment.position() + ahead;
-    while (segment == active
-        && segment.filledEnd() < Math.min(wantedEnd, segment.segmentBytes())
-        && mayFill()) {
-      segment.fillTo(Math.min(segment.filledEnd() + STEP_BYTES, wantedEnd));
+    long zerosAhead =
+        Math.min(ahead, zeros.limitBytes(leastAheadBytes() + ActiveSegment.OWN_BYTES));
+    long zerosEnd = wantedEnd - ahead + zerosAhead;
+    while (segment == active && mayExtend(segment, segment.filledEnd(), zerosEnd)) {
+      segment.fillTo(Math.min(segment.filledEnd() + STEP_BYTES, zerosEnd));
+    }
+    while (segment == active && mayExtend(segment, segment.ownedEnd(), wantedEnd)) {
+      segment.allocateTo(Math.min(segment.ownedEnd() + STEP_BYTES, wantedEnd));
     }
     if (wantedEnd > segment.segmentBytes() || System.nanoTime() - activeSinceNanos >= REST_NANOS) {
-      fillNext(wantedEnd - segment.segmentBytes());
+      fillNext(wantedEnd - segment.segmentBytes(), zerosEnd - segment.segmentBytes());
     } else {
       isUnfinished = true;
     }
     if (segment == active) {
-      wakeAtPosition = segment.position() + ahead / 2;
+      wakeAtPosition = segment.position() + (zerosAhead == 0 ? ahead : zerosAhead) / 2;
     }
   }
 
@@ -369,13 +381,20 @@ final class Housekeeper implements AutoCloseable {
    * Prepares the next segment even while the active one is far from full. A new epoch needs a new
    * segment, on the leader and then on its followers, and until then nobody can write.
    */
-  private void fillNext(long wantedEnd) throws IOException {
+  private void fillNext(long wantedEnd, long zerosEnd) throws IOException {
     prepareNext();
     ActiveSegment next = prepared;
-    long end = Math.max(leastAheadBytes(), wantedEnd);
-    if (next != null && next.filledEnd() < Math.min(end, next.segmentBytes()) && mayFill()) {
+    long end = Math.max(leastAheadBytes(), zerosEnd);
+    if (next != null && mayExtend(next, next.filledEnd(), end)) {
       next.fillTo(end);
       forceFilled(next);
+    }
+    if (next != null && mayExtend(next, next.ownedEnd(), wantedEnd)) {
+      long filledEnd = next.filledEnd();
+      next.allocateTo(wantedEnd);
+      if (next.filledEnd() > filledEnd) {
+        forceFilled(next);
+      }
     }
   }
 
@@ -414,8 +433,8 @@ final class Housekeeper implements AutoCloseable {
     return nowOrLater(shared.measureSpace() >= LEAST_AHEAD_BYTES);
   }
 
-  private boolean mayFill() {
-    return nowOrLater(hasRoomToFill());
+  private boolean mayExtend(ActiveSegment segment, long end, long wantedEnd) {
+    return end < Math.min(wantedEnd, segment.segmentBytes()) && nowOrLater(hasRoomToFill());
   }
 
   private boolean nowOrLater(boolean hasRoom) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +40,7 @@ final class SegmentWriter {
   private volatile LogContents contents;
   private volatile long durableEndOffset;
   private volatile long lastEpoch;
-  private volatile int lastCrc;
+  private final AtomicInteger lastCrc = new AtomicInteger();
 
   /** File changes that must wait until the next manifest is on disk. */
   private final List<Housekeeper.Chore> onceWritten = new ArrayList<>();
@@ -65,7 +66,7 @@ final class SegmentWriter {
     contents = new LogContents(LogContents.RESET, segments);
     durableEndOffset = contents.endOffset();
     lastEpoch = segments.lastEpoch();
-    lastCrc = segments.sealedLastCrc();
+    lastCrc.set(segments.sealedLastCrc());
   }
 
   LogContents contents() {
@@ -81,7 +82,7 @@ final class SegmentWriter {
   }
 
   int lastCrc() {
-    return lastCrc;
+    return lastCrc.get();
   }
 
   NewEntries newEntries() {
@@ -96,7 +97,8 @@ final class SegmentWriter {
     LogContents now = contents;
     long end = now.endOffset();
     Invariant.check(record.baseOffset() == end, "offset", record.baseOffset(), end);
-    Invariant.check(record.previousCrc() == lastCrc, "previous CRC", record.previousCrc(), lastCrc);
+    Invariant.check(
+        record.previousCrc() == lastCrc.get(), "previous CRC", record.previousCrc(), lastCrc.get());
     Invariant.check(
         record.epoch() >= Math.max(1, lastEpoch),
         "I7: epochs never fall along the log; epoch, last epoch",
@@ -127,8 +129,10 @@ final class SegmentWriter {
     }
     checkUsable();
     recent.add(record);
-    lastCrc = record.crc();
-    lastEpoch = record.epoch();
+    lastCrc.setRelease(record.crc());
+    if (lastEpoch != record.epoch()) { // a volatile write would wait for the stores of the record
+      lastEpoch = record.epoch();
+    }
     now.endOffset(record.endOffset());
   }
 
@@ -172,7 +176,7 @@ final class SegmentWriter {
     SegmentList segments = contents.segments();
     Segment last = segments.last();
     // It is not empty: a segment is started for a record, and any failure in between is final.
-    Seal seal = new Seal(contents.endOffset(), segment.position(), lastCrc);
+    Seal seal = new Seal(contents.endOffset(), segment.position(), lastCrc.get());
     contents.segments(segments.withLastSealed(seal));
     segment.close();
     Directories.shrink(last.file(), seal.endPosition()); // frees space for the next segment
@@ -189,7 +193,7 @@ final class SegmentWriter {
             segments.nextNumber(),
             first.epoch(),
             contents.endOffset(),
-            lastCrc,
+            lastCrc.get(),
             random.nextLong(),
             null);
     reserveManifest();
@@ -248,6 +252,7 @@ final class SegmentWriter {
 
   /** Called when all records are on disk, in the segment's file or in the shared journal. */
   void onDurable() {
+    housekeeper.onDurable(newEntries.bytes());
     newEntries.clear();
     durableEndOffset = contents.endOffset();
     durableMark.write(contents.segments().last().info().number(), durableEndOffset);
@@ -301,7 +306,7 @@ final class SegmentWriter {
     deleteOnceWritten(contents.segments().without(kept));
     LogContents after = new LogContents(cutOffset, kept);
     recent.clear();
-    lastCrc = kept.sealedLastCrc();
+    lastCrc.set(kept.sealedLastCrc());
     lastEpoch = kept.lastEpoch();
     durableEndOffset = Math.min(durableEndOffset, after.endOffset());
     contents.next(after);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How records are written to a segment's file. */
 final class ActiveSegmentTest {
-  private static final Path OWN_IO = Path.of("/proc/self/io");
+  private static final Path OWN_IO = Path.of("/proc/thread-self/io");
 
   @TempDir Path root;
   private final FaultyDisk disk = new FaultyDisk();
@@ -149,7 +149,7 @@ final class ActiveSegmentTest {
         segment.append(record, 0);
         segment.force();
       }
-      assertThat((dirtiedBytes() - before) / records).isLessThan(8 * Disk.PAGE_BYTES);
+      assertThat((dirtiedBytes() - before) / records).isLessThan(2 * Disk.PAGE_BYTES);
     }
   }
 
@@ -173,7 +173,7 @@ final class ActiveSegmentTest {
         segment.append(record, 0);
         segment.force();
       }
-      assertThat((dirtiedBytes() - before) / records).isLessThan(8 * Disk.PAGE_BYTES);
+      assertThat((dirtiedBytes() - before) / records).isLessThan(2 * Disk.PAGE_BYTES);
     }
   }
 

@@ -28,7 +28,9 @@ class CachedPagesTest {
     try (FileChannel channel = FileChannel.open(file, CREATE_NEW, READ, WRITE)) {
       Disk.SYSTEM.write(channel, file, ByteBuffer.allocate(WRITTEN_BYTES), 0);
       Disk.SYSTEM.write(channel, file, ByteBuffer.allocate(1), 8L * WRITTEN_BYTES);
-      CachedPages cached = new CachedPages(Disk.SYSTEM, channel, channel.size(), 0);
+      CachedPages cached =
+          new CachedPages(
+              Disk.SYSTEM, channel.map(FileChannel.MapMode.READ_WRITE, 0, channel.size()), 0);
 
       assertThat(cached.has(0, 0)).as("the first page").isFalse();
       assertThat(cached.has(PAGE, 1)).isTrue();

@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -75,13 +76,35 @@ final class CrashDisk implements Disk, AutoCloseable {
       throws IOException {
     checkAlive();
     Object key = key(file);
+    forcedFiles.put(key, readForForce(key, file));
+  }
+
+  /** Keeps exactly the bytes that are named, which is less than a kernel does. */
+  @Override
+  public synchronized void forcePages(
+      FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
+      throws IOException {
+    checkAlive();
+    Object key = key(file);
+    byte[] now = readForForce(key, file);
+    byte[] forced = Arrays.copyOf(forcedFiles.getOrDefault(key, new byte[0]), now.length);
+    System.arraycopy(now, start, forced, start, end - start);
+    forcedFiles.put(key, forced);
+  }
+
+  private byte[] readForForce(Object key, Path file) throws IOException {
     byte[] now = read(file);
     if (forceFails) {
       forceFails = false;
       forgotten.put(key, new Forgotten(now, new BitSet()));
       throw new IOException("Input/output error");
     }
-    forcedFiles.put(key, withoutForgotten(key, now));
+    return withoutForgotten(key, now);
+  }
+
+  /** Returns what a file contains after a power cut that keeps nothing unforced. */
+  synchronized byte[] forcedBytes(Path file) throws IOException {
+    return forcedFiles.getOrDefault(key(file), new byte[0]);
   }
 
   /**
@@ -116,7 +139,8 @@ final class CrashDisk implements Disk, AutoCloseable {
   }
 
   @Override
-  public synchronized void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
+  public synchronized void write(
+      FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
       throws IOException {
     checkAlive();
     // The log may rename a segment's directory while the background thread fills it. The path
@@ -126,12 +150,12 @@ final class CrashDisk implements Disk, AutoCloseable {
       long last = position + bytes.remaining() - 1;
       lost.writtenSince.set((int) (position / PAGE_BYTES), (int) (last / PAGE_BYTES) + 1);
     }
-    Disk.super.write(channel, file, bytes, position);
+    Disk.super.write(channel, file, bytes, position, unitBytes);
   }
 
   /** Makes the number of writes independent of the time. */
   @Override
-  public boolean isCached(FileChannel channel, long start, long end) {
+  public boolean isCached(MappedByteBuffer mapping, int start, int end) {
     return false;
   }
 

@@ -22,7 +22,7 @@ class FailedForceTest {
   private final AtomicBoolean failsOnce = new AtomicBoolean();
 
   private final Disk disk =
-      new Disk() {
+      new WholeFileDisk() {
         @Override
         public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
           boolean isSegment = file.endsWith(Segment.CYCLE_FILE);

@@ -2,6 +2,7 @@ package io.cairn.replication.journal;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A disk that can be made to fail, and that records how it was used. */
-final class FaultyDisk implements Disk {
+final class FaultyDisk implements WholeFileDisk {
   /**
    * The names of the forced files and directories, in order, without background forces. A plus
    * marks a file that was forced with its metadata, and a slash marks a directory.
@@ -146,7 +147,7 @@ final class FaultyDisk implements Disk {
   }
 
   @Override
-  public void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
+  public void write(FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
       throws IOException {
     maybeFail();
     if (noSpace && position + bytes.remaining() > channel.size()) {
@@ -166,12 +167,12 @@ final class FaultyDisk implements Disk {
       String name = file.getFileName().toString();
       writes.add(new Written(name, position, position + bytes.remaining(), forces.size()));
     }
-    Disk.super.write(channel, file, bytes, position);
+    WholeFileDisk.super.write(channel, file, bytes, position, unitBytes);
   }
 
   /** Makes the number of writes independent of the time. */
   @Override
-  public boolean isCached(FileChannel channel, long start, long end) {
+  public boolean isCached(MappedByteBuffer mapping, int start, int end) {
     return false;
   }
 

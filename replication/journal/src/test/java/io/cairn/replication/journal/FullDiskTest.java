@@ -200,6 +200,26 @@ final class FullDiskTest {
     }
   }
 
+  @Test
+  void spaceThatWasTakenWithoutZerosServesRecordsOfAnySize() throws Exception {
+    try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, Disk.SYSTEM)) {
+      while (log.segments().size() < 2 || log.active().position() < 1 << 20) {
+        TestLogs.append(log, 200_000);
+        log.force();
+      }
+      ActiveSegment segment = log.active();
+      long wantedEnd = segment.position() + OPTIONS.inFlightBytes();
+      await().until(() -> segment.ownedEnd() >= wantedEnd + (64 << 10));
+      assertThat(segment.filledEnd()).isLessThan(wantedEnd);
+      fillUntilFree(0);
+      TestLogs.append(log, 200_000);
+      while (segment.position() < wantedEnd - 2_000) {
+        TestLogs.append(log, 1_000);
+      }
+      appendUntilRefused(log, false);
+    }
+  }
+
   private static void appendInFlight(ChronicleLog log) {
     int recordBytes = TestLogs.append(log, 50_000).lengthBytes();
     for (long i = OPTIONS.inFlightBytes() / recordBytes; i > 1; i--) {

@@ -39,7 +39,7 @@ final class JournalUseTest {
   private final Semaphore settling = new Semaphore(1);
 
   private final Disk disk =
-      new Disk() {
+      new WholeFileDisk() {
         @Override
         public void force(FileChannel channel, Path file, boolean metadata) {
           Path segment = file.resolveSibling("");

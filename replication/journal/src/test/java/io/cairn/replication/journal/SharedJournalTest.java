@@ -6,6 +6,7 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,9 +46,21 @@ class SharedJournalTest {
 
     @Override
     public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
+      beforeForce(file);
       disk.force(channel, file, metadata);
       groups.addAndGet(isJournal(file) ? 1 : 0);
     }
+
+    @Override
+    public void forcePages(
+        FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
+        throws IOException {
+      beforeForce(file);
+      disk.forcePages(channel, file, mapping, start, end);
+      groups.addAndGet(isJournal(file) ? 1 : 0);
+    }
+
+    void beforeForce(Path file) throws IOException {}
 
     @Override
     public void forceDirectory(Path directory) throws IOException {
@@ -55,9 +68,10 @@ class SharedJournalTest {
     }
 
     @Override
-    public void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
+    public void write(
+        FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
         throws IOException {
-      disk.write(channel, file, bytes, position);
+      disk.write(channel, file, bytes, position, unitBytes);
     }
   }
 
@@ -231,16 +245,16 @@ class SharedJournalTest {
       Disk disk =
           new Observed(crashing) {
             @Override
-            public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
+            void beforeForce(Path file) throws IOException {
               fail(isJournal(file) && whenForced);
-              super.force(channel, file, metadata);
             }
 
             @Override
-            public void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
+            public void write(
+                FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
                 throws IOException {
               fail(isJournal(file) && !whenForced);
-              super.write(channel, file, bytes, position);
+              super.write(channel, file, bytes, position, unitBytes);
             }
 
             private void fail(boolean fails) throws IOException {
@@ -278,11 +292,10 @@ class SharedJournalTest {
       Disk disk =
           new Observed(crashing) {
             @Override
-            public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
+            void beforeForce(Path file) throws IOException {
               if (isJournal(file) && forces.incrementAndGet() == 10) {
                 throw new IOException("planted");
               }
-              super.force(channel, file, metadata);
             }
           };
       SharedJournal journal = open(root, disk);

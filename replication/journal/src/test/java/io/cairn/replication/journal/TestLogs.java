@@ -27,7 +27,7 @@ final class TestLogs {
 
   /** A disk whose forces take no time and protect nothing. */
   static final Disk UNSAFE =
-      new Disk() {
+      new WholeFileDisk() {
         @Override
         public void force(FileChannel channel, Path file, boolean metadata) {}
 
