@@ -128,7 +128,8 @@ public final class CairnClientBuilder {
    * Longest wait for the answer to one attempt, and for each chunk of a scan. Default: 5 s.
    *
    * <p>If the request can be sent again, the first attempt waits only 1 s and the second 2 s, so
-   * that the client soon gives up on a node that hangs.
+   * that the client soon gives up on a node that hangs. A transaction with both gets and writes
+   * waits until the deadline or the next leader, because a retry would lose what it has read.
    *
    * @param timeout more than zero, at most a day
    */

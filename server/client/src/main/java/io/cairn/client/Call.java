@@ -4,6 +4,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import java.util.Objects;
@@ -53,6 +54,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** True while the request is at a leader that did not answer an earlier attempt in time. */
   private boolean atSilentLeader;
 
+  /** True if the attempts belong to the {@link PatientCalls}. */
+  private boolean isPatient;
+
   private @Nullable FailureStatus lastFailure;
   private @Nullable Node answeredBy;
 
@@ -85,6 +89,12 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** Gives a call that is not started yet this much time, instead of the client's deadline. */
   Call<Q, A, R> within(long nanos) {
     deadlineNanos = startNanos + nanos;
+    return this;
+  }
+
+  /** Lets a call that is not started yet wait for a slow leader, instead of trying again. */
+  Call<Q, A, R> patient(boolean patient) {
+    isPatient = patient;
     return this;
   }
 
@@ -169,11 +179,15 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
       onTooLarge(tooLarge);
       return;
     }
+    isPatient |= write != null && message instanceof TxnRequest txn && txn.getGetsCount() > 0;
     Exchange next =
         node.exchange(client.options().pipelining(), rpc, message, timeoutNanos(), this);
     atSilentLeader = timeouts > 0 && route.isToLeader();
     if (atSilentLeader) {
       client.waiting().addAtSilentLeader(this);
+    }
+    if (isPatient) {
+      client.waiting().patient().add(this, node);
     }
     exchange = next;
     next.start(); // another thread may already make the next attempt when this returns
@@ -196,6 +210,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** The time for one attempt. */
   private long timeoutNanos() {
     ClientOptions options = client.options();
+    if (isPatient && attempts < options.maxAttempts()) {
+      return leftNanos();
+    }
     long nanos =
         rpc.retryRule() == RetryRule.WRITE_ONCE // no other attempt follows a timeout
             ? options.requestTimeout().toNanos()
@@ -257,6 +274,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private void endAttempt() {
     exchange = null;
+    if (isPatient) {
+      client.waiting().patient().remove(this);
+    }
     if (atSilentLeader) {
       atSilentLeader = false;
       client.waiting().removeAtSilentLeader(this);

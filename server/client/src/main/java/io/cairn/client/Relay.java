@@ -103,7 +103,12 @@ public final class Relay implements AutoCloseable {
     Write write = new Write(client, request.getWriteId());
     CompletableFuture<PutResponse> sent =
         write(
-            PUT, request.getKey(), write, id -> request.toBuilder().setWriteId(id).build(), nanos);
+            PUT,
+            request.getKey(),
+            write,
+            request.getReturnFound() || request.hasCondition(),
+            id -> request.toBuilder().setWriteId(id).build(),
+            nanos);
     return request.getReturnFound()
         ? withFound(sent, write, it -> it.hasFound() || it.getNotMet())
         : sent;
@@ -116,6 +121,7 @@ public final class Relay implements AutoCloseable {
             DELETE,
             request.getKey(),
             write,
+            request.getReturnFound() || request.hasCondition(),
             id -> request.toBuilder().setWriteId(id).build(),
             nanos);
     return request.getReturnFound()
@@ -150,6 +156,7 @@ public final class Relay implements AutoCloseable {
         INCREMENT,
         request.getKey(),
         new Write(client, request.getWriteId()),
+        /* returnsFound= */ false,
         id -> request.toBuilder().setWriteId(id).build(),
         nanos);
   }
@@ -162,6 +169,7 @@ public final class Relay implements AutoCloseable {
             TXN,
             key,
             new Write(client, request.getWriteId()),
+            request.getChecksCount() > 0,
             id -> request.toBuilder().setWriteId(id).build(),
             nanos);
   }
@@ -185,14 +193,21 @@ public final class Relay implements AutoCloseable {
 
   private <Q, A> CompletableFuture<A> send(Rpc<Q, A, A> rpc, Route route, Q request, long nanos) {
     return new Call<>(client, rpc, route, null, id -> request, client.timer().nanoTime())
+        .patient(rpc.retryRule() == RetryRule.WRITE_ONCE)
         .within(nanos)
         .start(false);
   }
 
   private <Q, A> CompletableFuture<A> write(
-      Rpc<Q, A, A> rpc, ByteString key, Write write, Function<WriteId, Q> request, long nanos) {
+      Rpc<Q, A, A> rpc,
+      ByteString key,
+      Write write,
+      boolean returnsFound,
+      Function<WriteId, Q> request,
+      long nanos) {
 
     return new Call<>(client, rpc, route(key, true), write, request, client.timer().nanoTime())
+        .patient(returnsFound)
         .within(nanos)
         .start(false);
   }

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class WaitingCalls {
 
   private final ClientState client;
+  private final PatientCalls patient;
   private final Set<Call<?, ?, ?>> pausing = ConcurrentHashMap.newKeySet();
 
   /** The pausing calls that have not found the leader of their shard, by shard. */
@@ -23,6 +24,11 @@ final class WaitingCalls {
 
   WaitingCalls(ClientState client) {
     this.client = client;
+    patient = new PatientCalls(client);
+  }
+
+  PatientCalls patient() {
+    return patient;
   }
 
   /** Makes the next attempt of a call after a pause, or earlier if the client finds the leader. */
@@ -81,8 +87,9 @@ final class WaitingCalls {
   void onMap(ShardMap map) {
     Node asked = client.nodes().preferred();
     atSilentLeaders.forEach(call -> call.leaveFormerLeader(map));
-    boolean anyAwaits = !atSilentLeaders.isEmpty();
     Set<Node> failed = new HashSet<>();
+    patient.onMap(map, failed);
+    boolean anyAwaits = !atSilentLeaders.isEmpty() || !failed.isEmpty();
     atSilentLeaders.forEach(call -> call.route().addFailed(failed));
     for (Call<?, ?, ?> call : pausing) {
       Route route = call.route();
