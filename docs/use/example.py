@@ -16,6 +16,7 @@ channel = grpc.insecure_channel(sys.argv[1], options=[
     ("grpc.max_reconnect_backoff_ms", 1000),
     ("grpc.keepalive_time_ms", 10000),
     ("grpc.keepalive_timeout_ms", 3000),
+    ("grpc.max_receive_message_length", -1),  # the nodes have the limits
 ])
 kv = kv_pb2_grpc.KvStub(channel)
 feed = feed_pb2_grpc.ChangeFeedStub(channel)
@@ -63,15 +64,17 @@ def lock(key):
 def watch(prefix):
     """Yields messages. The first comes when the watch has begun."""
     request = feed_pb2.WatchRequest(ranges=[kv_pb2.KeyRange(prefix=prefix)])
-    passing = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.CANCELLED)
+    passing = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED)
     while True:
         try:
             for message in feed.Watch(request):
                 yield message
                 request.cursor = message.cursor
         except grpc.RpcError as error:
-            if error.code() not in passing:
+            reason = dict(error.trailing_metadata() or ()).get("cairn-reason")
+            if error.code() not in passing and reason != "OVERLOADED":
                 raise
+            print("the watch tries again:", error.details(), file=sys.stderr)
         time.sleep(0.1)
 
 

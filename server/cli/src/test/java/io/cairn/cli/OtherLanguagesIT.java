@@ -40,9 +40,12 @@ class OtherLanguagesIT {
             .dataDir(data)
             .listen("127.0.0.1:0")
             .set("split-keys", "m")
-            .set("log.segment-size", "16MiB")
+            .set("limits.max-value", "5MiB")
+            .set("limits.max-message", "6MiB")
+            .set("log.max-record", "6MiB")
+            .set("log.segment-size", "32MiB")
             .set("log.disk-reserve", "64MiB")
-            .set("limits.max-unapplied", "16MiB")
+            .set("limits.max-unapplied", "32MiB")
             .start();
     store = node.store();
   }
@@ -75,6 +78,7 @@ class OtherLanguagesIT {
         client.resolve("example.js"), page.substring(start, page.indexOf("```", start)));
     Files.createSymbolicLink(folder.resolve("proto"), PROTOS);
     assertSharesLockAndCounterWithJava("node", client + "/example.js", address());
+    assertWatchesALargeValue("node", client + "/example.js", address());
   }
 
   @Test
@@ -93,6 +97,7 @@ class OtherLanguagesIT {
     assertThat(succeeds("sh", "-c", protoc)).isTrue();
     Files.copy(DOCS.resolve("example.py"), folder.resolve("example.py"));
     assertSharesLockAndCounterWithJava(python, "example.py", address());
+    assertWatchesALargeValue(python, "example.py", address());
   }
 
   @Test
@@ -130,6 +135,21 @@ class OtherLanguagesIT {
     }
     assertThat(printed()).contains("has the lock").contains("visits/home = " + (before + 1) + "\n");
     assertThat(store.get("locks/visits")).isNull();
+  }
+
+  private void assertWatchesALargeValue(String... example) throws Exception {
+    Lock lock = store.lock("locks/visits", Duration.ofMinutes(5));
+    Process process = begin(example);
+    try (lock) {
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !process.isAlive() || printed().contains("has the lock"));
+      store.put("visits/large", "x".repeat(5 << 20));
+    } finally {
+      assertThat(endsWell(process)).isTrue();
+    }
+    assertThat(printed().length()).isGreaterThan(5 << 20);
+    store.delete("visits/large");
   }
 
   private String address() {
