@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -283,6 +284,27 @@ class CommandsOnNodeTest {
     assertThat(run(watch).out()).isEqualTo("put\tcart/2\tplum\n");
     run("put", "cart/3", "fig");
     assertThat(run(watch).out()).isEqualTo("put\tcart/3\tfig\n");
+  }
+
+  @Test
+  void watchesWithALimitPrintEachChangeOnce() {
+    for (String option : List.of("--cursor-file", "--cursor-key")) {
+      run("clear", "--yes");
+      String place = option + "=" + folder.resolve("turns");
+      IntFunction<String> next =
+          limit -> run("watch", "--snapshot", "--limit=" + limit, place).out();
+      run("put", "a", "1");
+      run("put", "b", "2");
+      assertThat(next.apply(1)).isEqualTo("entry\ta\t1\n");
+      assertThat(next.apply(1)).isEqualTo("entry\tb\t2\n");
+
+      String wholeBatch = "x".repeat(200_000);
+      run("put", "a", wholeBatch);
+      assertThat(shell().withInput("put a 3\nput aa 4\nput ab 5\n").run("txn").exitCode()).isZero();
+      assertThat(next.apply(2).replace(wholeBatch, "x")).isEqualTo("put\ta\tx\nput\ta\t3\n");
+      assertThat(next.apply(1)).isEqualTo("put\taa\t4\n");
+      assertThat(next.apply(1)).isEqualTo("put\tab\t5\n");
+    }
   }
 
   @Test

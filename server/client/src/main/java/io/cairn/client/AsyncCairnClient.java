@@ -8,6 +8,7 @@ import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
+import io.cairn.v1.DeleteResponse;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ExistsRequest;
@@ -225,10 +226,15 @@ public final class AsyncCairnClient {
 
   /** Deletes a key if a condition holds. Otherwise like {@link #putIf}. */
   public CompletableFuture<Written> deleteIf(byte[] key, Condition condition) {
+    return deleteIf(Rpc.DELETE_IF, key, condition);
+  }
+
+  <R> CompletableFuture<R> deleteIf(
+      Rpc<DeleteRequest, DeleteResponse, R> rpc, byte[] key, Condition condition) {
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     return write(
-        Rpc.DELETE_IF,
+        rpc,
         own,
         0,
         id ->

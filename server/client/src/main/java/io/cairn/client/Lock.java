@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import io.cairn.v1.DeleteResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,8 @@ public final class Lock implements AutoCloseable {
 
   /** The time of taking, less the time for which the client held the lock just before. */
   private final long streakSinceNanos;
+
+  private final boolean continuesStreak;
 
   private final Dependents.Dependent dependent =
       new Dependents.Dependent() {
@@ -93,6 +96,7 @@ public final class Lock implements AutoCloseable {
     this.ttl = ttl;
     this.token = token;
     streakSinceNanos = state.timer().nanoTime() - streakNanos;
+    continuesStreak = streakNanos > 0;
     heldUntilNanos = sentNanos + heldNanos();
   }
 
@@ -238,11 +242,12 @@ public final class Lock implements AutoCloseable {
   private CompletableFuture<?> release() {
     if (closed.compareAndSet(false, true)) {
       long heldNanos = state.timer().nanoTime() - streakSinceNanos;
+      CompletableFuture<Boolean> isWanted = release(state, key, owner, ttl);
       var unused = // it does not fail
           state
               .dependents()
-              .finishBeforeEnd(release(state, key, owner, ttl))
-              .thenRun(() -> onReleased(heldNanos));
+              .finishBeforeEnd(isWanted)
+              .thenRun(() -> onReleased(isWanted.join() || continuesStreak ? heldNanos : 0));
       state.dependents().remove(dependent);
     }
     return released;
@@ -253,7 +258,10 @@ public final class Lock implements AutoCloseable {
     released.complete(true);
   }
 
-  /** Deletes the key if it has this value. Tries again until the key has expired by itself. */
+  /**
+   * Deletes the key if it has this value. Tries again until the key has expired by itself. The
+   * result is true if somebody may be waiting for the lock.
+   */
   static CompletableFuture<Boolean> release(
       ClientState state, byte[] key, byte[] owner, Duration ttl) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
@@ -262,16 +270,19 @@ public final class Lock implements AutoCloseable {
       @Override
       public void run() {
         var unused = // the callback handles both endings
-            state.ownCalls().deleteIf(key, Condition.value(owner)).whenComplete(this::onEnd);
+            state
+                .ownCalls()
+                .deleteIf(Rpc.DELETE.whole(), key, Condition.value(owner))
+                .whenComplete(this::onEnd);
       }
 
-      private void onEnd(@Nullable Written written, @Nullable Throwable failure) {
+      private void onEnd(@Nullable DeleteResponse answer, @Nullable Throwable failure) {
         if (failure instanceof CairnException known
             && known.reason().isRetryable()
             && state.timer().nanoTime() - untilNanos < 0) {
           state.timer().schedule(this, RELEASE_PAUSE_NANOS);
         } else {
-          over.complete(true);
+          over.complete(answer == null || !answer.getUncontended());
         }
       }
     }.run();

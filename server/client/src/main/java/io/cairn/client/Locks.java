@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A waiter of release 01994544 is in no {@link LockQueue}, and asks up to 50 ms after a release.
  * It would never get a lock that others take back to back. So a client that does that leaves a gap
- * now and then.
+ * now and then, once the node has reported that somebody else has asked.
  */
 final class Locks {
   static final long GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
@@ -36,7 +36,8 @@ final class Locks {
   }
 
   /**
-   * @param heldNanos the time for which the client has held the lock since the last gap
+   * @param heldNanos the time for which the client has held the lock since the last gap; 0 if
+   *     nobody else has asked
    */
   synchronized void onReleased(Lock lock, long heldNanos, long nowNanos) {
     ByteString key = ByteString.copyFrom(lock.key());

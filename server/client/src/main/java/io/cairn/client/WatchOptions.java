@@ -175,6 +175,17 @@ public final class WatchOptions {
   }
 
   /**
+   * Limits the changes in a batch, even if that divides a transaction. So a reader can stop after
+   * that many, with an exact cursor. Nodes up to release 0e0b1910 ignore the limit.
+   */
+  public WatchOptions maxBatch(int changes) {
+    if (changes < 1) {
+      throw new IllegalArgumentException("maxBatch must be 1 or more, not " + changes);
+    }
+    return with(request.toBuilder().setMaxChanges(changes));
+  }
+
+  /**
    * Chooses the nodes that serve the watch. STRONG begins at the leaders, where changes arrive
    * first. EVENTUAL uses any replicas, where changes arrive about 50 ms later. Both report only
    * what is committed.

@@ -3,6 +3,7 @@ package io.cairn.client;
 import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.v1.DeleteResponse;
 import io.cairn.v1.GetResponse;
 import io.cairn.v1.PutResponse;
 import io.grpc.stub.StreamObserver;
@@ -62,6 +63,31 @@ class LateLockTest {
       fixture.client.lock(bytes("job"), TTL);
 
       assertThat(System.nanoTime() - releasedNanos).isGreaterThanOrEqualTo(Locks.GAP_NANOS);
+    }
+  }
+
+  @Test
+  @SuppressWarnings("unchecked")
+  void thereIsNoGapIfNobodyElseHasAsked() throws IOException {
+    try (ClientFixture fixture = ClientFixture.of(1, false)) {
+      fixture.timer.hold = true;
+      Lock lock = fixture.client.lock(bytes("job"), TTL);
+      fixture.timer.advance(TTL.toNanos() / 4);
+      fixture
+          .node()
+          .faults
+          .add(
+              (apply, caller) -> {
+                apply.run();
+                ((StreamObserver<DeleteResponse>) caller)
+                    .onNext(DeleteResponse.newBuilder().setUncontended(true).build());
+                caller.onCompleted();
+              });
+      lock.close();
+
+      fixture.client.lock(bytes("job"), TTL);
+
+      assertThat(fixture.node().applied).as("writes; a pause would join the queue").isEqualTo(3);
     }
   }
 

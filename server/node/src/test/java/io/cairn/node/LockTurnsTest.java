@@ -124,6 +124,28 @@ class LockTurnsTest extends SharedNodeTest {
     }
   }
 
+  @Test
+  void aReleaseReportsWhetherSomebodyElseHasAsked() {
+    ManagedChannel channel = node.newChannel();
+    DeleteRequest release =
+        DeleteRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("asked"))
+            .setCondition(Condition.newBuilder().setPresent(true))
+            .build();
+    try {
+      for (boolean asks : List.of(false, true, false)) {
+        other.put("asked", "holder", expireAfter(LONG));
+        if (asks) {
+          assertThat(other.tryLock("asked", LONG, Duration.ZERO)).isNull();
+        }
+        assertThat(KvGrpc.newBlockingStub(channel).delete(release).getUncontended())
+            .isEqualTo(!asks);
+      }
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
   /** Returns false if the machine stalled, so that the put's wait was over before the release. */
   private static boolean handsOver(KvGrpc.KvFutureStub kv) throws Exception {
     other.put("job", "old");

@@ -23,6 +23,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
@@ -79,7 +80,8 @@ public final class WatchCommand extends ClientCommand {
       order = 6,
       paramLabel = "KEY",
       description =
-          "Keep the place in this key of the store instead, so that any machine can continue.")
+          "Keep the place in this key of the store instead, so that any machine can continue."
+              + " Its own puts are not printed.")
   @Nullable String cursorKey;
 
   @Option(names = "--deletes", order = 7, description = "Print only what deletes keys.")
@@ -94,6 +96,8 @@ public final class WatchCommand extends ClientCommand {
 
   @Mixin DataFormat format;
   @Mixin BytesOption bytes;
+
+  private long printed;
 
   @Override
   protected void checkArguments() {
@@ -121,7 +125,16 @@ public final class WatchCommand extends ClientCommand {
 
   @Override
   protected int run(CairnClient client) throws IOException {
-    WatchOptions options = selection();
+    while (!watch(client)) {}
+    return ExitCode.OK;
+  }
+
+  /**
+   * Returns false if the watch must begin again at its saved cursor, with smaller batches. A cursor
+   * exists only at the end of a batch, so the limit must fall there.
+   */
+  private boolean watch(CairnClient client) throws IOException {
+    WatchOptions options = selection().maxBatch(left());
     if (deletes) {
       options = options.only(Change.Type.DELETE, Change.Type.EXPIRED, Change.Type.RANGE_DELETE);
     }
@@ -136,7 +149,7 @@ public final class WatchCommand extends ClientCommand {
       options = options.cursorIn(bytes.parse("--cursor-key", key));
     }
     try (Changes changes = client.watch(options)) {
-      printUntilSignal(changes);
+      return printUntilSignal(changes);
     } catch (CairnException e) {
       String place = cursorKey == null ? String.valueOf(cursorFile) : "the key " + cursorKey;
       if ((cursorKey != null || cursorFile != null)
@@ -146,40 +159,53 @@ public final class WatchCommand extends ClientCommand {
       }
       throw e;
     }
-    return ExitCode.OK;
+  }
+
+  private int left() {
+    return limit == 0 ? Integer.MAX_VALUE : (int) Math.min(limit - printed, Integer.MAX_VALUE);
   }
 
   /** A signal ends the loop after a whole batch, so that the next watch repeats nothing. */
-  private void printUntilSignal(Changes changes) throws IOException {
+  private boolean printUntilSignal(Changes changes) throws IOException {
     Interruption interruption = new Interruption(changes::close, PATIENCE);
     try {
-      print(changes);
+      boolean isDone = print(changes);
       changes.close();
+      return isDone;
     } finally {
       interruption.end();
     }
   }
 
-  private void print(Changes changes) throws IOException {
+  private boolean print(Changes changes) throws IOException {
     DataOut out = shell().out();
-    long printed = 0;
+    byte[] ownKey = cursorKey == null ? null : bytes.parse("--cursor-key", cursorKey);
+    int maxBatch = left();
     for (ChangeBatch batch : changes) {
       List<Change> some = new ArrayList<>(batch.changes());
-      boolean isLast = limit > 0 && printed + some.size() >= limit;
-      for (Change change : isLast ? some.subList(0, (int) (limit - printed)) : some) {
-        print(change, out);
+      some.removeIf(change -> !change.isGone() && Arrays.equals(change.key(), ownKey));
+      if (some.size() > left()) {
+        if (cursorFile == null && cursorKey == null) {
+          some = some.subList(0, left());
+        } else if (some.size() <= maxBatch) {
+          return false;
+        } else {
+          shell()
+              .err()
+              .println(
+                  "This prints more than --limit: the node runs an older release, which has no cursor in between.");
+        }
       }
+      some.forEach(change -> print(change, out));
       printed += some.size();
       out.flush();
-      if (isLast && printed > limit) {
-        return; // the batch's cursor would skip the changes that were not printed
-      }
       writeCursor(batch.cursor());
-      if (isLast) {
+      if (left() <= 0) {
         changes.next(Duration.ZERO); // saves this batch's cursor in --cursor-key
-        return;
+        break;
       }
     }
+    return true;
   }
 
   private void print(Change change, DataOut out) {

@@ -22,8 +22,9 @@ final class FeedMessage implements ShardFeed.Sink {
    *
    * @param types the types of changes to send; empty for all
    * @param keysOnly true to send no values
+   * @param maxChanges of one message, unsigned; 0 for no limit
    */
-  record Wishes(Set<ChangeType> types, boolean keysOnly) {
+  record Wishes(Set<ChangeType> types, boolean keysOnly, int maxChanges) {
     private boolean has(ChangeType type) {
       return types.isEmpty() || types.contains(type);
     }
@@ -57,7 +58,12 @@ final class FeedMessage implements ShardFeed.Sink {
 
   @Override
   public boolean isFull() {
-    return bytes >= fullBytes;
+    return bytes >= fullBytes || !mayOverfill();
+  }
+
+  @Override
+  public boolean mayOverfill() {
+    return wishes.maxChanges() <= 0 || changes() < wishes.maxChanges();
   }
 
   int changes() {

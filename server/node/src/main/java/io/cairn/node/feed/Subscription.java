@@ -61,7 +61,9 @@ final class Subscription extends OpenFeed {
   Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
     super(request, caller, all, answers);
     unanswered = request;
-    wishes = new FeedMessage.Wishes(Set.copyOf(request.getOnlyList()), request.getKeysOnly());
+    wishes =
+        new FeedMessage.Wishes(
+            Set.copyOf(request.getOnlyList()), request.getKeysOnly(), request.getMaxChanges());
   }
 
   @Override

@@ -33,6 +33,11 @@ public final class ShardFeed {
     /** True if the sink cannot take more now. */
     boolean isFull();
 
+    /** False if the sink has reached an exact limit, which holds even within a transaction. */
+    default boolean mayOverfill() {
+      return true;
+    }
+
     /**
      * Takes a put, a delete or a range delete.
      *
@@ -297,7 +302,7 @@ public final class ShardFeed {
 
   /**
    * Sends the rest of the record. Returns false if the sink is full before its end. A transaction
-   * is always sent whole, even if that overfills the sink.
+   * is sent whole if the sink may be overfilled.
    */
   private boolean send(LogRecord current, Sink sink) {
     boolean inTransaction = false;
@@ -305,7 +310,7 @@ public final class ShardFeed {
       isAtOperation = true;
       if (operation.offset() >= offset) {
         if (concerns(operation)) {
-          if (sink.isFull() && !inTransaction) {
+          if (sink.isFull() && !(inTransaction && sink.mayOverfill())) {
             return false;
           }
           sink.change(operation, current.timestampMillis());
@@ -372,10 +377,14 @@ public final class ShardFeed {
   private void copy(FeedSource.Copy entries, KeySelection.Range rest, Sink sink) {
     byte[] last = null;
     try {
-      while (!sink.isFull()) {
+      // A reader with an exact limit may stop here, so it must learn whether the copy is complete.
+      while (!sink.isFull() || !sink.mayOverfill()) {
         if (!entries.next()) {
           last = null;
           copyFrom = rest.end().length() == 0 ? null : nextFrom(rest.end());
+          return;
+        }
+        if (!sink.mayOverfill()) {
           return;
         }
         sink.entry(entries);

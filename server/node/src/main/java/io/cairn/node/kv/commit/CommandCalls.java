@@ -75,6 +75,9 @@ public final class CommandCalls {
             : new Command(List.of(), List.of(), List.of(put));
     BiConsumer<Call<PutResponse>, Answer> respond =
         (call, answer) -> {
+          if (!answer.done() && request.getCondition().getAbsent()) {
+            successors.onFoundTaken(request.getKey());
+          }
           PutResponse.Builder response =
               PutResponse.newBuilder()
                   .setHeader(call.header())
@@ -104,6 +107,7 @@ public final class CommandCalls {
           DeleteResponse.Builder response =
               DeleteResponse.newBuilder()
                   .setHeader(call.header())
+                  .setUncontended(answer.done() && !successors.pollWanted(request.getKey()))
                   .setVersion(version(answer))
                   .setNotMet(!answer.done());
           Value found = foundOrNull(answer, request.getReturnFound());

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
  * Puts that wait for the deletion of their key, at most one for each key. This is how a waiter gets
@@ -16,6 +17,12 @@ final class Successors {
 
   private final ScheduledExecutorService timer;
   private final Map<ByteString, Runnable> waiting = new ConcurrentHashMap<>();
+
+  /**
+   * The hashes of keys that a put has found taken. One may displace another, whose waiter asks
+   * again.
+   */
+  private final AtomicIntegerArray wanted = new AtomicIntegerArray(4096);
 
   Successors(ScheduledExecutorService timer) {
     this.timer = timer;
@@ -34,6 +41,19 @@ final class Successors {
           }
         };
     var unused = timer.schedule(giveUp, Math.min(millis, MAX_WAIT_MILLIS), TimeUnit.MILLISECONDS);
+  }
+
+  void onFoundTaken(ByteString key) {
+    wanted.set(slotOf(key), key.hashCode());
+  }
+
+  /** Returns true if a put has found the key taken since the last call. */
+  boolean pollWanted(ByteString key) {
+    return wanted.compareAndSet(slotOf(key), key.hashCode(), 0);
+  }
+
+  private int slotOf(ByteString key) {
+    return Math.floorMod(key.hashCode(), wanted.length());
   }
 
   /** Must be called before the deletion is answered. */
