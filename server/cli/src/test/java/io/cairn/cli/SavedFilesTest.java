@@ -57,6 +57,10 @@ class SavedFilesTest {
         arguments("csv", "\"brot\";\"1\";\n;;\n \n\"käse\";2;\n"),
         arguments("csv", "sep=:\rbrot:1\rkäse:2\r"),
         arguments("csv", ROWS),
+        arguments("csv", "\uFEFFsep=;\nbrot;1\n\uFEFF\"käse\";2\n"),
+        arguments("tsv", "\uFEFFbrot\t1\n\uFEFFkäse\t2\n".getBytes(Charset.forName("UTF-16LE"))),
+        arguments("jsonl", BROT + "\n\uFEFF" + KAESE),
+        arguments("lines", "brot\n\uFEFFkäse\n\uFEFF"),
         arguments("jsonl", BROT + "\r\n \r\n" + KAESE.replace("}", ", \"ttl_millis\": null}")),
         arguments("jsonl", "\n[" + BROT + ",\n" + KAESE + "]\n"),
         arguments("jsonl", (BROT + "\n" + KAESE).replace("{", "{\n  ")),
@@ -80,6 +84,8 @@ class SavedFilesTest {
         arguments("tsv", "Key\tValue\n" + ROWS, "--header"),
         arguments("tsv", "Prices\t\n\nsku\tprice\n" + ROWS, "--header"),
         arguments("csv", "\"value\",\"key\"\n1,brot\n2,käse\n", "--header"),
+        arguments("csv", "Prices, May\nsku,price\nbrot,1\nkäse,2\n", "--header"),
+        arguments("csv", "\uFEFFsku;price\nbrot;1\n\uFEFFsep=;\nsku;price\nkäse;2\n", "--header"),
         arguments("csv", "brot,1,x\nkäse,2,y\n", "--columns=1,2"),
         arguments("csv", "brot;1;a,b\nkäse;2;c,d\n", "--delimiter=; --columns=1,2"),
         arguments("csv", "brot, 1\nkäse, \"2\"\n", "--delimiter=,\\s"));
@@ -109,6 +115,50 @@ class SavedFilesTest {
   }
 
   @Test
+  void anOddHeaderIsReported() {
+    assertThat(importing("price,sku\n1,a\n", "csv --header").err()).contains("--columns 2,1");
+    assertThat(importing("A,B\nsku,price\n", "csv --header").err()).contains("second header");
+  }
+
+  @Test
+  void aDecimalCommaNeverDividesARow() {
+    for (String file :
+        List.of("tea|3,50\n", "Prices, May\ntea;3,50\nmilk;1,20\n", "A,B\ntea\t3,50\n")) {
+      assertThat(importing(file, "csv").err()).contains("has both ',' and", "--delimiter");
+    }
+    importing("sku|price\ntea|3,50\n", "csv --header");
+    importing("a,1\nb,x|y\n", "csv");
+
+    assertThat(scan()).isEqualTo("a\t1\nb\tx|y\ntea\t3,50\n");
+  }
+
+  @Test
+  void anAppendedFileWithOtherColumnsStopsTheImport() {
+    Result result = importing("key,value\na,1\n\uFEFFvalue,key\n2,b\n", "csv --header");
+
+    assertThat(result.err()).contains("byte order mark", "line 3");
+    assertThat(scan()).isEqualTo("a\t1\n");
+  }
+
+  @Test
+  void formulasAreReportedOrKeptText() {
+    String rows = "@a\t=1+1\nb\t-3.5\nc\t -A1;=A2\n";
+    importing(rows, "tsv");
+    for (String format : List.of("csv", "tsv")) {
+      Result plain = TestNode.shell(node).run("export", "--format", format);
+      Result escaped = TestNode.shell(node).run("export", "--format", format, "--escape-formulas");
+      clear();
+      importing(escaped.outBytes(), format);
+
+      assertThat(plain.out()).contains("=1+1");
+      assertThat(plain.err()).contains("2 rows have", "--escape-formulas");
+      assertThat(escaped.out()).contains("\\x3d1+1", "-3.5").doesNotContain("=", "@", "-A");
+      assertThat(escaped.err()).doesNotContain("formula");
+      assertThat(scan()).isEqualTo(rows);
+    }
+  }
+
+  @Test
   void aHeaderAndQuotesMayBeData() {
     String rows = "\"a\"\t\"b\"\"c\"\n";
     importing(rows, "tsv --no-quoted");
@@ -122,6 +172,7 @@ class SavedFilesTest {
   void quotedCellsHoldDelimitersQuotesAndLineFeeds() {
     String tsv = "a\t\"one\ntwo\"\nb\tC:\\temp\n";
     assertThat(importing(tsv, "tsv").err()).contains("--quoted");
+    assertThat(importing("\"one\ntwo\"\t1\n", "tsv").err()).contains("--quoted");
     importing(tsv, "tsv --quoted");
     Result result =
         importing("x,y,z\n1,c,\"1,5; \"\"x\"\"\r\n\"\nshort\n", "csv --header --columns y,Z");

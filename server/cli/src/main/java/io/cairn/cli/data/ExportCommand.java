@@ -70,6 +70,13 @@ public final class ExportCommand extends ClientCommand {
       description = "Begin with a row that names the columns. Import then needs --header too.")
   boolean header;
 
+  @Option(
+      names = "--escape-formulas",
+      order = 7,
+      description =
+          "Keep cells such as =1+1 text for a spreadsheet: write \\x3d1+1. Import undoes it by itself.")
+  boolean escapesFormulas;
+
   @Mixin DelimiterOption delimiter;
   @Mixin RangeOptions range;
   @Mixin BytesOption bytes;
@@ -85,6 +92,9 @@ public final class ExportCommand extends ClientCommand {
     bytes.check();
     range.range(bytes);
     delimiter.orNull(format());
+    if (escapesFormulas && (!format().isTable() || bytes.notation() == Notation.BASE64)) {
+      throw CliException.usage("--escape-formulas is for tsv and csv only, without --base64.");
+    }
     if (header && !format().isTable()) {
       throw CliException.usage("--header is for tsv and csv only.");
     }
@@ -133,6 +143,14 @@ public final class ExportCommand extends ClientCommand {
                 "%s of the keys expire, which a %s file cannot store: use --format jsonl to keep"
                     + " that.%n",
                 Units.count(totals.expiring), format());
+      }
+      if (totals.formulas > 0) {
+        shell()
+            .err()
+            .printf(
+                "%s rows have a cell that a spreadsheet would run as a formula; --escape-formulas"
+                    + " keeps it text.%n",
+                Units.count(totals.formulas));
       }
       if (totals.marked > 0) {
         shell()
@@ -197,6 +215,7 @@ public final class ExportCommand extends ClientCommand {
     private long bytes;
     private long expiring;
     private long marked;
+    private long formulas;
   }
 
   private Totals write(CairnClient client, OutputStream out, Progress progress) throws IOException {
@@ -221,6 +240,7 @@ public final class ExportCommand extends ClientCommand {
     }
     out.flush();
     totals.marked = writer.markedRows();
+    totals.formulas = writer.formulaRows();
     return totals;
   }
 
@@ -229,6 +249,6 @@ public final class ExportCommand extends ClientCommand {
     Notation notation =
         isShown && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
     String between = Objects.requireNonNullElse(delimiter.orNull(format()), ",");
-    return new RowWriter(format(), notation, between.charAt(0), out);
+    return new RowWriter(format(), notation, between.charAt(0), escapesFormulas, out);
   }
 }

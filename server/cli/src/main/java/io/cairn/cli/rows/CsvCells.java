@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -65,24 +66,23 @@ final class CsvCells implements CellReader {
     if (named.lookingAt() && !named.group(1).equals("\"")) {
       return named.group(1);
     }
-    List<String> rows = QUOTED_CELL.matcher(start).replaceAll(CsvCells::oneLetter).lines().toList();
-    String best = ",";
-    String rival = null;
-    long most = 0;
-    for (String delimiter : DELIMITERS.split("", DELIMITERS.length())) {
-      long count = rows.stream().filter(row -> row.contains(delimiter)).count();
-      if (count > most) {
-        best = delimiter;
-        rival = null;
-        most = count;
-      } else if (count == most && count > 0 && !delimiter.equals("|")) {
-        rival = delimiter;
+    String unmarked = start.replace("\357\273\277", "");
+    List<String> rows =
+        QUOTED_CELL.matcher(unmarked).replaceAll(CsvCells::oneLetter).lines().toList();
+    List<Candidate> candidates =
+        DELIMITERS
+            .chars()
+            .mapToObj(each -> Candidate.of(Character.toString(each), rows))
+            .sorted(Comparator.comparingLong(Candidate::rows).reversed())
+            .toList();
+    String best = candidates.get(0).delimiter();
+    long most = candidates.get(0).rows();
+    for (Candidate other : candidates.subList(1, candidates.size())) {
+      if (other.rivals(candidates.get(0))) {
+        throw new WrongFileException(
+            "has both %s and %s in its rows; name the one between key and value with --delimiter."
+                .formatted(shown(best), shown(other.delimiter())));
       }
-    }
-    if (rival != null) {
-      throw new WrongFileException(
-          "has both %s and %s in its rows; name the one between key and value with --delimiter."
-              .formatted(shown(best), shown(rival)));
     }
     // Export quotes a value that begins with a space.
     Pattern spaced = Pattern.compile("[^%s]*+%<s ".formatted(Pattern.quote(best)));
@@ -93,6 +93,26 @@ final class CsvCells implements CellReader {
               .formatted(shown(best), best));
     }
     return best;
+  }
+
+  /**
+   * A possible delimiter, and the number of rows that have it.
+   *
+   * @param clearRows those in which it is neither a decimal comma nor followed by a space, as in a
+   *     title
+   */
+  private record Candidate(String delimiter, long rows, long clearRows) {
+    static Candidate of(String delimiter, List<String> rows) {
+      Pattern clear = Pattern.compile("(?!(?<=\\d),\\d)" + Pattern.quote(delimiter) + "(?! )");
+      List<String> with = rows.stream().filter(row -> row.contains(delimiter)).toList();
+      return new Candidate(
+          delimiter, with.size(), with.stream().filter(clear.asPredicate()).count());
+    }
+
+    boolean rivals(Candidate best) {
+      return rows > 0
+          && (rows == best.rows || (2 * rows >= best.rows && clearRows >= best.clearRows));
+    }
   }
 
   private static String oneLetter(MatchResult quotedCell) {

@@ -10,13 +10,13 @@ record LineRows(LineReader lines, ReadOptions options) implements RowReader {
   @Override
   public @Nullable Row nextOrNull() throws IOException, BadRowException {
     for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
-      String text = Text.decode(line);
+      String text = Text.withoutMarks(Text.decode(line));
       if (options.format() == RowFormat.JSONL && !text.isBlank()) {
         return JsonLinesCodec.decode(text);
       }
       if (options.format() == RowFormat.LINES && !text.isEmpty()) {
         byte[] number = Long.toString(number()).getBytes(StandardCharsets.US_ASCII);
-        return new Row(options.notation().read(line), number);
+        return new Row(options.notation().read(text.getBytes(StandardCharsets.UTF_8)), number);
       }
     }
     return null;

@@ -17,16 +17,25 @@ public final class RowWriter {
 
   private final RowFormat format;
   private final Notation notation;
+  private final boolean escapesFormulas;
   private final OutputStream out;
   private final CSVFormat csv;
   private final CSVFormat quotedCsv;
   private long rows;
   private long markedRows;
+  private long formulaRows;
 
   /**
    * @param delimiter for CSV
+   * @param escapesFormulas true to keep cells text that a spreadsheet would compute
    */
-  public RowWriter(RowFormat format, Notation notation, char delimiter, OutputStream out) {
+  public RowWriter(
+      RowFormat format,
+      Notation notation,
+      char delimiter,
+      boolean escapesFormulas,
+      OutputStream out) {
+    this.escapesFormulas = escapesFormulas;
     this.format = format;
     this.notation = notation;
     this.out = out;
@@ -52,10 +61,22 @@ public final class RowWriter {
     Notation cells = notation == Notation.PLAIN ? Notation.ESCAPED : notation;
     String key = text(cells, row.key());
     String value = text(cells, row.value());
+    if (escapesFormula(key, value)) {
+      key = Formulas.escape(key);
+      value = Formulas.escape(value);
+    }
     if (TableStart.isQuoted(key) || looksLikeNoRow(key, value, isLast)) {
       key = escapeFirst(key);
     }
     print(key + "\t" + (TableStart.hasDoubledQuotes(value) ? escapeFirst(value) : value) + "\n");
+  }
+
+  /** True if the row has a formula that must be escaped. Counts the rows whose formula stays. */
+  private boolean escapesFormula(String key, String value) {
+    boolean has =
+        notation != Notation.BASE64 && (Formulas.isFormula(key) || Formulas.isFormula(value));
+    formulaRows += has && !escapesFormulas ? 1 : 0;
+    return has && escapesFormulas;
   }
 
   private static String escapeFirst(String cell) {
@@ -64,7 +85,8 @@ public final class RowWriter {
 
   private void writeCsv(Row row, boolean isLast) throws IOException {
     List<String> cells = List.of(text(notation, row.key()), text(notation, row.value()));
-    if ((notation == Notation.PLAIN && !(isPlain(row.key()) && isPlain(row.value())))
+    if (escapesFormula(cells.get(0), cells.get(1))
+        || (notation == Notation.PLAIN && !(isPlain(row.key()) && isPlain(row.value())))
         || looksLikeNoRow(cells.get(0), cells.get(1), isLast)) {
       String key = text(Notation.ESCAPED, row.key());
       cells =
@@ -72,6 +94,9 @@ public final class RowWriter {
               isSep(key) ? escapeFirst(key) : key,
               text(Notation.ESCAPED, row.value()),
               TableRows.MARK);
+      if (escapesFormulas) {
+        cells = cells.stream().map(Formulas::escape).toList();
+      }
       markedRows++;
     }
     // Other delimiters are quoted too, so that import finds the right one.
@@ -109,6 +134,11 @@ public final class RowWriter {
 
   private void print(String text) throws IOException {
     out.write(text.getBytes(UTF_8));
+  }
+
+  /** Returns the number of rows that a spreadsheet would compute. */
+  public long formulaRows() {
+    return formulaRows;
   }
 
   /** Returns the number of CSV rows that had to be escaped. */

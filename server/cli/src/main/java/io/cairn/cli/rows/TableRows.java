@@ -3,6 +3,7 @@ package io.cairn.cli.rows;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,12 @@ final class TableRows implements RowReader {
   private final boolean hasSepLine;
   private int keyColumn = 0;
   private int valueColumn = 1;
+  private Consumer<String> notes = note -> {};
+  private List<String> header = List.of();
+  private boolean hasTitle;
+
+  /** True from a byte order mark, where another file was appended, to that file's first row. */
+  private boolean isAtJoin;
 
   private TableRows(TextInput text, ReadOptions options, String delimiter) throws IOException {
     this.options = options;
@@ -46,32 +53,41 @@ final class TableRows implements RowReader {
         || !text.startEndsWithLine()) {
       text.readWholeStart();
     }
+    int titleRows = 0;
     if (options.notation() == Notation.PLAIN || options.notation() == Notation.ESCAPED) {
       TableStart start =
           new TableStart(
               new TableRows(text.copyOfStart(), options, delimiter), text.startEndsWithLine());
+      titleRows = start.titleRows();
       if (!options.hasQuotes() && options.quoted() == null) {
         start.refuseQuotes(notes);
       }
       if (options.header() == null) {
         start.refuseHeader(notes);
+      } else if (options.header() && options.columns().isEmpty()) {
+        start.checkHeader(notes);
       }
     }
     TableRows table = new TableRows(text, options, delimiter);
-    table.chooseColumns(
-        Boolean.TRUE.equals(options.header()) ? table.readHeader(notes) : List.of());
+    table.notes = notes;
+    if (Boolean.TRUE.equals(options.header())) {
+      table.header = table.readHeader(titleRows);
+    }
+    table.isAtJoin = false;
+    table.chooseColumns();
     return table;
   }
 
-  private List<String> readHeader(Consumer<String> notes) throws IOException {
+  private List<String> readHeader(int titleRows) throws IOException {
     try {
       for (int i = 0; i < TableStart.HEADER_ROWS; i++) {
         List<String> row = cellsOrNull();
         if (row == null && i == 0) {
           return List.of();
         }
-        if (row != null && !TableStart.isTitle(row)) {
-          if (i > 0) {
+        if (row != null && i >= titleRows && !TableStart.isTitle(row)) {
+          hasTitle = i > 0;
+          if (hasTitle) {
             notes.accept("The header is line " + number() + "; the lines above it are skipped.");
           }
           return row.stream().map(TableStart::title).toList();
@@ -87,7 +103,7 @@ final class TableRows implements RowReader {
             + " between two names; see --format and --delimiter.");
   }
 
-  private void chooseColumns(List<String> header) throws WrongFileException {
+  private void chooseColumns() throws WrongFileException {
     if (!options.columns().isEmpty()) {
       keyColumn = column(options.columns().get(0), header);
       valueColumn = column(options.columns().get(1), header);
@@ -112,6 +128,10 @@ final class TableRows implements RowReader {
   /** Returns the next row that is not blank, without empty cells after the second. */
   @Nullable List<String> cellsOrNull() throws IOException, BadRowException {
     for (List<String> row = cells.nextOrNull(); row != null; row = cells.nextOrNull()) {
+      if (row.get(0).startsWith(Text.BYTE_ORDER_MARK)) {
+        isAtJoin = true;
+        row = withoutMark(row);
+      }
       int end = row.size();
       while (end > Math.max(keyColumn, valueColumn) + 1 && row.get(end - 1).isEmpty()) {
         end--;
@@ -125,6 +145,45 @@ final class TableRows implements RowReader {
     return null;
   }
 
+  private List<String> withoutMark(List<String> row) throws WrongFileException {
+    String first = Text.withoutMarks(row.get(0));
+    if (options.hasQuotes() && first.startsWith("\"")) { // the mark hid the quote from the parser
+      if (!TableStart.isQuoted(first)) {
+        throw joined("a quoted delimiter");
+      }
+      first = first.substring(1, first.length() - 1).replace("\"\"", "\"");
+    }
+    List<String> clean = new ArrayList<>(row);
+    clean.set(0, first);
+    return clean;
+  }
+
+  /** True for the lines above the rows of an appended file. */
+  private boolean isPreamble(List<String> row) throws WrongFileException {
+    boolean isHeader =
+        row.size() == header.size() && row.stream().map(TableStart::title).toList().equals(header);
+    if (!isAtJoin) {
+      if (isHeader) {
+        notes.accept("Line " + number() + " repeats the header, but is taken as a row.");
+      }
+      return false;
+    }
+    if (TableStart.isTitle(row) && (hasTitle || row.get(0).equalsIgnoreCase("sep="))) {
+      return true;
+    }
+    if (!isHeader && TableStart.isHeader(row) && !Boolean.FALSE.equals(options.header())) {
+      throw joined("a header of its own");
+    }
+    isAtJoin = false;
+    return isHeader;
+  }
+
+  private WrongFileException joined(String what) {
+    return new WrongFileException(
+        "has a byte order mark and %s in line %s; import the joined files one by one."
+            .formatted(what, number()));
+  }
+
   static boolean isMarked(List<String> row) {
     return row.size() == 3 && row.get(2).equals(MARK);
   }
@@ -132,6 +191,10 @@ final class TableRows implements RowReader {
   @Override
   public @Nullable Row nextOrNull() throws IOException, BadRowException {
     List<String> row = cellsOrNull();
+    while (row != null && isPreamble(row)) {
+      notes.accept("Line " + number() + " is at the top of an appended file, and is skipped.");
+      row = cellsOrNull();
+    }
     if (row == null) {
       return null;
     }

@@ -84,14 +84,14 @@ final class TableStart {
 
   /** True if a tab or a line feed in a quoted cell has made a row of the wrong width. */
   private boolean hasBrokenCell() {
-    boolean open = false;
+    List<String> opening = null;
     for (List<String> row : rows) {
       for (String cell : row) {
         if (cell.chars().filter(c -> c == '"').count() % 2 == 1) {
-          if (open && cell.endsWith("\"") && row.size() != 2) {
+          if (opening != null && cell.endsWith("\"") && (row.size() != 2 || opening.size() != 2)) {
             return true;
           }
-          open = cell.startsWith("\"");
+          opening = cell.startsWith("\"") ? row : null;
         }
       }
     }
@@ -99,14 +99,11 @@ final class TableStart {
   }
 
   void refuseHeader(Consumer<String> notes) throws WrongFileException {
-    int first = 0;
-    while (first < rows.size() && first < HEADER_ROWS - 1 && isTitle(rows.get(first))) {
-      first++;
-    }
+    int first = titleRows();
     if (rows.size() < 2 || first == rows.size()) {
       return; // a header without rows is more likely a row
     }
-    boolean hasTitle = first > 0 && lines.get(first) > lines.get(first - 1) + 1;
+
     List<String> row = rows.get(first);
     if (isHeader(row)) {
       throw new WrongFileException(
@@ -114,21 +111,75 @@ final class TableStart {
                   + " --no-header if it is a row.")
               .formatted(lines.get(first), row.get(0), row.get(1)));
     }
-    if (hasTitle && rows.get(0).size() > 1) {
-      notes.accept(
-          "Line "
-              + lines.get(0)
-              + " looks like a title, but is taken as a key with an empty value.");
+    if (beginsWithTitle(first)) {
+      notes.accept("Line " + lines.get(0) + " looks like a title, but is taken as a row.");
     }
-    List<List<String>> others = rows.subList(first + 1, Math.min(rows.size(), HEADER_ROWS));
-    if (row.size() > 1
-        && row.stream().allMatch(WORDS.asMatchPredicate())
-        && others.size() > 1
-        && others.stream()
-            .allMatch(other -> other.size() > 1 && NUMBER.matcher(other.get(1)).matches())) {
+    if (isAboveNumbers(first)) {
       notes.accept(
           "Line " + lines.get(first) + " is taken as a row. If it is a header, give --header.");
     }
+  }
+
+  /** Reports what is odd about a header that the user has announced. */
+  void checkHeader(Consumer<String> notes) {
+    int at = titleRows();
+    if (at + 1 >= rows.size() || rows.get(at).size() < 2 || isHeader(rows.get(at))) {
+      return;
+    }
+    List<String> header = rows.get(at);
+    if (isHeader(rows.get(at + 1))) {
+      notes.accept(
+          "Line " + lines.get(at + 1) + " looks like a second header, but is taken as a row.");
+    } else if (isHeader(List.of(header.get(1), header.get(0)))) {
+      notes.accept(
+          "The keys are taken from '"
+              + title(header.get(0))
+              + "'; --columns 2,1 swaps the columns.");
+    }
+  }
+
+  /** Returns the number of rows above the place of a header. */
+  int titleRows() {
+    int end = Math.min(rows.size(), HEADER_ROWS - 1);
+    int certain = 0;
+    while (certain < end && isTitle(rows.get(certain))) {
+      certain++;
+    }
+    // A sentence with a delimiter in it is a title only if a header follows.
+    for (int i = certain; i < end; i++) {
+      if (isHeader(rows.get(i)) || isAboveNumbers(i)) {
+        return i;
+      }
+      if (!isSentence(rows.get(i))) {
+        break;
+      }
+    }
+    return certain;
+  }
+
+  private boolean beginsWithTitle(int titleRows) {
+    int next = Math.max(1, titleRows);
+    List<String> first = rows.get(0);
+    return first.size() > 1
+        && isSentence(first)
+        && (lines.get(next) > lines.get(next - 1) + 1
+            || (String.join("", first).contains(" ")
+                && rows.stream().skip(next).noneMatch(TableStart::isSentence)));
+  }
+
+  private boolean isAboveNumbers(int index) {
+    List<String> row = rows.get(index);
+    List<List<String>> others = rows.subList(index + 1, Math.min(rows.size(), HEADER_ROWS));
+    return row.size() > 1
+        && row.stream().allMatch(WORDS.asMatchPredicate())
+        && others.size() > 1
+        && others.stream()
+            .allMatch(other -> other.size() > 1 && NUMBER.matcher(other.get(1)).matches());
+  }
+
+  /** True if the cells may be the parts of one sentence, such as "Prices, May". */
+  private static boolean isSentence(List<String> row) {
+    return row.stream().skip(1).allMatch(cell -> cell.isEmpty() || cell.startsWith(" "));
   }
 
   /** True for a row with one cell only, such as a title above the header. */

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class Text {
 
   static final int BYTE_ORDER_MARK_BYTES = 3;
+  static final String BYTE_ORDER_MARK = "\uFEFF";
 
   private Text() {}
 
@@ -43,6 +44,11 @@ public final class Text {
       throw new BadRowException("not well-formed UTF-8; " + TextInput.NOT_UTF_8);
     }
     return text;
+  }
+
+  /** Removes the byte order marks with which a line begins where files were joined. */
+  static String withoutMarks(String line) {
+    return line.startsWith(BYTE_ORDER_MARK) ? line.replaceFirst(BYTE_ORDER_MARK + "+", "") : line;
   }
 
   /** True if the bytes begin with U+FEFF as UTF-8. */

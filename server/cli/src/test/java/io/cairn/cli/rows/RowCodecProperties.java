@@ -18,9 +18,10 @@ class RowCodecProperties {
   void everyExportComesBack(
       @ForAll("rows") List<Row> rows,
       @ForAll("exported") RowFormat format,
-      @ForAll Notation notation)
+      @ForAll Notation notation,
+      @ForAll boolean escapesFormulas)
       throws Exception {
-    byte[] file = TestFiles.write(format, notation, rows);
+    byte[] file = TestFiles.write(format, notation, escapesFormulas, rows);
 
     assertThat(TestFiles.read(format, notation, file)).usingRecursiveComparison().isEqualTo(rows);
   }
@@ -75,7 +76,8 @@ class RowCodecProperties {
             .ofMaxSize(8)
             .map(parts -> String.join("", parts).getBytes(StandardCharsets.UTF_8));
     Arbitrary<byte[]> ofSpreadsheets =
-        Arbitraries.of("key", "value", "", "sep=", ",", ";", "|", " ", "\"", "\"a\"", "escaped")
+        Arbitraries.of(
+                "key", "value", "", "sep=", ",", ";", "|", " ", "\"", "\"a\"", "escaped", "=", "-")
             .list()
             .ofMinSize(1)
             .ofMaxSize(3)

@@ -14,8 +14,13 @@ public final class TestFiles {
 
   public static byte[] write(RowFormat format, Notation notation, List<Row> rows)
       throws IOException {
+    return write(format, notation, false, rows);
+  }
+
+  static byte[] write(RowFormat format, Notation notation, boolean escapesFormulas, List<Row> rows)
+      throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    RowWriter writer = new RowWriter(format, notation, ',', out);
+    RowWriter writer = new RowWriter(format, notation, ',', escapesFormulas, out);
     for (int i = 0; i < rows.size(); i++) {
       writer.write(rows.get(i), i == rows.size() - 1);
     }

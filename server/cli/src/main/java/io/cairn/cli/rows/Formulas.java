@@ -1,0 +1,30 @@
+package io.cairn.cli.rows;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds the cells that a spreadsheet would compute, and makes text of them. */
+final class Formulas {
+  /** The second part matters to a spreadsheet that divides the row at another delimiter. */
+  private static final Pattern START = Pattern.compile("(^[\\s\"]*+|[,;]\"*+(?==))([-+=@])");
+
+  private static final Pattern NUMBER = Pattern.compile("[-+][\\d.,]*+([eE][-+]?\\d++)?");
+
+  private Formulas() {}
+
+  static boolean isFormula(String cell) {
+    // Most cells need no search.
+    Matcher start = START.matcher(cell);
+    return (cell.indexOf('=') < 0 ? start.lookingAt() : start.find())
+        && !NUMBER.matcher(cell).matches();
+  }
+
+  /** Escapes the signs that begin a formula, in a cell in {@link Notation#ESCAPED}. */
+  static String escape(String cell) {
+    return isFormula(cell)
+        ? START
+            .matcher(cell)
+            .replaceAll(start -> "$1\\\\x" + Integer.toHexString(start.group(2).charAt(0)))
+        : cell;
+  }
+}
