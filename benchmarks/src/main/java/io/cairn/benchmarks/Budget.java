@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 record Budget(String subject, @Nullable String baseline, double limit, boolean isNodeTime) {
 
-  /** If subject time / baseline time is below this, the baseline's time is probably too high. */
+  /**
+   * If subject time / baseline time is below this, the baseline's time is probably too high. A
+   * limit below 1 expects such a ratio.
+   */
   private static final double IMPLAUSIBLE_RATIO = 0.4;
 
   /**
@@ -64,7 +67,9 @@ record Budget(String subject, @Nullable String baseline, double limit, boolean i
             : measurement.nanos() / baselineMeasurement.nanos();
     // Written so that a NaN breaks the budget.
     return new Verdict(
-        actual, actual <= limit, baselineMeasurement != null && actual < IMPLAUSIBLE_RATIO);
+        actual,
+        actual <= limit,
+        baselineMeasurement != null && actual < IMPLAUSIBLE_RATIO && limit >= 1);
   }
 
   /** The number of measurements whose median decides. Bytes vary far less than times. */

@@ -106,7 +106,7 @@ public class StoreBenchmark {
     return store.get(dataset.nextKey());
   }
 
-  /** Gets records that are all in the block cache. */
+  /** Gets records that are all in the row cache. */
   @Benchmark
   public StoredRecord getCached() {
     Planted.maybeSlowDown();
@@ -115,6 +115,15 @@ public class StoreBenchmark {
       throw new IllegalStateException("not in the cache");
     }
     return found;
+  }
+
+  /** Gets records from the block cache. */
+  @Benchmark
+  public @Nullable StoredRecord getWithoutRows() {
+    if (dataset.count() == 0) {
+      resources.close(); // frees the row cache
+    }
+    return get();
   }
 
   /** Reads 100 records from a random key on. */

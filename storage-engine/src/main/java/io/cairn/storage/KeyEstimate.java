@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.PerfContext;
-import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
@@ -48,12 +47,12 @@ final class KeyEstimate {
   private static final byte[] END = {StoreFormat.KEY_SPACE_END};
 
   private final RocksHandles handles;
-  private final RangeSize inFiles;
+  private final RangeSize sizes;
 
   /** Use it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
   KeyEstimate(RocksHandles handles) {
     this.handles = handles;
-    inFiles = RangeSize.inFiles(handles);
+    sizes = RangeSize.inFiles(handles);
   }
 
   /** Tries again if the files have changed, because the samples then miss entries. */
@@ -98,7 +97,7 @@ final class KeyEstimate {
       TableProperties table = tables.get(name(file.fileName()));
       long own = table == null ? 0 : table.getNumEntries();
       for (; table != null && next < own; next += step) {
-        byte[] place = inFiles.place(file.smallestKey(), file.largestKey(), next / own);
+        byte[] place = sizes.place(file.smallestKey(), file.largestKey(), next / own);
         shares += liveShare(place, (table.getRawKeySize() + table.getRawValueSize()) / own);
         samples++;
       }
@@ -119,8 +118,8 @@ final class KeyEstimate {
     }
     byte[] middle = halvings == 0 ? null : RangeSize.betweenOrNull(from, to);
     if (middle != null) {
-      long before = memoryEntries(from, middle);
-      long all = before + memoryEntries(middle, to);
+      long before = sizes.entriesInMemory(from, middle);
+      long all = before + sizes.entriesInMemory(middle, to);
       if (all > MEMORY_SAMPLE_ENTRIES) {
         double border = first + (end - first) * before / all;
         return memoryShares(from, middle, first, border, halvings - 1)
@@ -129,15 +128,9 @@ final class KeyEstimate {
     }
     Walk walk = walk(ReadTier.MEMTABLE_TIER, from, to, samples * SAMPLE_KEYS);
     // An iterator jumps over most old values of a key, so its own count is the second choice.
-    long entries = walk.keys < samples * SAMPLE_KEYS ? memoryEntries(from, to) : walk.entries;
+    long entries =
+        walk.keys < samples * SAMPLE_KEYS ? sizes.entriesInMemory(from, to) : walk.entries;
     return samples * Math.min(1, (double) walk.keys / Math.max(1, entries));
-  }
-
-  private long memoryEntries(byte[] from, byte[] to) {
-    try (Slice first = new Slice(from);
-        Slice end = new Slice(to)) {
-      return handles.db.getApproximateMemTableStats(handles.data, new Range(first, end)).count;
-    }
   }
 
   private static String name(String path) {
@@ -155,8 +148,7 @@ final class KeyEstimate {
       iterator.seek(place);
       // RocksDB jumps over a deleted range without counting its entries.
       if (!iterator.isValid()
-          || inFiles.bytes(place, iterator.key())
-              > GAP_BLOCKS * Math.max(BLOCK_BYTES, entryBytes)) {
+          || sizes.bytes(place, iterator.key()) > GAP_BLOCKS * Math.max(BLOCK_BYTES, entryBytes)) {
         return 0;
       }
       place = iterator.key();

@@ -8,7 +8,10 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 
-/** Reads single keys of a store, and keeps misses of the block cache cheap. Any thread. */
+/**
+ * Reads single keys of a store, from the row cache if it can. Keeps misses of the block cache
+ * cheap. Any thread.
+ */
 final class KeyReader {
   /**
    * After a cache miss, this many reads first check whether their block is cached. RocksDB
@@ -49,7 +52,8 @@ final class KeyReader {
   @Nullable StoredRecord get(byte[] key) {
     handles.enter();
     try {
-      return read(handles.readOptions, key);
+      StoredRecord row = row(key);
+      return isKnown(row) ? row : read(handles.readOptions, key, handles.rows.stamp());
     } catch (RocksDBException e) {
       throw handles.errors.of("get", e);
     } finally {
@@ -58,19 +62,23 @@ final class KeyReader {
   }
 
   @Nullable StoredRecord getCached(byte[] key) {
-    if (assumedMisses > 0) {
-      assumedMisses--;
-      return StoredRecord.notCached();
-    }
     handles.enter();
     try {
+      StoredRecord row = row(key);
+      if (isKnown(row)) {
+        return row;
+      }
+      if (assumedMisses > 0) {
+        assumedMisses--;
+        return StoredRecord.notCached();
+      }
       if (carefulReads > 0) {
         carefulReads--;
         if (isOnDiskOnly(key)) {
           return missed();
         }
       }
-      StoredRecord found = read(handles.cachedReadOptions, key);
+      StoredRecord found = read(handles.cachedReadOptions, key, handles.rows.stamp());
       missesInARow = 0;
       return found;
     } catch (RocksDBException e) {
@@ -81,6 +89,15 @@ final class KeyReader {
     } finally {
       handles.exit();
     }
+  }
+
+  /** A store that has met damage does not use its rows, so that they cannot mask it. */
+  private @Nullable StoredRecord row(byte[] key) {
+    return handles.errors.damageOrNull() == null ? handles.rows.get(key) : StoredRecord.notCached();
+  }
+
+  private static boolean isKnown(@Nullable StoredRecord row) {
+    return row == null || !row.isNotCached();
   }
 
   private StoredRecord missed() {
@@ -111,11 +128,12 @@ final class KeyReader {
   void multiGet(List<byte[]> keys, MultiGetVisitor visitor) {
     handles.enter();
     try {
+      long stamp = handles.rows.stamp();
       Snapshot snapshot = handles.db.getSnapshot();
       try (ReadOptions atSnapshot = new ReadOptions().setSnapshot(snapshot)) {
         boolean goOn = true;
         for (int i = 0; goOn && i < keys.size(); i++) {
-          goOn = visitor.visit(i, read(atSnapshot, keys.get(i)));
+          goOn = visitor.visit(i, readAt(atSnapshot, keys.get(i), stamp));
         }
       } finally {
         handles.db.releaseSnapshot(snapshot);
@@ -128,8 +146,21 @@ final class KeyReader {
     }
   }
 
+  /** The rows equal a snapshot until the next batch begins. */
+  private @Nullable StoredRecord readAt(ReadOptions atSnapshot, byte[] key, long stamp)
+      throws RocksDBException {
+    if (handles.rows.isUnchangedSince(stamp)) {
+      StoredRecord row = row(key);
+      if (isKnown(row) && handles.rows.isUnchangedSince(stamp)) {
+        return row;
+      }
+    }
+    return read(atSnapshot, key, stamp);
+  }
+
   /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
-  private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
+  private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key, long stamp)
+      throws RocksDBException {
     ReadScratch scratch = ReadScratch.ofThread();
     byte[] storedKey = scratch.storedKey(key);
     int keyLength = key.length + 1;
@@ -141,12 +172,14 @@ final class KeyReader {
       length = large == null ? RocksDB.NOT_FOUND : large.length;
     }
     if (length == RocksDB.NOT_FOUND) {
+      handles.rows.onRead(stamp, key, stored, 0);
       return null;
     }
     StoredRecord record = StoredValue.parseOrNull(stored, length, false);
     if (record == null) {
       throw handles.errors.corruption(StoredValue.NOT_ONE);
     }
+    handles.rows.onRead(stamp, key, stored, length);
     return record;
   }
 }

@@ -62,6 +62,14 @@ final class RangeSize {
     }
   }
 
+  /** Estimates the entries of the write buffers between two stored keys. */
+  long entriesInMemory(byte[] from, byte[] to) {
+    try (Slice first = new Slice(from);
+        Slice last = new Slice(to)) {
+      return handles.db.getApproximateMemTableStats(handles.data, new Range(first, last)).count;
+    }
+  }
+
   /** Returns a key with about half of the data before it, or null if there is none. */
   byte @Nullable [] middleOrNull() throws RocksDBException {
     try (Slice lowerBound = new Slice(start);

@@ -16,16 +16,16 @@ import java.util.List;
  * </pre>
  */
 final class RocksDbBatch implements StoreBatch {
-  private static final byte TAG_DELETE = 0x0;
-  private static final byte TAG_PUT = 0x1;
+  static final byte TAG_DELETE = 0x0;
+  static final byte TAG_PUT = 0x1;
   private static final byte TAG_LOG_DATA = 0x3;
-  private static final byte TAG_DELETE_IN_FAMILY = 0x4;
+  static final byte TAG_DELETE_IN_FAMILY = 0x4;
   private static final byte TAG_PUT_IN_FAMILY = 0x5;
   private static final byte TAG_DELETE_RANGE_IN_FAMILY = 0xE;
-  private static final byte TAG_DELETE_RANGE = 0xF;
+  static final byte TAG_DELETE_RANGE = 0xF;
 
   private static final int COUNT_POSITION = 8;
-  private static final int HEADER_BYTES = 12;
+  static final int HEADER_BYTES = 12;
   private static final int MAX_VARINT_BYTES = 5;
 
   /** Size of the applied offset's record: tag, family, key length, key, value length, value. */
@@ -48,6 +48,7 @@ final class RocksDbBatch implements StoreBatch {
   private int metaRecords;
 
   private final List<ScanRange> deletedRanges = new ArrayList<>();
+  private BatchWrites ownWrites = new BatchWrites();
 
   /** Reused arrays for passing the batch to RocksDB; the one at index n has 2^n bytes. */
   private final byte[][] sealed = new byte[Integer.SIZE][];
@@ -187,6 +188,16 @@ final class RocksDbBatch implements StoreBatch {
     count++;
   }
 
+  /** The records in the order in which they were added, up to {@link #sizeBytes}. */
+  byte[] buffer() {
+    return buffer;
+  }
+
+  /** A reused cursor, for the thread that applies the batch. */
+  BatchWrites ownWrites() {
+    return ownWrites;
+  }
+
   List<ScanRange> deletedRanges() {
     return deletedRanges;
   }
@@ -210,6 +221,7 @@ final class RocksDbBatch implements StoreBatch {
     if (buffer.length > KEPT_BYTES) {
       buffer = new byte[KEPT_BYTES];
       Arrays.fill(sealed, null);
+      ownWrites = new BatchWrites();
     }
   }
 

@@ -2,28 +2,29 @@ package io.cairn.storage;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
-import org.rocksdb.Snapshot;
 
-/** A RocksDB iterator on a snapshot, with the native objects that must live as long as it does. */
+/** Reads the records of a snapshot, and reports the {@link Gaps} that it meets. */
 final class RocksDbCursor implements StoreCursor {
   private static final int FIRST_KEY_BYTES = 256;
   private static final int FIRST_VALUE_BYTES = 4096;
 
+  /** Walking over this many deleted keys costs about as much as a short scan. */
+  private static final int LEAST_GAP_KEYS = 16;
+
   private final RocksHandles handles;
   private final boolean reverse;
   private final boolean keysOnly;
-  private final Snapshot snapshot;
-  private final Slice lowerBound;
-  private final Slice upperBound;
-  private final ReadOptions options;
+  private final boolean usesCaches;
+  private final byte[] lowerBound;
+  private final byte[] upperBound;
   private final long appliedOffset;
-  private final RocksIterator iterator;
+  private final GapIterator keys;
 
-  private boolean started;
+  /** Doubles with each gap, so that a long scan does not stop at thousands of small ones. */
+  private long leastGapKeys = LEAST_GAP_KEYS;
+
   private boolean ended;
   private boolean freed;
 
@@ -36,29 +37,21 @@ final class RocksDbCursor implements StoreCursor {
   private @Nullable StoredRecord current;
 
   /** Call it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
-  RocksDbCursor(RocksHandles handles, ScanRange range, boolean fillsCache) throws RocksDBException {
+  RocksDbCursor(RocksHandles handles, ScanRange range, boolean usesCaches) throws RocksDBException {
     this.handles = handles;
     reverse = range.reverse();
     keysOnly = range.keysOnly();
     valueScratch = new byte[keysOnly ? StoredValue.MAX_HEADER_BYTES : FIRST_VALUE_BYTES];
-    snapshot = handles.db.getSnapshot();
-    lowerBound = new Slice(StoreFormat.lowerBound(range.start()));
-    upperBound = new Slice(StoreFormat.upperBound(range.end()));
-    options =
-        new ReadOptions()
-            .setSnapshot(snapshot)
-            .setFillCache(fillsCache)
-            .setIterateLowerBound(lowerBound)
-            .setIterateUpperBound(upperBound);
+    this.usesCaches = usesCaches;
+    lowerBound = StoreFormat.lowerBound(range.start());
+    upperBound = StoreFormat.upperBound(range.end());
+    keys = new GapIterator(handles, lowerBound, upperBound, reverse, usesCaches);
     try {
-      appliedOffset = handles.readAppliedOffset(options);
+      appliedOffset = keys.readAppliedOffset();
     } catch (RocksDBException | RuntimeException e) {
-      freeAllButIterator();
+      keys.close();
       throw e;
     }
-    iterator = handles.db.newIterator(handles.data, options);
-    // If the bounds cross, the iterator may return keys outside of them.
-    ended = range.end().length != 0 && Arrays.compareUnsigned(range.start(), range.end()) >= 0;
     handles.add(this);
   }
 
@@ -82,31 +75,27 @@ final class RocksDbCursor implements StoreCursor {
   }
 
   private boolean step() throws RocksDBException {
-    if (!started) {
-      started = true;
-      if (reverse) {
-        iterator.seekToLast();
-      } else {
-        iterator.seekToFirst();
-      }
-    } else if (reverse) {
-      iterator.prev();
-    } else {
-      iterator.next();
+    boolean isFirst = current == null;
+    current = null;
+    ended = !keys.step();
+    if (usesCaches && keys.skipped() >= leastGapKeys) {
+      leastGapKeys *= 2;
+      byte[] left = isFirst ? null : StoreFormat.lowerBound(key);
+      byte[] reached = ended ? null : keys.current().key();
+      byte[] below = reverse ? reached : left;
+      byte[] above = reverse ? left : reached;
+      handles.gaps.learn(
+          below == null ? lowerBound : GapList.after(below), above == null ? upperBound : above);
+      keys.recount();
     }
-    if (!iterator.isValid()) {
-      current = null;
-      // The end, unless status() throws because of a damaged block.
-      iterator.status();
-      ended = true;
-      return false;
+    if (!ended) {
+      readKey(keys.current());
+      readValue(keys.current());
     }
-    readKey();
-    readValue();
-    return true;
+    return !ended;
   }
 
-  private void readKey() {
+  private void readKey(RocksIterator iterator) {
     int length = iterator.key(keyScratch, 0, keyScratch.length);
     if (length > keyScratch.length) {
       keyScratch = new byte[Math.max(length, 2 * keyScratch.length)];
@@ -115,7 +104,7 @@ final class RocksDbCursor implements StoreCursor {
     key = Arrays.copyOfRange(keyScratch, 1, length);
   }
 
-  private void readValue() {
+  private void readValue(RocksIterator iterator) {
     int length = iterator.value(valueScratch, 0, valueScratch.length);
     if (length > valueScratch.length && !keysOnly) {
       valueScratch = new byte[Math.max(length, 2 * valueScratch.length)];
@@ -166,16 +155,7 @@ final class RocksDbCursor implements StoreCursor {
   void free() {
     if (!freed) {
       freed = true;
-      iterator.close();
-      freeAllButIterator();
+      keys.close();
     }
-  }
-
-  private void freeAllButIterator() {
-    options.close();
-    lowerBound.close();
-    upperBound.close();
-    handles.db.releaseSnapshot(snapshot);
-    snapshot.close();
   }
 }

@@ -7,7 +7,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -152,8 +151,8 @@ public final class RocksDbStore implements KeyValueStore {
           "applied offset " + newAppliedOffset + " is below " + appliedOffset);
     }
     handles.enter();
-    try (WriteBatch nativeBatch = new WriteBatch(rocksDbBatch.seal(newAppliedOffset))) {
-      handles.db.write(handles.writeOptions, nativeBatch);
+    try {
+      handles.write(rocksDbBatch, newAppliedOffset);
       if (!rocksDbBatch.deletedRanges().isEmpty()) {
         rocksDbBatch.deletedRanges().forEach(handles.deleted::onDeleted);
       }
@@ -359,6 +358,11 @@ public final class RocksDbStore implements KeyValueStore {
                 e.getMessage());
           }
         });
+  }
+
+  /** For tests. */
+  RocksHandles handles() {
+    return handles;
   }
 
   /** Closes without flushing, which leaves the files as a crash would; for tests. */

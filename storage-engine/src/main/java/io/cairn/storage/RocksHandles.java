@@ -48,6 +48,8 @@ final class RocksHandles {
   final FlushOptions flushOptions;
   final DeletedData deleted;
   final Backlog backlog;
+  final StoreRows rows;
+  final Gaps gaps;
 
   private final CloseGuard guard;
   private final Deque<AutoCloseable> owned;
@@ -115,6 +117,10 @@ final class RocksHandles {
     meta = own(families.get(1));
     deleted = own(new DeletedData(this));
     backlog = new Backlog(this, options.writeBufferBytes());
+    rows = new StoreRows(resources.rows);
+    gaps = new Gaps(this, resources::gapsBytesOfAStore);
+    resources.openStores.incrementAndGet();
+    owned.push(resources.openStores::decrementAndGet);
     checkFormat(path);
   }
 
@@ -177,6 +183,22 @@ final class RocksHandles {
 
   void exit() {
     guard.exit();
+  }
+
+  /** Writes a batch, and keeps cached rows and gaps true. Call it after {@link #enter}. */
+  void write(RocksDbBatch batch, long appliedOffset) throws RocksDBException {
+    try (WriteBatch nativeBatch = new WriteBatch(batch.seal(appliedOffset))) {
+      boolean isWritten = false;
+      try {
+        rows.beforeWrite(batch);
+        gaps.beforeWrite(batch);
+        db.write(writeOptions, nativeBatch);
+        isWritten = true;
+      } finally {
+        gaps.afterWrite();
+        rows.afterWrite(batch, isWritten);
+      }
+    }
   }
 
   /** Flushes both column families and waits. Call it between {@link #enter} and {@link #exit}. */

@@ -1,25 +1,43 @@
 package io.cairn.storage;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * Memory shared by all stores of a node: one block cache and one limit for write buffers. Together
- * they take {@link StoreOptions#blockCacheBytes} and {@link StoreOptions#writeBuffersBytes}.
+ * Memory shared by all stores of a node: one row cache, one block cache and one limit for write
+ * buffers. Together they take {@link StoreOptions#blockCacheBytes} and {@link
+ * StoreOptions#writeBuffersBytes}.
  *
- * <p>Thread-safe. May be closed before the stores: the memory is freed when the last store is
- * closed.
+ * <p>Thread-safe. May be closed before the stores: they then work without the row cache, and the
+ * rest is freed when the last store is closed.
  */
 public final class StoreResources implements AutoCloseable {
   /** Share of the cache reserved for index and filter blocks, which then outlast data blocks. */
   private static final double HIGH_PRIORITY_SHARE = 0.3;
 
+  /** The row cache gets one part in this many of the memory for cached data. */
+  private static final int ROW_CACHE_PARTS = 4;
+
+  /** Each GiB of rows takes 2 MiB of the heap. */
+  private static final long MOST_ROW_CACHE_BYTES = 4L << 30;
+
+  /** The {@link Gaps} of all stores take one part in this many of the heap. */
+  private static final int GAPS_HEAP_PARTS = 64;
+
+  /** A store copies its list of gaps at each change, so the list must stay short. */
+  private static final long MOST_GAPS_BYTES = 2 << 20;
+
+  final RowCache rows;
+  final AtomicInteger openStores = new AtomicInteger();
+  private final long gapsBytes = Runtime.getRuntime().maxMemory() / GAPS_HEAP_PARTS;
   private final Cache cache;
   private final WriteBufferManager writeBuffers;
   private boolean closed;
 
-  private StoreResources(Cache cache, WriteBufferManager writeBuffers) {
+  private StoreResources(RowCache rows, Cache cache, WriteBufferManager writeBuffers) {
+    this.rows = rows;
     this.cache = cache;
     this.writeBuffers = writeBuffers;
   }
@@ -30,16 +48,27 @@ public final class StoreResources implements AutoCloseable {
    */
   public static StoreResources open(StoreOptions options) {
     NativeLibrary.load();
+    long rowBytes = Math.min(options.blockCacheBytes() / ROW_CACHE_PARTS, MOST_ROW_CACHE_BYTES);
     // Write buffers count towards the cache, so one number limits both. They never stall writers:
     // each store's own limit answers BUSY instead.
     Cache cache =
         new LRUCache(
-            options.blockCacheBytes() + options.writeBuffersBytes(),
+            options.blockCacheBytes() - rowBytes + options.writeBuffersBytes(),
             -1,
             false,
             HIGH_PRIORITY_SHARE);
     return new StoreResources(
-        cache, new WriteBufferManager(options.writeBuffersBytes(), cache, false));
+        new RowCache(rowBytes),
+        cache,
+        new WriteBufferManager(options.writeBuffersBytes(), cache, false));
+  }
+
+  public RowCacheStatistics rowCacheStatistics() {
+    return rows.statistics();
+  }
+
+  long gapsBytesOfAStore() {
+    return Math.min(MOST_GAPS_BYTES, gapsBytes / Math.max(1, openStores.get()));
   }
 
   /** Runs an action on the native objects, which cannot be closed meanwhile. */
@@ -60,6 +89,7 @@ public final class StoreResources implements AutoCloseable {
   public synchronized void close() {
     if (!closed) {
       closed = true;
+      rows.close();
       writeBuffers.close();
       cache.close();
     }

@@ -22,6 +22,7 @@ import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.journal.SharedJournal;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.RocksDbStore;
+import io.cairn.storage.RowCacheStatistics;
 import io.cairn.storage.StoreOptions;
 import io.cairn.storage.StoreResources;
 import java.io.IOException;
@@ -213,6 +214,11 @@ final class DiskEngines implements Engines {
     new ShardFiles(directory, config, journal, shard).check();
     return RocksDbStore.open(
         directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()));
+  }
+
+  @Override
+  public RowCacheStatistics rowCacheStatistics() {
+    return storeResources.rowCacheStatistics();
   }
 
   @Override

@@ -12,7 +12,8 @@ import java.lang.management.ManagementFactory;
  * @param heap the largest Java heap
  * @param network buffers for received and sent data; Java lets them grow as large as the heap
  * @param writeBuffers data that is not in the store's files yet
- * @param blockCache data read from the store's files
+ * @param blockCache data read from the store's files, as blocks and as rows. Neither counts towards
+ *     Java's limit for direct buffers.
  */
 record MemoryPlan(long available, long heap, long network, long writeBuffers, long blockCache) {
   private static final long MIB = 1 << 20;

@@ -2,6 +2,7 @@ package io.cairn.node;
 
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
+import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.upkeep.Upkeep;
@@ -51,12 +52,32 @@ final class NodeGauges {
         upkeep,
         u -> u.disk().isSick() ? 1 : 0);
     backups(node);
+    rowCache(shards.engines());
     shards.whenHeld(
         shard -> {
           offsets(shard);
           sizes(shard, upkeep);
           replicas(shard);
         });
+  }
+
+  private void rowCache(Engines engines) {
+    metrics.counter(
+        "cairn.row.cache.hits",
+        "Reads of a key that the row cache answered",
+        engines,
+        e -> e.rowCacheStatistics().hits());
+    metrics.counter(
+        "cairn.row.cache.misses",
+        "Reads of a key that went past the row cache to the store",
+        engines,
+        e -> e.rowCacheStatistics().misses());
+    metrics.gauge(
+        "cairn.row.cache.size",
+        "bytes",
+        "Memory that the row cache has taken so far",
+        engines,
+        e -> e.rowCacheStatistics().bytes());
   }
 
   private void backups(CairnNode node) {

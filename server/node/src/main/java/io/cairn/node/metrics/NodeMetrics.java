@@ -4,6 +4,7 @@ import io.cairn.api.Failure;
 import io.cairn.v1.CallCounts;
 import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -177,6 +178,11 @@ public final class NodeMetrics implements AutoCloseable {
   /** Registers a counter of the node. */
   public Counter counter(String name, String meaning) {
     return Counter.builder(name).description(meaning).register(registry);
+  }
+
+  /** Registers a count that something else keeps. The caller must keep the source alive. */
+  public <T> void counter(String name, String meaning, T source, ToDoubleFunction<T> count) {
+    FunctionCounter.builder(name, source, count).description(meaning).register(registry);
   }
 
   /** Registers a value of the node that is read when the metrics are requested. */

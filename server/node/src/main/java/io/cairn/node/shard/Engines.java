@@ -7,6 +7,7 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.RowCacheStatistics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -122,6 +123,10 @@ public interface Engines extends AutoCloseable {
   }
 
   KeyValueStore openStore(int shard);
+
+  default RowCacheStatistics rowCacheStatistics() {
+    return new RowCacheStatistics(0, 0, 0);
+  }
 
   ReplicaLog openLog(int shard);
 

@@ -1,0 +1,85 @@
+package io.cairn.storage;
+
+import java.util.Arrays;
+
+/** A cursor over a {@link RocksDbBatch}'s puts and deletes of single keys, in their order. */
+final class BatchWrites {
+  private static final byte[] NONE = new byte[0];
+
+  byte[] bytes = NONE;
+
+  /** The key, without {@link StoreFormat#KEY_SPACE} before it. */
+  int keyPosition;
+
+  int keyLength;
+
+  /** The {@link StoredValue}, which is empty for a delete. */
+  int valuePosition;
+
+  int valueLength;
+
+  private int recordPosition;
+  private int position;
+  private int end;
+  private int[] marks = new int[16];
+  private int markCount;
+
+  /** Moves before the first write, and forgets all marks. */
+  BatchWrites start(RocksDbBatch batch) {
+    bytes = batch.buffer();
+    position = RocksDbBatch.HEADER_BYTES;
+    end = (int) batch.sizeBytes();
+    markCount = 0;
+    return this;
+  }
+
+  boolean next() {
+    while (position < end) {
+      recordPosition = position;
+      byte tag = bytes[position++];
+      boolean isWrite = tag == RocksDbBatch.TAG_PUT || tag == RocksDbBatch.TAG_DELETE;
+      if (!isWrite && tag != RocksDbBatch.TAG_DELETE_RANGE) {
+        position++; // the column family
+      }
+      keyLength = readVarint() - 1;
+      keyPosition = position + 1;
+      position = keyPosition + keyLength;
+      boolean isDelete = tag == RocksDbBatch.TAG_DELETE || tag == RocksDbBatch.TAG_DELETE_IN_FAMILY;
+      valueLength = isDelete ? 0 : readVarint();
+      valuePosition = position;
+      position += valueLength;
+      if (isWrite) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private int readVarint() {
+    int value = 0;
+    for (int shift = 0; ; shift += 7) {
+      byte next = bytes[position++];
+      value |= (next & 0x7f) << shift;
+      if (next >= 0) {
+        return value;
+      }
+    }
+  }
+
+  /** Remembers the current write for {@link #backToMark}. */
+  void mark() {
+    if (markCount == marks.length) {
+      marks = Arrays.copyOf(marks, 2 * markCount);
+    }
+    marks[markCount++] = recordPosition;
+  }
+
+  /** Moves to the last marked write and removes its mark. Returns false if there is none. */
+  boolean backToMark() {
+    if (markCount == 0) {
+      return false;
+    }
+    position = marks[--markCount];
+    return next();
+  }
+}

@@ -1,0 +1,267 @@
+package io.cairn.storage;
+
+import static io.cairn.storage.NativePages.PAGE_BYTES;
+import static io.cairn.storage.NativePages.inPage;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One part of the {@link RowCache}: a ring of pages with rows, and their index. Both grow as they
+ * are used. When the ring comes round to a page, the rows that were read since its last visit stay.
+ *
+ * <p>The index has buckets of eight slots. A slot is 0, or a row's hash and address. A key has at
+ * most one slot, and a row without a slot is garbage. Callers hold this object's monitor.
+ */
+final class RowRing {
+  /** The most bytes of a key and its stored value. */
+  static final int MAX_ROW_BYTES = 2048;
+
+  static final int NO_SLOT = -1;
+
+  // The positions in a row. Its stored value follows the key, and is empty if the key is absent.
+  private static final int SIZE = 0;
+  private static final int KEY_LENGTH = 2;
+  private static final int VALUE_LENGTH = 4;
+  private static final int WAS_READ = 6;
+  private static final int IS_HIDDEN = 7;
+  private static final int GENERATION = 8;
+  private static final int HASH = 16;
+  private static final int VALUE_CRC = 20;
+  private static final int KEY = 24;
+
+  private static final int BUCKET_BYTES = 8 * Long.BYTES;
+
+  /** Limits the rows that stay in a page, so that one visit always makes space. */
+  private static final int MOST_KEPT_BYTES = PAGE_BYTES / 8 * 7;
+
+  private final NativePages index = new NativePages();
+  private final NativePages rows = new NativePages();
+  private final int maxIndexBytes;
+  private final int maxRowsBytes;
+  private final byte[] scratch = new byte[KEY + MAX_ROW_BYTES];
+  private final CRC32C crc = new CRC32C();
+
+  /** The address of the next row. A size of 0 ends the rows of each page. */
+  private int head;
+
+  private long hits;
+  private boolean closed;
+
+  /**
+   * @param bytes at least two pages
+   */
+  RowRing(int bytes) {
+    maxIndexBytes = Math.max(PAGE_BYTES, Integer.highestOneBit(bytes / 8));
+    maxRowsBytes = (bytes - maxIndexBytes) / PAGE_BYTES * PAGE_BYTES;
+  }
+
+  /**
+   * Returns the slot of a key, or {@link #NO_SLOT}.
+   *
+   * @param hash never 0
+   */
+  int find(int hash, long generation, byte[] key, int from, int length) {
+    if (index.bytes() == 0) {
+      return NO_SLOT;
+    }
+    int bucket = bucket(hash);
+    ByteBuffer slots = index.page(bucket);
+    for (int slot = bucket; slot < bucket + BUCKET_BYTES; slot += Long.BYTES) {
+      long entry = slots.getLong(inPage(slot));
+      if (hashOf(entry) == hash) {
+        ByteBuffer page = rows.page((int) entry);
+        int row = inPage((int) entry);
+        if (page.getLong(row + GENERATION) == generation
+            && page.getShort(row + KEY_LENGTH) == length) {
+          page.get(row + KEY, scratch, 0, length);
+          if (Arrays.equals(scratch, 0, length, key, from, from + length)) {
+            return slot;
+          }
+        }
+      }
+    }
+    return NO_SLOT;
+  }
+
+  /**
+   * Returns null for an absent key, and {@link StoredRecord#notCached} for a hidden or damaged row.
+   */
+  @Nullable StoredRecord read(int slot) {
+    int address = (int) entry(slot);
+    ByteBuffer page = rows.page(address);
+    int row = inPage(address);
+    int length = page.getShort(row + VALUE_LENGTH);
+    page.get(row + KEY + page.getShort(row + KEY_LENGTH), scratch, 0, length);
+    if (page.get(row + IS_HIDDEN) != 0 || page.getInt(row + VALUE_CRC) != crc(scratch, 0, length)) {
+      return StoredRecord.notCached();
+    }
+    page.put(row + WAS_READ, (byte) 1);
+    hits++;
+    return StoredValue.parseOrNull(scratch, length, false);
+  }
+
+  /** Hides a row from reads until it gets a value. */
+  void hide(int slot) {
+    int address = (int) entry(slot);
+    rows.page(address).put(inPage(address) + IS_HIDDEN, (byte) 1);
+  }
+
+  boolean isHidden(int slot) {
+    int address = (int) entry(slot);
+    return rows.page(address).get(inPage(address) + IS_HIDDEN) != 0;
+  }
+
+  /** Gives a row a value. If that does not fit, removes the row and returns false. */
+  boolean setOrRemove(int slot, byte[] value, int from, int length) {
+    int address = (int) entry(slot);
+    ByteBuffer page = rows.page(address);
+    int row = inPage(address);
+    int before = KEY + page.getShort(row + KEY_LENGTH);
+    if (before + length > page.getShort(row + SIZE)) {
+      setEntry(slot, 0);
+      return false;
+    }
+    page.put(row + before, value, from, length);
+    page.putShort(row + VALUE_LENGTH, (short) length);
+    page.putInt(row + VALUE_CRC, crc(value, from, length));
+    page.put(row + IS_HIDDEN, (byte) 0);
+    return true;
+  }
+
+  /**
+   * Adds a hidden row for a key that has none. Returns its slot, or {@link #NO_SLOT} if it is
+   * refused.
+   */
+  int add(int hash, long generation, byte[] key, int from, int length, int valueLength) {
+    if (closed || length + valueLength > MAX_ROW_BYTES) {
+      return NO_SLOT;
+    }
+    if (index.bytes() == 0) {
+      rows.add();
+      index.add();
+    }
+    int size = (KEY + length + valueLength + Long.BYTES - 1) & -Long.BYTES;
+    if (inPage(head) + size >= PAGE_BYTES) {
+      turnPage();
+    }
+    int slot = takeSlot(hash);
+    ByteBuffer page = rows.page(head);
+    int row = inPage(head);
+    page.putShort(row + SIZE, (short) size);
+    page.putShort(row + KEY_LENGTH, (short) length);
+    page.putShort(row + VALUE_LENGTH, (short) 0);
+    page.put(row + WAS_READ, (byte) 0);
+    page.put(row + IS_HIDDEN, (byte) 1);
+    page.putLong(row + GENERATION, generation);
+    page.putInt(row + HASH, hash);
+    page.put(row + KEY, key, from, length);
+    page.putShort(row + size + SIZE, (short) 0);
+    setEntry(slot, entryOf(hash, head));
+    head += size;
+    return slot;
+  }
+
+  /** Moves the head to the next page, behind the rows that stay there. */
+  private void turnPage() {
+    int start = (head - inPage(head) + PAGE_BYTES) % maxRowsBytes;
+    if (start == rows.bytes()) {
+      rows.add();
+    }
+    ByteBuffer page = rows.page(start);
+    int kept = 0;
+    int row = 0;
+    for (int size = page.getShort(SIZE); size != 0; size = page.getShort(row + SIZE)) {
+      int hash = page.getInt(row + HASH);
+      int slot = slotWith(hash, entryOf(hash, start + row));
+      if (slot != NO_SLOT && page.get(row + WAS_READ) != 0 && kept + size <= MOST_KEPT_BYTES) {
+        page.get(row, scratch, 0, size).put(kept, scratch, 0, size).put(kept + WAS_READ, (byte) 0);
+        setEntry(slot, entryOf(hash, start + kept));
+        kept += size;
+      } else if (slot != NO_SLOT) {
+        setEntry(slot, 0);
+      }
+      row += size;
+    }
+    page.putShort(kept + SIZE, (short) 0);
+    head = start + kept;
+  }
+
+  /** Returns a free slot, or that of another row if the index cannot grow. */
+  private int takeSlot(int hash) {
+    int slot = slotWith(hash, 0);
+    if (slot == NO_SLOT && index.bytes() < maxIndexBytes) {
+      doubleIndex();
+      slot = slotWith(hash, 0);
+    }
+    return slot == NO_SLOT ? bucket(hash) + ((hash >>> 28) & 7) * Long.BYTES : slot;
+  }
+
+  private void doubleIndex() {
+    int half = index.bytes();
+    while (index.bytes() < 2 * half) {
+      index.add();
+    }
+    for (int slot = 0; slot < half; slot += Long.BYTES) {
+      long entry = entry(slot);
+      if (bucket(hashOf(entry)) >= half) {
+        setEntry(slot + half, entry);
+        setEntry(slot, 0);
+      }
+    }
+  }
+
+  private int slotWith(int hash, long entry) {
+    int bucket = bucket(hash);
+    ByteBuffer slots = index.page(bucket);
+    for (int slot = bucket; slot < bucket + BUCKET_BYTES; slot += Long.BYTES) {
+      if (slots.getLong(inPage(slot)) == entry) {
+        return slot;
+      }
+    }
+    return NO_SLOT;
+  }
+
+  private int bucket(int hash) {
+    return (hash * BUCKET_BYTES) & (Integer.highestOneBit(index.bytes()) - 1);
+  }
+
+  private long entry(int slot) {
+    return index.page(slot).getLong(inPage(slot));
+  }
+
+  private void setEntry(int slot, long entry) {
+    index.page(slot).putLong(inPage(slot), entry);
+  }
+
+  private static long entryOf(int hash, int address) {
+    return ((long) hash << Integer.SIZE) | address;
+  }
+
+  private static int hashOf(long entry) {
+    return (int) (entry >>> Integer.SIZE);
+  }
+
+  private int crc(byte[] bytes, int from, int length) {
+    crc.reset();
+    crc.update(bytes, from, length);
+    return (int) crc.getValue();
+  }
+
+  synchronized long hits() {
+    return hits;
+  }
+
+  synchronized long bytes() {
+    return (long) index.bytes() + rows.bytes();
+  }
+
+  /** Frees the memory. From then on the ring finds and takes no rows. */
+  synchronized void close() {
+    closed = true;
+    index.free();
+    rows.free();
+  }
+}
