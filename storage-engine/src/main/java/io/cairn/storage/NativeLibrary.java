@@ -1,6 +1,8 @@
 package io.cairn.storage;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,11 @@ import org.rocksdb.RocksDB;
  * class deletes the file right after loading it, if the system allows that.
  */
 final class NativeLibrary {
+  private static final String PREFIX = "cairn-rocksdb";
+
+  /** A younger copy may be about to be loaded by another process. */
+  private static final long LEFT_AFTER_MILLIS = 600_000;
+
   private static boolean loaded;
 
   private NativeLibrary() {}
@@ -25,6 +32,9 @@ final class NativeLibrary {
       return;
     }
     Path directory = newDirectoryOrNull();
+    if (directory != null && DurableFiles.hasWindowsRules()) {
+      deleteLeftCopies(directory.resolveSibling(""));
+    }
     try {
       NativeLibraryLoader.getInstance()
           .loadLibrary(directory == null ? null : directory.toString());
@@ -35,20 +45,46 @@ final class NativeLibrary {
           StoreException.Category.FAILED,
           "RocksDB's native library cannot be loaded ("
               + e.getMessage()
-              + "); put it on java.library.path, or set java.io.tmpdir to a folder in which files"
-              + " may be created and executed",
+              + "); "
+              + cure(String.valueOf(e.getMessage())),
           e);
     } finally {
       delete(directory);
     }
   }
 
+  /** Returns the advice for an error of the system's loader. */
+  static String cure(String error) {
+    if (error.contains("libstdc++") || error.contains("libgcc_s")) {
+      return "install the C++ runtime: `apk add libstdc++` on Alpine, libstdc++6 on Debian";
+    }
+    if (error.contains("Can't find dependent libraries")) {
+      return "install the Microsoft Visual C++ Redistributable for x64";
+    }
+    return "put it on java.library.path, or set java.io.tmpdir to a folder in which files may be"
+        + " created and executed";
+  }
+
   /** Returns null if there is no usable temporary folder. Only the library in the jar needs one. */
   private static @Nullable Path newDirectoryOrNull() {
     try {
-      return Files.createTempDirectory("cairn-rocksdb");
+      return Files.createTempDirectory(PREFIX);
     } catch (IOException e) {
       return null;
+    }
+  }
+
+  /** Windows keeps a library's file until its process has ended, so a later process deletes it. */
+  static void deleteLeftCopies(Path temporary) {
+    try (DirectoryStream<Path> copies = Files.newDirectoryStream(temporary, PREFIX + "[0-9]*")) {
+      for (Path copy : copies) {
+        if (System.currentTimeMillis() - copy.toFile().lastModified() > LEFT_AFTER_MILLIS
+            && copy.resolve("librocksdbjni-win64.dll").toFile().delete()) {
+          Files.delete(copy);
+        }
+      }
+    } catch (IOException | DirectoryIteratorException left) {
+      // The next process tries again.
     }
   }
 

@@ -27,7 +27,7 @@ final class StoreCheckpoint {
       try {
         checkpoint.createCheckpoint(target.toString());
       } catch (RocksDBException failed) {
-        if (!String.valueOf(failed.getMessage()).contains(store.resolve("OPTIONS-").toString())) {
+        if (!String.valueOf(failed.getMessage()).contains(store + "/OPTIONS-")) {
           throw failed;
         }
         handles.renewOptionsFile();

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +59,27 @@ class NativeLibraryTest {
         .contains("RocksDB's native library cannot be loaded")
         .contains("put it on java.library.path, or set java.io.tmpdir to a folder");
     assertThat(result.exitCode()).isEqualTo(1);
+  }
+
+  @Test
+  void aMissingRuntimeOfTheSystemIsNamed() {
+    assertThat(NativeLibrary.cure("Error loading shared library libstdc++.so.6: No such file"))
+        .contains("apk add libstdc++");
+    assertThat(NativeLibrary.cure("librocksdbjni-win64.dll: Can't find dependent libraries"))
+        .contains("Visual C++");
+  }
+
+  @Test
+  void onlyOldCopiesOfEarlierProcessesAreDeleted() throws IOException {
+    for (String name : List.of("cairn-rocksdb1", "cairn-rocksdb2", "other")) {
+      Path copy = Files.createDirectory(directory.resolve(name));
+      Files.createFile(copy.resolve("librocksdbjni-win64.dll"));
+      if (!name.endsWith("2")) {
+        Files.setLastModifiedTime(copy, FileTime.fromMillis(0));
+      }
+    }
+    NativeLibrary.deleteLeftCopies(directory);
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrder("cairn-rocksdb2", "other");
   }
 
   /** Loads the library, opens a native object, prints the files in a folder and halts. */

@@ -29,7 +29,7 @@ public final class Printable {
 
   /** Returns the text with its line feeds and tabs, but no other control character. */
   public static String lines(String text) {
-    return escape(text, true);
+    return escape(text.replace(System.lineSeparator(), "\n"), true); // %n on Windows
   }
 
   private static String escape(String text, boolean keepsLayout) {

@@ -5,6 +5,8 @@ import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Shell;
+import io.cairn.cli.shell.WindowsConsole;
+import io.cairn.rig.WindowsProcesses;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +27,9 @@ public final class Main {
     if (args.length == 0 || !args[0].equals("start")) {
       NodeLogging.off();
     }
-    System.exit(run(Shell.ofProcess(), args));
+    String[] typed =
+        WindowsProcesses.isWindows() ? WindowsConsole.arguments(Main.class, args) : args;
+    System.exit(run(Shell.ofProcess(), typed));
   }
 
   /** Runs one command line in this process and returns its exit code. */

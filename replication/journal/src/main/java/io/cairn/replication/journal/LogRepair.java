@@ -213,7 +213,11 @@ public final class LogRepair {
     long position = 0;
     try (FileWindow window = FileWindow.openPastBadPages(fileOf(from));
         FileChannel target =
-            DurableFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            DurableFiles.open(
+                file,
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.SPARSE,
+                StandardOpenOption.WRITE)) {
       SegmentCursor cursor =
           new SegmentCursor(window, from, chain.end.endPosition(), chain.position, base, crc);
       while (cursor.nextOffset() < chain.end.endOffset()) {

@@ -23,7 +23,8 @@ final class FullDisk {
       if (failedToForce(each)) {
         return false;
       }
-      wasFull |= String.valueOf(each.getMessage()).contains("No space left");
+      String words = String.valueOf(each.getMessage());
+      wasFull |= words.contains("No space left") || words.contains("not enough space");
     }
     if (wasFull) {
       return true; // space may have been freed since. In another language, the disk decides.

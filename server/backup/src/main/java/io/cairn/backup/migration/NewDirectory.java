@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -19,8 +18,6 @@ import java.util.stream.Stream;
  * starts here, and the next migration may delete everything.
  */
 final class NewDirectory implements Closeable {
-  private static final Set<String> HARMLESS = Set.of(DataDirectory.LOCK, "lost+found");
-
   private final Path path;
   private final Path unfinished;
   private final FileChannel lock;
@@ -90,7 +87,8 @@ final class NewDirectory implements Closeable {
 
   private static List<Path> entries(Path folder) throws IOException {
     try (Stream<Path> all = Files.list(folder)) {
-      return all.filter(entry -> !HARMLESS.contains(entry.toFile().getName())).toList();
+      return all.filter(entry -> !DataDirectory.HARMLESS.contains(entry.toFile().getName()))
+          .toList();
     }
   }
 

@@ -15,6 +15,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
+import io.cairn.files.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -22,7 +23,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Objects;
@@ -200,10 +200,7 @@ public final class ExportCommand extends ClientCommand {
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
       Totals totals = write(client, out, progress);
       channel.force(true);
-      Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
-      try (FileChannel entries = FileChannel.open(folder, StandardOpenOption.READ)) {
-        entries.force(true);
-      }
+      DurableFiles.move(temporary, target);
       return totals;
     } finally {
       Files.deleteIfExists(temporary);

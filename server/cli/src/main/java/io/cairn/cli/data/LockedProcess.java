@@ -2,6 +2,7 @@ package io.cairn.cli.data;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.cairn.rig.WindowsProcesses;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -16,11 +17,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The command that runs under {@code cairn lock}. It must not outlive this process, even if that is
  * killed. So a guard waits beside it: a shell that reads a pipe from this process. If the pipe
- * closes without a goodbye, the guard runs {@link #main}, which ends the command.
+ * closes without a goodbye, the guard runs {@link #main}, which ends the command. Windows needs no
+ * guard: it ends the command itself.
  */
 public final class LockedProcess implements AutoCloseable {
   private static final String TOKEN = "CAIRN_LOCK_TOKEN";
@@ -42,7 +45,7 @@ public final class LockedProcess implements AutoCloseable {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final Process guard;
+  private final @Nullable Process guard;
   private final Process process;
 
   /**
@@ -54,6 +57,12 @@ public final class LockedProcess implements AutoCloseable {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
     builder.environment().put(TOKEN, Long.toString(token));
     restoreLocale(builder.environment());
+    if (WindowsProcesses.isWindows()) {
+      guard = null;
+      WindowsProcesses.endWithThisProcess(ProcessHandle.current()); // and so all its children
+      process = builder.start();
+      return;
+    }
     guard = startGuard(token, patience);
     try {
       process = builder.start();
@@ -87,6 +96,9 @@ public final class LockedProcess implements AutoCloseable {
   }
 
   private void tellGuard(String line) {
+    if (guard == null) {
+      return;
+    }
     try {
       OutputStream pipe = guard.getOutputStream();
       pipe.write((line + "\n").getBytes(ISO_8859_1));

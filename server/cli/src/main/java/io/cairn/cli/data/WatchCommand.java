@@ -15,10 +15,10 @@ import io.cairn.client.Change;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.Changes;
 import io.cairn.client.WatchOptions;
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
@@ -270,7 +270,7 @@ public final class WatchCommand extends ClientCommand {
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,
           StandardOpenOption.DSYNC);
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.moveUnforced(next, file);
     }
   }
 }

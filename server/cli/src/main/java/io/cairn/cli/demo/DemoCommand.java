@@ -12,6 +12,7 @@ import io.cairn.replication.core.placement.Placement;
 import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
+import io.cairn.rig.WindowsProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -200,7 +201,9 @@ public final class DemoCommand extends BaseCommand {
       out.println(
           String.format(
               Locale.ROOT,
-              "  kill %d      # stops node %d properly; with -9, at once",
+              WindowsProcesses.isWindows()
+                  ? "  taskkill /f /t /pid %d      # kills node %d"
+                  : "  kill %d      # stops node %d properly; with -9, at once",
               node.handle().pid(),
               node.id()));
     }
@@ -221,7 +224,7 @@ public final class DemoCommand extends BaseCommand {
   /** Returns the launcher that runs this demo. */
   private static Path launcher() {
     String home = System.getProperty("cairn.home", "");
-    Path launcher = Path.of(home, "bin", "cairn");
+    Path launcher = Path.of(home, "bin", WindowsProcesses.isWindows() ? "cairn.cmd" : "cairn");
     if (home.isEmpty() || !Files.isExecutable(launcher)) {
       throw CliException.failed("The demo needs the distribution: run it as bin/cairn demo.");
     }

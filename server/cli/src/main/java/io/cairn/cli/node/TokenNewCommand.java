@@ -8,7 +8,11 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.AclEntryPermission;
+import java.nio.file.attribute.AclEntryType;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -43,13 +47,28 @@ final class TokenNewCommand extends BaseCommand {
 
   private static void write(Path file, String token) {
     try {
-      Files.createFile(
-          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      createForOwner(file);
       Files.writeString(file, token + "\n");
     } catch (FileAlreadyExistsException e) {
       throw CliException.failed(file + " exists already: choose another name.", e);
     } catch (IOException e) {
       throw CliException.failed(file + " cannot be written: check its folder and your rights.", e);
     }
+  }
+
+  private static void createForOwner(Path file) throws IOException {
+    if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      Files.createFile(
+          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      return;
+    }
+    Files.createFile(file);
+    AclEntry owner =
+        AclEntry.newBuilder()
+            .setType(AclEntryType.ALLOW)
+            .setPrincipal(Files.getOwner(file))
+            .setPermissions(AclEntryPermission.values())
+            .build();
+    Files.setAttribute(file, "acl:acl", List.of(owner));
   }
 }

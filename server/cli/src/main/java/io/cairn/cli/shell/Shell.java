@@ -1,6 +1,7 @@
 package io.cairn.cli.shell;
 
 import io.cairn.api.Printable;
+import io.cairn.rig.WindowsProcesses;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -51,7 +52,9 @@ public record Shell(
         new DataOut(
             new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES)),
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
-        System.getProperty("cairn.terminals", ""),
+        WindowsProcesses.isWindows()
+            ? WindowsConsole.terminals()
+            : System.getProperty("cairn.terminals", ""),
         System.getenv());
   }
 

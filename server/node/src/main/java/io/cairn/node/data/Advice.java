@@ -38,7 +38,9 @@ public final class Advice {
     if (cause instanceof CheckedText.DamagedException) {
       return KEEP;
     }
-    if (words.contains("No space left") || words.contains("quota exceeded")) {
+    if (words.contains("No space left")
+        || words.contains("not enough space")
+        || words.contains("quota exceeded")) {
       return "Nothing is lost: free space on its disk, then start again.";
     }
     if (words.contains("Too many open files")) {

@@ -44,7 +44,12 @@ public final class DataDirectory implements AutoCloseable {
   /** The file that the process locks which uses the directory. */
   public static final String LOCK = "LOCK";
 
-  private static final Set<String> NOT_OURS_BUT_HARMLESS = Set.of(LOCK, "lost+found");
+  /** A directory with only these entries counts as empty. Systems and file browsers add them. */
+  public static final Set<String> HARMLESS =
+      Set.of(LOCK, "lost+found", ".DS_Store", "desktop.ini", "Thumbs.db");
+
+  /** The locked byte lies after the process id, because on Windows nobody else can read it. */
+  private static final long LOCKED_POSITION = 1 << 20;
 
   /**
    * The directories in use by this process. A second node here must not even open the lock file:
@@ -204,9 +209,9 @@ public final class DataDirectory implements AutoCloseable {
     FileChannel channel =
         DurableFiles.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    if (channel.tryLock() == null) {
-      String holder = new String(Files.readAllBytes(file), StandardCharsets.US_ASCII).trim();
+    if (channel.tryLock(LOCKED_POSITION, 1, false) == null) {
       channel.close();
+      String holder = new String(Files.readAllBytes(file), StandardCharsets.US_ASCII).trim();
       throw inUse(path, holder.isEmpty() ? "unknown" : holder);
     }
     return channel;
@@ -233,7 +238,7 @@ public final class DataDirectory implements AutoCloseable {
       others =
           entries
               .map(entry -> String.valueOf(entry.getFileName()))
-              .filter(name -> !NOT_OURS_BUT_HARMLESS.contains(name) && !name.endsWith(".tmp"))
+              .filter(name -> !HARMLESS.contains(name) && !name.endsWith(".tmp"))
               .sorted()
               .toList();
     }

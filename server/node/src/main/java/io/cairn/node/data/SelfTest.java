@@ -35,6 +35,11 @@ public final class SelfTest {
    */
   public static List<String> run(Path directory) {
     checkWriteForceRead(directory, true);
+    String system = System.getProperty("os.name");
+    if (!system.equals("Linux")) {
+      LOG.warn(
+          "On {} Cairn is for development only: a power cut may lose confirmed writes.", system);
+    }
     List<String> warnings = new ArrayList<>();
     try {
       FileStore fileStore = Files.getFileStore(directory);

@@ -87,7 +87,9 @@ final class DiskProbe {
 
   /** The file has no name once it is open. Its reads bypass the cache where that is possible. */
   private FileChannel open() throws IOException {
-    if (channel == null) {
+    if (channel == null && DurableFiles.hasWindowsRules()) {
+      channel = open(READ); // if Java refuses direct access, the file stays open under its name
+    } else if (channel == null) {
       try {
         FileChannel direct =
             open(
