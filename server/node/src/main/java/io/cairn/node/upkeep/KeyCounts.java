@@ -24,13 +24,13 @@ final class KeyCounts {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCounts.class);
 
   /** Estimates take one part in this many of the thread's time. */
-  private static final int TIME_PARTS = 100;
+  private static final int TIME_PARTS = 250;
 
   /** Small, because all that an idle node has saved is spent in the first seconds of a load. */
   private static final long MOST_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** Limits how long one slow estimate delays the next. */
-  private static final long MOST_OWED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long MOST_OWED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** An estimate is kept until one part in this many of the store may have changed. */
   private static final int CHANGED_PARTS = 20;
@@ -40,16 +40,24 @@ final class KeyCounts {
   /** A quiet store with at most this many keys and changes is counted outside the budget. */
   private static final long TINY_ENTRIES = 1000;
 
-  /** A larger one is this often, so that its count is right soon after an import. */
+  /**
+   * A larger one is this often unless it is steady, so that its count is right soon after an
+   * import.
+   */
   private static final long EXTRA_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** An estimate, and the state of the store before it was made. */
+  /**
+   * An estimate, and the state of the store before it was made.
+   *
+   * @param isSteady true if many writes before it had little effect on the number of keys
+   */
   private record Count(
       KeyValueStore store,
       long keys,
       long appliedOffset,
       long liveBytes,
       boolean hadDeleted,
+      boolean isSteady,
       long atNanos) {}
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
@@ -110,7 +118,9 @@ final class KeyCounts {
     try {
       keys = store.estimateKeys();
     } finally { // a damaged store is not read again and again
-      counts.put(shard, new Count(store, keys, applied, bytes, hasDeleted, began));
+      long writes = last == null ? 0 : applied - last.appliedOffset;
+      boolean isSteady = last != null && writes > TINY_ENTRIES + 2 * Math.abs(keys - last.keys);
+      counts.put(shard, new Count(store, keys, applied, bytes, hasDeleted, isSteady, began));
       savedNanos = Math.max(-MOST_OWED_NANOS, savedNanos - (nanos.getAsLong() - began));
     }
   }
@@ -127,7 +137,8 @@ final class KeyCounts {
         applied - last.appliedOffset > last.keys / CHANGED_PARTS
             || last.hadDeleted != (last.store.deletedBytes() > 0);
     boolean isTiny = last.keys + applied - last.appliedOffset <= TINY_ENTRIES;
-    return hasChanged && (savedNanos > 0 || (isQuiet && (isTiny || takeExtra(shard))));
+    return hasChanged
+        && (savedNanos > 0 || (isQuiet && (isTiny || (!last.isSteady && takeExtra(shard)))));
   }
 
   private boolean takeExtra(int shard) {

@@ -13,9 +13,10 @@ class KeyCountsTest {
   private long nanos;
   private long written;
   private int estimates;
+  private long mostKeys = Long.MAX_VALUE;
   private final KeyCounts counts = new KeyCounts(() -> nanos);
 
-  /** Each write adds a key, and an estimate takes 100 ms. */
+  /** Each write adds a key up to a limit, and an estimate takes 100 ms. */
   private final KeyValueStore store =
       Reflection.newProxy(
           KeyValueStore.class,
@@ -31,7 +32,7 @@ class KeyCountsTest {
   private long estimate() {
     nanos += MILLISECONDS.toNanos(100);
     estimates++;
-    return written;
+    return Math.min(written, mostKeys);
   }
 
   private void halfASecondWith(int writes) {
@@ -58,6 +59,17 @@ class KeyCountsTest {
       halfASecondWith(0);
     }
     assertThat(estimates).isBetween(2, 4);
+  }
+
+  @Test
+  void overwritesEarnNoEstimateOutsideTheBudget() {
+    mostKeys = 2_000;
+    halfASecondWith(10_000);
+    nanos += HOURS.toNanos(1);
+    halfASecondWith(10_000);
+    halfASecondWith(10_000);
+    halfASecondWith(0);
+    assertThat(estimates).isEqualTo(2);
   }
 
   @Test
