@@ -150,8 +150,8 @@ final class DiskEngines implements Engines {
   }
 
   @Override
-  public void deleteMore() {
-    directory.shards().deleteMore();
+  public boolean deleteMore() {
+    return directory.shards().deleteMore();
   }
 
   @Override

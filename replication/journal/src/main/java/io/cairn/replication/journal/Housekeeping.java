@@ -31,6 +31,12 @@ final class Housekeeping implements AutoCloseable {
   private final Disk.FreeSpace freeSpace;
   private final long retentionBytes;
   private final ScheduledThreadPoolExecutor threads;
+
+  /** Ticks on a thread of its own, because a timer among several threads wakes two each time. */
+  private final ScheduledThreadPoolExecutor clock =
+      new ScheduledThreadPoolExecutor(
+          1, work -> newThread(work, "cairn-log-clock"), new ThreadPoolExecutor.DiscardPolicy());
+
   private final AtomicInteger threadCount = new AtomicInteger();
   private final AtomicBoolean isTicking = new AtomicBoolean();
   private final Set<ChronicleLog> logs = ConcurrentHashMap.newKeySet();
@@ -57,11 +63,13 @@ final class Housekeeping implements AutoCloseable {
     usableBytes = freeSpace.usableBytes();
     threads =
         new ScheduledThreadPoolExecutor(
-            THREADS, this::newThread, new ThreadPoolExecutor.DiscardPolicy());
+            THREADS,
+            work -> newThread(work, THREAD_PREFIX + threadCount.getAndIncrement()),
+            new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  private Thread newThread(Runnable work) {
-    Thread thread = new Thread(work, THREAD_PREFIX + threadCount.getAndIncrement());
+  private static Thread newThread(Runnable work, String name) {
+    Thread thread = new Thread(work, name);
     thread.setContextClassLoader(Housekeeping.class.getClassLoader());
     thread.setDaemon(true);
     return thread;
@@ -71,7 +79,7 @@ final class Housekeeping implements AutoCloseable {
   void add(ChronicleLog log) {
     logs.add(log);
     if (isTicking.compareAndSet(false, true)) {
-      threads.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+      clock.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -153,6 +161,11 @@ final class Housekeeping implements AutoCloseable {
   /** Waits until the queued work is done, even if the caller is interrupted. */
   @Override
   public void close() {
+    end(clock);
+    end(threads);
+  }
+
+  private static void end(ScheduledThreadPoolExecutor threads) {
     threads.shutdown();
     boolean interrupted = false;
     while (!threads.isTerminated()) {

@@ -143,9 +143,11 @@ final class ControllerRole {
         ends,
         heartbeat.knownVersion());
     detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), heartbeat.diskFull());
-    Map<Integer, LogEnd> byShard = logEnds.computeIfAbsent(from.nodeId(), id -> new HashMap<>());
-    ends.forEach(end -> byShard.put(end.shard(), end));
-    firstStarts.put(from.nodeId(), heartbeat.firstStarts());
+    if (metadata.shards().isEmpty()) {
+      Map<Integer, LogEnd> byShard = logEnds.computeIfAbsent(from.nodeId(), id -> new HashMap<>());
+      ends.forEach(end -> byShard.put(end.shard(), end));
+      firstStarts.put(from.nodeId(), heartbeat.firstStarts());
+    }
     placement.onReport(from.nodeId(), heartbeat, metadata);
     detector.sickDisks().onReport(from.nodeId(), heartbeat.disk());
     boolean standsAside = detector.sickDisks().standsAside(from.nodeId());

@@ -142,6 +142,11 @@ record Heartbeat(
         wire.getEmpty());
   }
 
+  /** False for the report of a process that is well, and suspects no other. */
+  boolean hasNews() {
+    return !ready || leaving || diskFull || disk.sick() || !suspects.isEmpty() || agreed != null;
+  }
+
   Heartbeat withAgreed(ByteString encoded) {
     return new Heartbeat(
         ready,

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Used only by the cluster's thread.
  */
 final class Heartbeats {
-  private static final int TICKS_PER_HEARTBEAT = 2;
+  static final int TICKS_PER_HEARTBEAT = 2;
 
   /**
    * The controller gets every heartbeat. The other quorum members normally get one only this often,
@@ -54,7 +54,12 @@ final class Heartbeats {
   private final Map<Integer, Long> knownToSick = new HashMap<>();
 
   private boolean diskFull;
-  private int ticks;
+  private int ticksUntilDue;
+  private int ticksUntilDueToAll;
+  private @Nullable Heartbeat last;
+
+  /** The {@link #last} heartbeat. A link that gets the same message again sends only a mark. */
+  private PeerMessage message = PeerMessage.getDefaultInstance();
 
   /**
    * @param members configured members of the metadata quorum
@@ -84,8 +89,14 @@ final class Heartbeats {
   }
 
   /** Advances the time. Returns true if a heartbeat is due. */
-  boolean tick() {
-    return ticks++ % TICKS_PER_HEARTBEAT == 0;
+  boolean tick(int ticks) {
+    ticksUntilDueToAll = Math.max(0, ticksUntilDueToAll - ticks);
+    ticksUntilDue -= ticks;
+    if (ticksUntilDue > 0) {
+      return false;
+    }
+    ticksUntilDue = TICKS_PER_HEARTBEAT;
+    return true;
   }
 
   /** Names a process in the next heartbeat, because a connection to it broke or failed. */
@@ -122,10 +133,13 @@ final class Heartbeats {
             digests.newest(),
             upkeep.disk().health().report());
     controllerRole.onReport(self, heartbeat);
+    int controller = quorum.controllerOrNone();
+    if (heartbeat.hasNews() || controller == NodeMetadata.NONE) {
+      shards.rest().disturb();
+    }
     if (network == null) {
       return;
     }
-    int controller = quorum.controllerOrNone();
     Set<Integer> listeners = new HashSet<>();
     listeners.add(controller);
     if (controller == self.nodeId()) {
@@ -136,12 +150,16 @@ final class Heartbeats {
             || !suspects.isEmpty()
             || controller == NodeMetadata.NONE
             || heartbeat.disk().sick();
-    if (isNews || ticks % TICKS_PER_HEARTBEAT_TO_ALL == 1) {
+    if (isNews || ticksUntilDueToAll == 0) {
+      ticksUntilDueToAll = TICKS_PER_HEARTBEAT_TO_ALL;
       listeners.addAll(members);
       listeners.addAll(quorum.memberIds()); // members may be newer than this node's configuration
     }
     suspects.clear();
-    PeerMessage message = heartbeat.toMessage();
+    if (!heartbeat.equals(last)) {
+      message = heartbeat.toMessage();
+    }
+    last = heartbeat;
     for (int listener : listeners) {
       Long known = knownToSick.get(listener);
       network.sendHeartbeat(

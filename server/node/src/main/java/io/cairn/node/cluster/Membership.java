@@ -9,6 +9,7 @@ import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.LevelCheck;
 import io.cairn.node.shard.Adopter;
 import io.cairn.node.shard.Repairer;
+import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -29,9 +30,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -90,6 +93,7 @@ final class Membership {
   private final @Nullable PeerNetwork network;
   private final Shards shards;
   private final Upkeep upkeep;
+  private final Rest rest;
   private final FailStop failStop;
   private final NodeThread thread;
   private final ControllerRole controllerRole;
@@ -106,6 +110,9 @@ final class Membership {
 
   /** The processes whose shards have sent something since the last tick. */
   private final Set<ProcessId> senders = ConcurrentHashMap.newKeySet();
+
+  /** Heartbeats and broken connections, in their order: a heartbeat refutes earlier suspicions. */
+  private final Queue<Runnable> reports = new ConcurrentLinkedQueue<>();
 
   private volatile boolean leaving;
   private volatile boolean registered; // written only by the cluster's thread
@@ -144,6 +151,7 @@ final class Membership {
     network = around.network();
     shards = around.shards();
     upkeep = around.upkeep();
+    rest = shards.rest();
     failStop = around.failStop();
     thread = around.timer();
     adopter = new Adopter(shards, self, thread, around.repairs());
@@ -167,8 +175,8 @@ final class Membership {
     heartbeats.start();
     quorum.listen(this::hear);
     thread.execute(this::connect);
-    thread.execute(this::onTick);
-    thread.every(TICK_MILLIS, this::onTick);
+    thread.execute(() -> onTick(1));
+    rest.every(thread, TICK_MILLIS, Heartbeats.TICKS_PER_HEARTBEAT, this::onTick);
   }
 
   /** Proposes a change for the replica of a shard. Any thread. */
@@ -246,14 +254,32 @@ final class Membership {
     }
   }
 
+  /** At rest, a heartbeat without news waits for the next tick. Nothing is decided before that. */
   void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
-    thread.execute(
+    reports.add(
         () -> {
           if (heartbeat.agreed() != null) {
             hear(quorum.hearsay().onTold(from.nodeId(), heartbeat.agreed()));
           }
           heartbeats.onHeartbeat(from, heartbeat);
         });
+    if (heartbeat.hasNews()) {
+      rest.disturb();
+    }
+    if (!rest.isResting()) {
+      thread.execute(this::takeReports);
+    }
+  }
+
+  private void report(Runnable report) {
+    reports.add(report);
+    thread.execute(this::takeReports);
+  }
+
+  private void takeReports() {
+    for (Runnable next = reports.poll(); next != null; next = reports.poll()) {
+      next.run();
+    }
   }
 
   /**
@@ -266,7 +292,7 @@ final class Membership {
 
   /** The connection to a process broke. */
   void onLost(ProcessId process) {
-    thread.execute(
+    report(
         () -> {
           NodeMetadata node = metadata.nodes().get(process.nodeId());
           if (node != null && node.process().equals(process)) {
@@ -277,7 +303,7 @@ final class Membership {
 
   /** No connection to a node could be made. */
   void onUnreachable(int nodeId) {
-    thread.execute(
+    report(
         () -> {
           NodeMetadata node = metadata.nodes().get(nodeId);
           if (node != null) {
@@ -386,7 +412,8 @@ final class Membership {
 
   // Time
 
-  private void onTick() {
+  private void onTick(int ticks) {
+    takeReports();
     if (failStop.hasFailed()) {
       return; // the others notice its silence, and it must not register again
     }
@@ -404,7 +431,7 @@ final class Membership {
     if (++ticksSinceBatch >= BATCH_TICKS) {
       maybeProposeGathered();
     }
-    if (heartbeats.tick()) {
+    if (heartbeats.tick(ticks)) {
       sendHeartbeat();
     }
     for (ProcessId sender : List.copyOf(senders)) {
@@ -451,6 +478,7 @@ final class Membership {
    */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
+    rest.disturb();
     quorum
         .propose(change)
         .whenComplete(

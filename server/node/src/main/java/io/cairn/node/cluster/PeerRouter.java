@@ -191,15 +191,16 @@ final class PeerRouter
   // Events of the other nodes
 
   @Override
-  public void onMessage(ProcessId from, io.cairn.peer.v1.PeerMessage message) {
-    if (message.hasHeartbeat()) {
-      callers.add(from.nodeId());
-      Membership started = membership;
-      if (started != null) {
-        started.onHeartbeat(from, Heartbeat.of(from.nodeId(), message.getHeartbeat()));
-      }
-      return;
+  public void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
+    callers.add(from.nodeId());
+    Membership started = membership;
+    if (started != null) {
+      started.onHeartbeat(from, heartbeat);
     }
+  }
+
+  @Override
+  public void onMessage(ProcessId from, io.cairn.peer.v1.PeerMessage message) {
     if (message.hasCommit()) {
       Commits started = commits;
       if (started != null) {

@@ -42,6 +42,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
     void onMessage(ProcessId from, PeerMessage message);
 
+    void onHeartbeat(ProcessId from, Heartbeat heartbeat);
+
     /** The stream from this process ended. */
     void onClosed(ProcessId from);
   }
@@ -85,6 +87,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final class Incoming implements StreamObserver<PeerMessage> {
     private final ServerCallStreamObserver<Hello> answers;
     private @Nullable ProcessId from;
+    private @Nullable Heartbeat heartbeat;
     private boolean ended;
 
     Incoming(ServerCallStreamObserver<Hello> answers) {
@@ -104,9 +107,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       }
       try {
         if (message.hasBatch()) {
-          message.getBatch().getMessagesList().forEach(each -> inbox.onMessage(known, each));
+          message.getBatch().getMessagesList().forEach(each -> deliver(known, each));
         } else {
-          inbox.onMessage(known, message);
+          deliver(known, message);
         }
       } catch (CorruptRecordException damaged) {
         LOG.warn("A message of {} cannot be read: {}", known, damaged.getMessage());
@@ -116,6 +119,20 @@ final class PeerService extends PeerGrpc.PeerImplBase {
                 .withDescription("The message cannot be read: " + damaged.getMessage())
                 .asRuntimeException());
       }
+    }
+
+    private void deliver(ProcessId sender, PeerMessage message) {
+      if (!message.hasHeartbeat()) {
+        inbox.onMessage(sender, message);
+        return;
+      }
+      if (!message.getHeartbeat().getUnchanged()) {
+        heartbeat = Heartbeat.of(sender.nodeId(), message.getHeartbeat());
+      }
+      if (heartbeat == null) {
+        throw new CorruptRecordException("it repeats a heartbeat that was never sent");
+      }
+      inbox.onHeartbeat(sender, heartbeat);
     }
 
     private void greet(PeerMessage message) {

@@ -315,9 +315,9 @@ public final class ShardFolders {
 
   /**
    * Deletes one large file of the deleted folders, or several small ones. Small steps leave the
-   * disk time for other work.
+   * disk time for other work. Returns true if more is left.
    */
-  public synchronized void deleteMore() {
+  public synchronized boolean deleteMore() {
     Path folder = deleted.poll();
     try {
       if (folder != null) {
@@ -338,6 +338,7 @@ public final class ShardFolders {
       }
       hasWarned = true;
     }
+    return !deleted.isEmpty() || !doomed.isEmpty();
   }
 
   /** Returns true if the folder is empty now. */

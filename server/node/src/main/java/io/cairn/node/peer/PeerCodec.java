@@ -259,6 +259,7 @@ public final class PeerCodec {
                 .setOldestLevel(release.oldestLevel())
                 .setNewestLevel(release.newestLevel()))
         .setTakesBatches(true)
+        .setTakesUnchanged(true)
         .setClusterId(clusterId)
         .setNodeId(process.nodeId())
         .setStoreId(text(process.storeId()))

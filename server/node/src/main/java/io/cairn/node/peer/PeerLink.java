@@ -1,6 +1,7 @@
 package io.cairn.node.peer;
 
 import io.cairn.node.thread.Round;
+import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
@@ -55,6 +56,9 @@ final class PeerLink implements AutoCloseable {
   /** As much as the pending writes may take, whose bytes most waiting messages share. */
   private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 6;
 
+  private static final PeerMessage UNCHANGED =
+      PeerMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setUnchanged(true)).build();
+
   private final int nodeId;
   private final Function<String, ManagedChannel> newChannel;
   private final Runnable wakeLoop;
@@ -73,6 +77,8 @@ final class PeerLink implements AutoCloseable {
   private @Nullable ProcessId peer; // guarded by this
   private final Outbox outbox = new Outbox(MAX_WAITING_BYTES); // guarded by this
   private boolean takesBatches; // guarded by this
+  private boolean takesUnchanged; // guarded by this
+  private @Nullable PeerMessage lastHeartbeat; // guarded by this
   private boolean closed; // guarded by this
   private boolean nobodyThere; // guarded by this
   private @Nullable String stranger; // guarded by this
@@ -192,7 +198,9 @@ final class PeerLink implements AutoCloseable {
   /** Drops the heartbeat if earlier ones still wait, or if no process is connected. */
   synchronized void sendHeartbeat(PeerMessage message) {
     if (heartbeats != null && heartbeats.isReady()) {
-      heartbeats.onNext(message);
+      heartbeats.onNext(
+          takesUnchanged && Objects.equals(message, lastHeartbeat) ? UNCHANGED : message);
+      lastHeartbeat = message;
     }
   }
 
@@ -311,6 +319,8 @@ final class PeerLink implements AutoCloseable {
         }
         outbox.clear(); // they were meant for the previous connection
         takesBatches = answer.getTakesBatches();
+        takesUnchanged = answer.getTakesUnchanged();
+        lastHeartbeat = null;
         stream = requests;
         heartbeats = open(new HeartbeatAnswers());
         peer = process;

@@ -50,7 +50,7 @@ public final class Adopter implements Host {
     engines = shards.engines();
     adoption = new Adoption(self, this);
     repairer = new Repairer(shards, self, adoption, thread, links, this::advance);
-    thread.every(MAX_PAUSE_MILLIS, repairer::advance);
+    shards.rest().every(thread, MAX_PAUSE_MILLIS, 50, periods -> repairer.advance());
   }
 
   public void onMetadata(ClusterMetadata metadata) {
@@ -70,6 +70,7 @@ public final class Adopter implements Host {
 
   /** Looks again after the pause. It grows, because a full store may be waited for all day. */
   private void advance(long pauseMillis) {
+    shards.rest().disturb();
     if (nextStep != null) {
       nextStep.cancel(false);
     }

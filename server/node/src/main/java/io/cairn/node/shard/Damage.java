@@ -102,10 +102,14 @@ public final class Damage {
         add(shard.number(), met);
       }
     }
+    if (!found.isEmpty()) {
+      shards.rest().disturb();
+    }
   }
 
   synchronized void add(int shard, String damage) {
     if (found.putIfAbsent(shard, damage) == null) {
+      shards.rest().disturb();
       LOG.error("Shard {} is damaged on this node: {}", shard, damage);
       note(shard, damage);
     }

@@ -78,8 +78,10 @@ public interface Engines extends AutoCloseable {
   /** Notes the damage of a shard in its folder, or with null that it has none. */
   default void noteDamage(int shard, @Nullable String damage) throws IOException {}
 
-  /** Deletes a few files of deleted shards, if there are any. Called regularly. */
-  default void deleteMore() {}
+  /** Deletes a few files of deleted shards. Called regularly. Returns true if more are left. */
+  default boolean deleteMore() {
+    return false;
+  }
 
   /**
    * Keeps records that are about to be cut off from a shard's log. Some of them may have been

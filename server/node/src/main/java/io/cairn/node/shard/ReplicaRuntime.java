@@ -27,6 +27,7 @@ final class ReplicaRuntime {
   private final ReplicaLinks links;
   private final ProcessId self;
   private final NodeBudget budget;
+  private final Rest rest;
   private final Appliers appliers;
   private final ThreadPoolExecutor helpers;
   private final LogWriter logs;
@@ -54,6 +55,7 @@ final class ReplicaRuntime {
     this.links = links;
     this.self = self;
     budget = new NodeBudget(heap.replicas());
+    rest = new Rest(config.replication());
     appliers = new Appliers(failStop, heap, engines::onApplied);
     helpers =
         pool(
@@ -75,6 +77,10 @@ final class ReplicaRuntime {
             new ThreadPoolExecutor.DiscardPolicy());
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  Rest rest() {
+    return rest;
   }
 
   NodeBudget budget() {
@@ -103,6 +109,7 @@ final class ReplicaRuntime {
             metrics.shard(number),
             links,
             catchUp,
+            rest,
             signal(number),
             () -> latch(number).countDown());
     return ShardOpener.open(around, self);
@@ -128,6 +135,7 @@ final class ReplicaRuntime {
 
   void onTick() {
     appliers.onTick();
+    rest.onTick();
   }
 
   /** Begins no further reads for followers that are behind. */

@@ -41,6 +41,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private final Applier applier;
   private final ApplyRule applyRule;
   private final Pacing pacing;
+  private final Rest rest;
   private final FailStop failStop;
   private final ShardMetrics metrics;
   private final ReplicaLinks links;
@@ -91,6 +92,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     failStop = around.failStop();
     metrics = around.metrics();
     links = around.links();
+    rest = around.rest();
     commits = around.commits();
     onServing = around.onServing();
     ReplicaStatus status = replica.status();
@@ -107,6 +109,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     long began = System.nanoTime();
     for (int i = 0; i < items.size(); i++) {
       Object item = items.get(i);
+      if (item != TICK) {
+        rest.onInput(item);
+      }
       if (item instanceof Proposal proposal) {
         proposals.add(proposal);
       } else if (item instanceof ReadBarrier barrier) {

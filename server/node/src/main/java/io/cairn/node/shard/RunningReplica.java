@@ -61,6 +61,7 @@ final class RunningReplica {
       ShardMetrics metrics,
       ReplicaLinks links,
       NodeThread catchUp,
+      Rest rest,
       CommitSignal commits,
       Runnable onServing) {}
 

@@ -48,6 +48,7 @@ public final class Shards {
   private final ReadWriteLock changing = new ReentrantReadWriteLock();
 
   private volatile boolean stopping;
+  private long operationsAtTick; // only for the thread that ticks
 
   private final NodeMetrics metrics;
   private final Engines engines;
@@ -262,16 +263,35 @@ public final class Shards {
         shard.start().toByteArray(), metadata.endOf(shard).toByteArray(), false, false);
   }
 
-  /** Runs the task with each tick, every 50 ms. The task must not block. */
+  /** Runs the task every 50 ms, or every 200 ms at {@link Rest}. The task must not block. */
   public void onTick(Runnable task) {
     onTick.add(task);
   }
 
-  /** Advances the time of all replicas by {@link #TICK_MILLIS}. Called by one thread. */
-  public void tick() {
+  /** Advances the time of all replicas by so many ticks. Called by one thread. */
+  public void tick(int ticks) {
+    long operations = 0;
+    for (Shard shard : open.values()) {
+      operations += shard.operations();
+    }
+    if (operations != operationsAtTick) { // most reads pass the replicas by
+      operationsAtTick = operations;
+      rest().disturb();
+    }
     runtime.onTick();
-    Round.run(() -> open.values().forEach(Shard::onTick));
+    Round.run(
+        () -> {
+          for (Shard shard : open.values()) {
+            for (int i = 0; i < ticks; i++) {
+              shard.onTick();
+            }
+          }
+        });
     onTick.forEach(Runnable::run);
+  }
+
+  public Rest rest() {
+    return runtime.rest();
   }
 
   public Damage damage() {

@@ -85,7 +85,8 @@ public final class DiskWatch {
     waits.add(waitMillis);
   }
 
-  void judge(long probedMillis) {
+  /** Judges the disk after so many ticks. Returns the ticks until the next time. */
+  int judge(long probedMillis, int ticks) {
     long longest = 0;
     for (Shard shard : shards) {
       long syncing = shard.syncingMillis();
@@ -97,12 +98,13 @@ public final class DiskWatch {
       longest = Math.max(longest, wait.getAsLong());
     }
     boolean wasSick = isSick();
-    health.tick(Math.max(probedMillis, longest - QUEUE_MILLIS));
+    int next = health.tick(Math.max(probedMillis, longest - QUEUE_MILLIS), ticks);
     if (isSick() && !wasSick) {
       LOG.warn(sickness());
     } else if (wasSick && !isSick()) {
       LOG.info("{} is well again", name);
     }
+    return next;
   }
 
   public DiskHealth health() {

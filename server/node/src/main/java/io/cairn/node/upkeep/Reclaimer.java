@@ -37,8 +37,8 @@ final class Reclaimer {
 
   private final Map<Integer, Turn> turns = new HashMap<>();
 
-  /** Works on the store that has most to give back, if any is worth it. */
-  void maybeReclaim(List<Shard> held, long freeBytes) {
+  /** Works on the store that has most to give back, if any is worth it. Returns true if one was. */
+  boolean maybeReclaim(List<Shard> held, long freeBytes) {
     turns.keySet().retainAll(held.stream().map(Shard::number).toList());
     List<Candidate> candidates = new ArrayList<>();
     for (Shard shard : held) {
@@ -56,6 +56,7 @@ final class Reclaimer {
     candidates.stream()
         .max(Comparator.comparing(Candidate::deletedBytes))
         .ifPresent(best -> reclaim(best, freeBytes));
+    return !candidates.isEmpty();
   }
 
   private boolean hasRested(Shard shard, boolean isShort) {

@@ -6,6 +6,7 @@ import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Ticker;
 import io.cairn.storage.KeyValueStore;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -40,8 +41,11 @@ public final class Upkeep {
 
   /**
    * @param pauseMillis before each run; 0 if the chore is turned off
+   * @param pausesAtRest the number of pauses before each run while the node rests
    */
-  private record Chore(On thread, long pauseMillis, Runnable task) {}
+  private record Chore(On thread, long pauseMillis, int pausesAtRest, Runnable task) {}
+
+  private static final int TICKS_AT_REST = 4;
 
   private final Shards shards;
   private final HeapBudget heap;
@@ -71,20 +75,33 @@ public final class Upkeep {
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
     return List.of(
-        new Chore(On.FLUSH, 200, shards.engines()::deleteMore),
-        new Chore(On.FLUSH, 200, () -> flusher.maybeFlush(shards.known())),
-        new Chore(On.FLUSH, 200, () -> memory.maybeFlush(stores())),
-        new Chore(On.DAMAGE, 200, shards.damage()::collect),
-        new Chore(On.WATCHDOG, watchMillis, disk::checkSyncs),
-        new Chore(On.TICK, Shards.TICK_MILLIS, shards::tick),
-        new Chore(On.USAGE, 1_000, () -> meter.measure(shards.held(), shards.table().metadata())),
-        new Chore(On.UPKEEP, 500, () -> keyCounts.update(shards.held())),
-        new Chore(On.UPKEEP, 5_000, disk::checkInodes),
-        new Chore(On.UPKEEP, 5_000, () -> files.check(stores())),
-        new Chore(On.RECLAIM, 1_000, () -> reclaimer.maybeReclaim(shards.held(), freeBytes())),
-        new Chore(On.PROBE, DiskWatch.PROBE_MILLIS, probe::run),
-        new Chore(On.DISK, Shards.TICK_MILLIS, () -> disk.judge(probe.waitMillis())),
-        new Chore(On.SCRUB, scrubMillis, scrub::scrubDue));
+        new Chore(On.FLUSH, 200, 25, () -> stayAwakeIf(shards.engines().deleteMore())),
+        new Chore(On.FLUSH, 200, 5, () -> flusher.maybeFlush(shards.known())),
+        new Chore(On.FLUSH, 200, 25, () -> memory.maybeFlush(stores())),
+        new Chore(On.DAMAGE, 200, 5, shards.damage()::collect),
+        new Chore(On.WATCHDOG, watchMillis, 4, disk::checkSyncs),
+        new Chore(On.USAGE, 1_000, 3, this::measure),
+        new Chore(On.UPKEEP, 500, 10, () -> keyCounts.update(shards.held())),
+        new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
+        new Chore(On.UPKEEP, 5_000, 1, () -> files.check(stores())),
+        new Chore(
+            On.RECLAIM,
+            1_000,
+            5,
+            () -> stayAwakeIf(reclaimer.maybeReclaim(shards.held(), freeBytes()))),
+        new Chore(On.PROBE, DiskWatch.PROBE_MILLIS, 1, probe::run),
+        new Chore(On.SCRUB, scrubMillis, 5, scrub::scrubDue));
+  }
+
+  private void measure() {
+    meter.measure(shards.held(), shards.table().metadata());
+    stayAwakeIf(!usage().copied().isEmpty());
+  }
+
+  private void stayAwakeIf(boolean hasWork) {
+    if (hasWork) {
+      shards.rest().disturb();
+    }
   }
 
   private List<KeyValueStore> stores() {
@@ -98,6 +115,9 @@ public final class Upkeep {
   /** Starts all chores but the scrub. */
   public void start() {
     EnumSet.complementOf(EnumSet.of(On.SCRUB)).forEach(this::schedule);
+    shards.rest().every(thread(On.TICK), Shards.TICK_MILLIS, TICKS_AT_REST, shards::tick);
+    new Ticker(thread(On.DISK), Shards.TICK_MILLIS, ticks -> disk.judge(probe.waitMillis(), ticks))
+        .wake();
     thread(On.UPKEEP).execute(() -> files.check(stores()));
     thread(On.UPKEEP).execute(() -> keyCounts.update(shards.held()));
   }
@@ -109,7 +129,9 @@ public final class Upkeep {
   private void schedule(On on) {
     for (Chore chore : chores) {
       if (chore.thread == on && chore.pauseMillis > 0) {
-        thread(on).every(chore.pauseMillis, chore.task);
+        shards
+            .rest()
+            .every(thread(on), chore.pauseMillis, chore.pausesAtRest, pauses -> chore.task.run());
       }
     }
   }
@@ -124,7 +146,7 @@ public final class Upkeep {
     return meter.usage();
   }
 
-  /** Runs the task each time that the {@link #usage} was measured, about once a second. */
+  /** Runs the task each time that the {@link #usage} was measured, every 1 to 3 s. */
   public void onMeasured(Runnable task) {
     meter.onMeasured(task);
   }

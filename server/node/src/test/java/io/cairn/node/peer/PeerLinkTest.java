@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +28,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerLinkTest {
   private final AtomicInteger streams = new AtomicInteger();
@@ -155,6 +158,48 @@ class PeerLinkTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void onlyANodeThatKnowsTheMarkGetsItForAnUnchangedHeartbeat(boolean knows) throws IOException {
+    String name = InProcessServerBuilder.generateName();
+    Hello hello =
+        PeerCodec.hello("test", new ProcessId(2, new UUID(1, 2), 3))
+            .setTakesUnchanged(knows)
+            .build();
+    OtherNode other = new OtherNode(List.of(hello));
+    Server server =
+        InProcessServerBuilder.forName(name).directExecutor().addService(other).build().start();
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    Heartbeat first = Heartbeat.newBuilder().setKnownVersion(1).build();
+    Heartbeat second = Heartbeat.newBuilder().setKnownVersion(2).build();
+    Heartbeat mark = Heartbeat.newBuilder().setUnchanged(true).build();
+    try (PeerLink link =
+        new PeerLink(
+            2,
+            List.of("two:7401"),
+            address -> InProcessChannelBuilder.forName(name).build(),
+            timer,
+            hello,
+            timer,
+            new Listener())) {
+      link.connect();
+      for (Heartbeat next : List.of(first, first, second)) {
+        int before = other.heard.size();
+        await()
+            .until(
+                () -> {
+                  link.sendHeartbeat(PeerMessage.newBuilder().setHeartbeat(next).build());
+                  return other.heard.size() > before;
+                });
+      }
+
+      assertThat(other.heard).startsWith(first, knows ? mark : first).contains(second);
+    } finally {
+      timer.shutdownNow();
+      server.shutdownNow();
+    }
+  }
+
   /** Reads each stream only up to its first message of a shard. */
   private final class BusyNode extends PeerGrpc.PeerImplBase {
     /** The stream on which a heartbeat has arrived. */
@@ -188,6 +233,7 @@ class PeerLinkTest {
 
   /** Answers a greeting with these messages. Without any, it stays silent. */
   private final class OtherNode extends PeerGrpc.PeerImplBase {
+    final List<Heartbeat> heard = new CopyOnWriteArrayList<>();
     private final List<Hello> greetings;
 
     OtherNode(List<Hello> greetings) {
@@ -200,7 +246,11 @@ class PeerLinkTest {
       return new StreamObserver<>() {
         @Override
         public void onNext(PeerMessage message) {
-          greetings.forEach(answers::onNext);
+          if (message.hasHeartbeat()) {
+            heard.add(message.getHeartbeat());
+          } else {
+            greetings.forEach(answers::onNext);
+          }
         }
 
         @Override

@@ -86,6 +86,21 @@ public final class DiskHealth {
     }
   }
 
+  /**
+   * Lets several ticks pass, of which only the last has a measurement.
+   *
+   * @return the ticks until the next one is needed. A quick disk cannot become slow any sooner.
+   */
+  public int tick(long measuredMillis, int ticks) {
+    long lasting = Math.min(waitMillis, measuredMillis);
+    for (int ago = ticks - 1; ago >= 0; ago--) {
+      tick(Math.max(lasting, measuredMillis - ago * tickMillis));
+    }
+    return measuredMillis < tickMillis && slowMillis == 0 && !sick
+        ? (int) (SLOW_MILLIS / tickMillis)
+        : 1;
+  }
+
   public Report report() {
     return new Report(sick, delayMillis);
   }

@@ -332,6 +332,7 @@ public final class FailureDetector {
     private boolean mustLeave;
 
     private long proposedAt = NEVER;
+    private List<LogEnd> reported = List.of();
 
     /** By shard. */
     private final Map<Integer, LogEnd> ends = new TreeMap<>();
@@ -361,10 +362,13 @@ public final class FailureDetector {
       heardAt = now;
       reporters.clear();
       ready = isReady;
-      ends.clear();
-      newest.stream()
-          .filter(end -> end.nodeId() == node.nodeId())
-          .forEach(end -> ends.put(end.shard(), end));
+      if (!newest.equals(reported)) {
+        reported = List.copyOf(newest);
+        ends.clear();
+        newest.stream()
+            .filter(end -> end.nodeId() == node.nodeId())
+            .forEach(end -> ends.put(end.shard(), end));
+      }
     }
 
     boolean counts(LogEnd end) {

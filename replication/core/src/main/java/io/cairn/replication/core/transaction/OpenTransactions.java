@@ -242,7 +242,7 @@ public final class OpenTransactions {
     return !Operation.changesOneKey(operation) || keys.contains(Operation.key(operation));
   }
 
-  /** True if nothing is prepared or decided. */
+  /** True if nothing is prepared or decided. Any thread. */
   public boolean areNone() {
     return none && prepared.isEmpty() && decided.isEmpty();
   }

@@ -98,14 +98,20 @@ public final class Commits implements AutoCloseable {
   }
 
   private void tick() {
-    if (around.shards().table().metadata().nextNumber() > 1) { // also if the others are merged
-      run(calls::onTick);
-      run(this::tickShards);
+    boolean hadSeveral = around.shards().table().metadata().nextNumber() > 1;
+    if (hadSeveral && !around.shards().rest().isResting()) {
+      thread.execute(this::onTick);
     }
   }
 
-  private void tickShards() {
-    shards.values().forEach(ShardCommit::onTick);
+  private void onTick() {
+    calls.onTick();
+    for (ShardCommit commit : shards.values()) {
+      commit.onTick();
+      if (commit.hasOpenTransactions()) {
+        around.shards().rest().disturb();
+      }
+    }
     shards.values().removeIf(this::isGone);
   }
 
@@ -116,6 +122,7 @@ public final class Commits implements AutoCloseable {
 
   /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
   void run(Runnable task) {
+    around.shards().rest().disturb();
     thread.execute(task);
   }
 

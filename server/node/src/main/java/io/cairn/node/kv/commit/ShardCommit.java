@@ -37,6 +37,10 @@ final class ShardCommit extends ShardHost implements CommitNode, DistributedComm
     participant.onTick();
   }
 
+  boolean hasOpenTransactions() {
+    return !coordinator.isIdle() || (shard.isHeld() && !transactions().areNone());
+  }
+
   @Override
   public OpenTransactions transactions() {
     return shard.transactions();

@@ -3,6 +3,7 @@ package io.cairn.node.kv.expiry;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.storage.StoreClosedException;
@@ -16,7 +17,12 @@ import org.slf4j.LoggerFactory;
 /** The thread that deletes expired keys on the shards that this node leads. */
 public final class Expiry implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
-  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long PERIOD_MILLIS = 200;
+  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
+  private static final int PERIODS_AT_REST = 5;
+
+  /** A node ends its rest this long before a key expires, so that the key is not late. */
+  private static final long NOTICE_MILLIS = 2 * PERIODS_AT_REST * PERIOD_MILLIS;
 
   /**
    * After deleting a batch of a shard's expired keys, the shard's sweep pauses for this many times
@@ -26,17 +32,20 @@ public final class Expiry implements AutoCloseable {
   private static final int REST = 3;
 
   private final NodeThread thread;
+  private final Rest nodeRest;
+  private boolean hasEarlyTurn; // used by the thread alone
 
   /** By shard. Used by the thread alone. */
   private final Map<Integer, ShardExpiry> sweeps = new TreeMap<>();
 
-  private Expiry(NodeThread thread) {
+  private Expiry(NodeThread thread, Rest nodeRest) {
+    this.nodeRest = nodeRest;
     this.thread = thread;
   }
 
   /** Starts sweeping the shards that are open now, and each shard that is opened later. */
   public static Expiry start(Shards shards, Lanes lanes, NodeMetrics metrics) {
-    Expiry expiry = new Expiry(new NodeThread("cairn-expiry", shards.failStop()));
+    Expiry expiry = new Expiry(new NodeThread("cairn-expiry", shards.failStop()), shards.rest());
     ReplyLane lane = lanes.addThread(expiry.thread, expiry.thread::isCurrent);
     shards.whenHeld(
         shard ->
@@ -44,27 +53,44 @@ public final class Expiry implements AutoCloseable {
                 () ->
                     expiry.sweeps.computeIfAbsent(
                         shard.number(), unused -> new ShardExpiry(shard, lane, metrics))));
-    expiry.thread.after(PERIOD_NANOS, TimeUnit.NANOSECONDS, expiry::turn);
+    shards
+        .rest()
+        .every(expiry.thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> expiry.turn(true));
     return expiry;
   }
 
   /**
    * Deletes expired keys in all shards whose sweep is due. One task handles them all, because most
    * of them have nothing to do.
+   *
+   * @param isRegular false for an early turn, which serves only the shards that are late
    */
-  private void turn() {
+  private void turn(boolean isRegular) {
     sweeps.values().removeIf(sweep -> !sweep.shard().isHeld());
     long now = System.nanoTime();
     long pause = PERIOD_NANOS;
     for (ShardExpiry sweep : sweeps.values()) {
-      if (sweep.dueNanos() - now <= 0) {
+      if (sweep.isLate() ? sweep.dueNanos() - now <= 0 : isRegular) {
         sweep(sweep);
-        long rest = sweep.isLate() ? REST * sweep.batchNanos() : PERIOD_NANOS;
-        sweep.dueNanos(now + Math.min(rest, PERIOD_NANOS));
+        sweep.dueNanos(now + Math.min(REST * sweep.batchNanos(), PERIOD_NANOS));
       }
-      pause = Math.min(pause, sweep.dueNanos() - now);
+      if (sweep.isLate()) {
+        pause = Math.min(pause, sweep.dueNanos() - now);
+      }
+      if (sweep.hasDeadlineWithin(NOTICE_MILLIS)) {
+        nodeRest.disturb();
+      }
     }
-    thread.after(pause, TimeUnit.NANOSECONDS, this::turn);
+    if (pause < PERIOD_NANOS && !hasEarlyTurn) {
+      hasEarlyTurn = true;
+      thread.after(
+          pause,
+          TimeUnit.NANOSECONDS,
+          () -> {
+            hasEarlyTurn = false;
+            turn(false);
+          });
+    }
   }
 
   private static void sweep(ShardExpiry sweep) {

@@ -30,6 +30,7 @@ final class ShardExpiry implements ExpirySweep.Node {
   /** The log end offset at which no key had a deadline. Sweeps are skipped until the log grows. */
   private long nothingUntilOffset = -1;
 
+  private long firstDeadlineMillis = Long.MAX_VALUE;
   private long dueNanos = System.nanoTime();
   private long beganNanos;
   private long batchNanos;
@@ -49,16 +50,24 @@ final class ShardExpiry implements ExpirySweep.Node {
     }
     beganNanos = System.nanoTime();
     sweep.turn();
-    if (shard.status().appliedOffset() >= end && deadlines(null, Long.MAX_VALUE - 1, 1).isEmpty()) {
-      nothingUntilOffset = end;
+    if (shard.status().appliedOffset() >= end) {
+      List<ExpirySweep.Deadline> first = deadlines(null, Long.MAX_VALUE - 1, 1);
+      firstDeadlineMillis = first.isEmpty() ? Long.MAX_VALUE : first.get(0).millis();
+      nothingUntilOffset = first.isEmpty() ? end : -1;
     }
+  }
+
+  /** True if this node leads the shard, and the last sweep saw a key that expires that soon. */
+  boolean hasDeadlineWithin(long millis) {
+    ReplicaStatus.Due due = shard.status().dueOrNull();
+    return due != null && firstDeadlineMillis <= due.millis() + millis;
   }
 
   Shard shard() {
     return shard;
   }
 
-  /** Returns when the shard's next sweep is due, by {@link System#nanoTime}. */
+  /** Returns when the next sweep of a late shard is due, by {@link System#nanoTime}. */
   long dueNanos() {
     return dueNanos;
   }
