@@ -24,13 +24,17 @@ final class ClassDataTraining {
   /**
    * Runs the node, the cluster and the commands once.
    *
-   * @param folder for the nodes' data
+   * @param args a folder for the nodes' data
    */
-  static void run(Path folder) throws IOException {
+  public static void main(String[] args) throws IOException {
+    Thread.currentThread()
+        .setUncaughtExceptionHandler((thread, failed) -> Runtime.getRuntime().halt(1));
+    Path folder = Path.of(args[0]);
     NodeLogging.on();
     Main.run(nowhere(""), "--help");
     Main.run(nowhere(""), "version");
-    try (CairnNode node = start(folder.resolve("data"), Map.of())) {
+    Main.run(nowhere(""), "start", "--help");
+    try (CairnNode node = start(folder.resolve("data"), Map.of("metrics-listen", "127.0.0.1:0"))) {
       Shell shell = nowhere("127.0.0.1:" + node.ports().client());
       Main.run(shell, "put", "key", "value");
       Main.run(shell, "get", "key");
@@ -45,7 +49,9 @@ final class ClassDataTraining {
       Main.run(shell, "status");
       Main.run(shell, "status", "-o", "json");
     }
+    start(folder.resolve("data"), Map.of()).close(); // recovers
     runCluster(folder);
+    System.exit(0);
   }
 
   /** Runs a cluster of two nodes. Only the first is a member of the metadata quorum. */
@@ -59,6 +65,9 @@ final class ClassDataTraining {
       Main.run(shell, "cluster", "add", "2");
       Main.run(shell, "put", "key", "value");
       Main.run(shell, "cluster", "status");
+      if (Runtime.version().feature() >= 25) { // its archive also keeps the compilers' profiles
+        Main.run(shell, "bench", "--duration", "3s", "--warm-up", "0s", "--key-count", "1000");
+      }
       Main.run(shell, "cluster", "transfer", "--to", "2");
       Main.run(nowhere("127.0.0.1:" + second.ports().client()), "get", "key");
     }
@@ -83,7 +92,7 @@ final class ClassDataTraining {
     flags.putAll(settings);
     flags.put("data-dir", dataDirectory.toString());
     flags.put("listen", "127.0.0.1:0");
-    flags.put("metrics-listen", "off");
+    flags.putIfAbsent("metrics-listen", "off");
     return CairnNode.start(NodeConfigLoader.load(flags, Map.of(), null).config());
   }
 

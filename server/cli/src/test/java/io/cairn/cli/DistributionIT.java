@@ -110,7 +110,7 @@ class DistributionIT {
   void aNodeByItselfLoadsNothingOfRatis() throws Exception {
     Path classes = folder.resolve("classes");
     try (CairnProcess node =
-        CairnProcess.startNodeTellingClasses(folder, folder.resolve("data"), classes)) {
+        CairnProcess.startNodeTellingClasses(folder, folder.resolve("data"), classes, "off")) {
       succeeds(run(node, "put", "greeting", "hello"));
     }
     assertThat(Files.readString(classes))

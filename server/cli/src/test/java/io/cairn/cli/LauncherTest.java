@@ -12,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the script {@code bin/cairn} with a fake Java that only prints how it was called. */
 class LauncherTest {
@@ -26,13 +28,15 @@ class LauncherTest {
       while [ $# -gt 0 ]; do
         case $1 in
           -XX:SharedArchiveFile=*) echo fast ;;
+          -XX:AOTCache=*) echo faster ;;
+          start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
           io.cairn.cli.ClassDataArchive)
             mkdir "$2.training"
             echo $$ >"$2.training/pid"
             echo training >"${0%/bin/java}/begun"
             rm -r "$2.training"
             echo archive >"$2"
-            echo "$3" >"$2.id"
+            { echo "$3" && echo 8; } >"$2.id"
             exit
             ;;
         esac
@@ -41,6 +45,8 @@ class LauncherTest {
       echo "LC_ALL=${LC_ALL:-}"
       echo "LANGUAGE=${LANGUAGE:-}"
       """;
+
+  private static final Map<String, String> WAIT = Map.of("CAIRN_CDS", "wait");
 
   @TempDir Path folder;
   private Path classData;
@@ -69,8 +75,12 @@ class LauncherTest {
         new ProcessBuilder(folder.resolve("cairn/bin/cairn").toString(), command)
             .redirectErrorStream(true)
             .redirectOutput(out.toFile());
-    builder.environment().keySet().removeIf(name -> name.matches("LANG|LC_.*"));
+    builder
+        .environment()
+        .keySet()
+        .removeIf(name -> name.matches("LANG|LC_.*|CAIRN_.*|.*JAVA.*_OPTIONS"));
     builder.environment().put("JAVA_HOME", folder.resolve("java").toString());
+    builder.environment().put("XDG_CACHE_HOME", folder.resolve("cache").toString());
     builder.environment().putAll(environment);
     Process process = builder.start();
     assertThat(process.waitFor(20, TimeUnit.SECONDS)).isTrue();
@@ -87,15 +97,16 @@ class LauncherTest {
     Path begun = folder.resolve("java/begun");
     assertThat(new ProcessBuilder("mkfifo", begun.toString()).start().waitFor()).isZero();
 
-    assertThat(run("start", Map.of())).doesNotContain("fast");
-    assertThat(classData).as("a node has other things to do").doesNotExist();
+    assertThat(run("bench", Map.of())).doesNotContain("fast");
+    assertThat(run("start", Map.of("CAIRN_CDS", "use"))).doesNotContain("fast");
+    assertThat(classData).doesNotExist();
     assertThat(run("version", Map.of())).doesNotContain("fast");
     Path pid = classData.resolve("java-17.jsa.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     assertThat(run("version", Map.of())).doesNotContain("fast");
 
     assertThat(Files.readString(begun)).as("by one process").isEqualTo("training\n");
-    await().until(() -> run("start", Map.of()).contains("fast"));
+    await().until(() -> run("bench", Map.of()).contains("fast"));
   }
 
   @Test
@@ -104,6 +115,52 @@ class LauncherTest {
 
     assertThat(run("version", Map.of())).startsWith("fast\n");
     assertThat(run("version", Map.of("CAIRN_CDS", "off"))).doesNotContain("fast");
+  }
+
+  @Test
+  void aNodeThatKeepsRunningMakesTheClassData() throws Exception {
+    executable("quick/sleep", "#!/bin/sh\n");
+    String path = folder.resolve("quick") + ":" + System.getenv("PATH");
+
+    run("start", Map.of("PATH", path, "UNTIL", classData.resolve("java-17.jsa.id").toString()));
+
+    await().until(() -> run("start", Map.of("CAIRN_CDS", "use")).contains("fast"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "cairn/lib/cairn.jar",
+        "cairn/lib/new.jar",
+        "cairn/lib/cds/java-17.jsa",
+        "cairn/lib/cds/java-17.jsa.id",
+        "java/release"
+      })
+  void classDataThatNoLongerFitsIsReplaced(String changed) throws Exception {
+    run("version", WAIT);
+
+    Files.writeString(folder.resolve(changed), "JAVA_VERSION=17\nIMPLEMENTOR=other\n");
+
+    assertThat(run("version", WAIT)).doesNotContain("fast");
+    assertThat(run("version", WAIT)).startsWith("fast\n");
+  }
+
+  @Test
+  void anUnwritableInstallationUsesTheCacheOrNothing() throws Exception {
+    Files.createFile(classData);
+
+    assertThat(run("version", Map.of("XDG_CACHE_HOME", classData.toString()))).startsWith("LC_ALL");
+    run("version", WAIT);
+    assertThat(run("version", WAIT)).startsWith("fast\n");
+  }
+
+  @Test
+  void java25GetsAnAotCacheUnlessTheUsersOptionsClash() throws Exception {
+    Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"25.0.1\"\n");
+    run("version", WAIT);
+
+    assertThat(run("start", Map.of())).startsWith("faster\n");
+    assertThat(run("start", Map.of("CAIRN_JAVA_OPTS", "-Xshare:off"))).doesNotContain("fast");
   }
 
   @Test

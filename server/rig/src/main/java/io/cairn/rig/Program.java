@@ -20,11 +20,16 @@ public interface Program {
 
   /** Runs the {@code bin/cairn} of a distribution. Its nodes may outlive this process. */
   static Program cairn(Path launcher) {
-    return () -> new ProcessBuilder(launcher.toString(), "start");
+    return () -> {
+      ProcessBuilder command = new ProcessBuilder(launcher.toString(), "start");
+      command.environment().putIfAbsent("CAIRN_CDS", "use"); // a training would disturb the run
+      return command;
+    };
   }
 
   /**
-   * Runs the classes of this process. Its nodes end with this process.
+   * Runs the classes of this process. Its nodes end with this process. They start from an archive
+   * of class data if the system property {@code cairn.class-data} names a folder for it.
    *
    * @param folder for temporary files. A node deletes it if this process ends first.
    */
@@ -38,6 +43,20 @@ public interface Program {
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.addAll(jvmOptions);
     words.addAll(List.of("-Djava.io.tmpdir=" + folder, "-Dproject.build.directory=" + folder));
+    String archives = System.getProperty(NodeClassData.FOLDER, "");
+    if (!archives.isEmpty()) {
+      // An archive covers only the jars at the start of the class path.
+      List<File> jars =
+          Stream.of(classPath.split(File.pathSeparator, -1))
+              .map(entry -> new File(entry).getAbsoluteFile())
+              .filter(File::isFile)
+              .toList();
+      String jarPath =
+          jars.stream().map(File::getPath).collect(Collectors.joining(File.pathSeparator));
+      String option = "@" + writeArgumentFile(jarPath, folder).toAbsolutePath();
+      words.addAll(NodeClassData.options(Path.of(archives), jvmOptions, jars, option));
+      classPath = jarPath + File.pathSeparator + classPath;
+    }
     words.add("@" + writeArgumentFile(classPath, folder));
     words.addAll(List.of(NodeMain.class.getName(), folder.toString()));
     return () -> new ProcessBuilder(new ArrayList<>(words));
