@@ -48,10 +48,13 @@ public final class CairnClient implements AutoCloseable {
    */
   private final AsyncCairnClient awaited;
 
+  private final Transactions transactions;
+
   CairnClient(ClientState client) {
     this.client = client;
     this.async = new AsyncCairnClient(client, false);
     this.awaited = new AsyncCairnClient(client, true);
+    this.transactions = new Transactions(client, this);
   }
 
   /**
@@ -156,7 +159,8 @@ public final class CairnClient implements AutoCloseable {
    * small {@linkplain #transact transaction}, so the result is right even after a failover.
    */
   public byte @Nullable [] getAndPut(byte[] key, byte[] value, WriteOption... options) {
-    return transact(
+    return transactOn(
+        key,
         transaction -> {
           byte[] before = transaction.get(key);
           transaction.put(key, value, options);
@@ -166,7 +170,8 @@ public final class CairnClient implements AutoCloseable {
 
   /** Deletes a key, and returns the value that it had, or null. Like {@link #getAndPut}. */
   public byte @Nullable [] getAndDelete(byte[] key) {
-    return transact(
+    return transactOn(
+        key,
         transaction -> {
           byte[] before = transaction.get(key);
           if (before != null) {
@@ -234,7 +239,15 @@ public final class CairnClient implements AutoCloseable {
    *     conflicting with other writers until the client's deadline
    */
   public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
-    return new Transactions(client, this).run(work);
+    return transactions.run(work);
+  }
+
+  <T extends @Nullable Object> T transactOn(byte[] key, Function<Transaction, T> work) {
+    return transactions.runOn(key, work);
+  }
+
+  PutWindow putWindow() {
+    return new PutWindow(awaited);
   }
 
   ResumingScan<?, ?, KeyValue> openScan(ScanOptions options) {
@@ -401,6 +414,11 @@ public final class CairnClient implements AutoCloseable {
                 : "The thread was interrupted while it waited.");
     return CairnException.of(
         write ? status.withWriteOutcome(WriteOutcome.WRITE_OUTCOME_UNKNOWN) : status, cause);
+  }
+
+  /** False in a callback of this client's asynchronous calls, where its blocking methods throw. */
+  public boolean mayBlock() {
+    return client.callbacks().mayBlock();
   }
 
   /** True after {@link #close}. */

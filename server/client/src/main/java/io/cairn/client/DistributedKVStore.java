@@ -207,7 +207,8 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Sets a key to a value, and returns the value that it replaced, or null. */
   public @Nullable String getAndPut(String key, String value, WriteOption... options) {
-    return transact(
+    return transactOn(
+        key,
         transaction -> {
           String before = transaction.get(key);
           transaction.put(key, value, options);
@@ -217,7 +218,8 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Deletes a key, and returns the value that it had, or null. */
   public @Nullable String getAndDelete(String key) {
-    return transact(
+    return transactOn(
+        key,
         transaction -> {
           String before = transaction.get(key);
           if (before != null) {
@@ -225,6 +227,12 @@ public final class DistributedKVStore implements AutoCloseable {
           }
           return before;
         });
+  }
+
+  private @Nullable String transactOn(
+      String key, Function<TextTransaction, @Nullable String> work) {
+    return client.transactOn(
+        Text.encode("key", key), transaction -> work.apply(new TextTransaction(transaction)));
   }
 
   /**
@@ -381,6 +389,10 @@ public final class DistributedKVStore implements AutoCloseable {
    * function of {@code compute} or {@code merge} may run more than once, so it must have no other
    * effects. {@code size} reads all keys. Iterators go in the order of the encoded keys, and may or
    * may not show changes made meanwhile. Keys and values are never null.
+   *
+   * <p>Values are copies. Two match if they are equal, or have the same class and encoding. The
+   * views of values and entries remove an element only while its key still has the value that was
+   * read. A method that cannot decode a key's value throws, and leaves that key unchanged.
    *
    * @param prefix not empty, and not the start of other keys: end it with a slash
    * @param options of each write, for example a time to live

@@ -3,25 +3,21 @@ package io.cairn.client;
 import static io.cairn.client.ConsistencyLevel.STRONG;
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.collect.ForwardingCollection;
 import com.google.common.collect.Iterators;
 import com.google.common.primitives.Bytes;
+import com.google.protobuf.ByteString;
 import java.util.AbstractMap;
-import java.util.AbstractSet;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,18 +25,15 @@ import org.jspecify.annotations.Nullable;
 /** The keys with a prefix as a map. {@link DistributedKVStore#map} has its rules. */
 final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
 
-  /** Iterators read pages, because nobody closes them. The first is small: few read on. */
-  private static final int FIRST_PAGE = 16;
-
-  private static final int LARGEST_PAGE = 4_096;
-  private static final int PAGE_BYTES = 4 << 20;
-
   private final CairnClient client;
   private final byte[] prefix;
   private final ScanOptions all;
   private final Codec<K> keys;
   private final Codec<V> values;
   private final WriteOption[] options;
+  private final Set<K> keyView = new Keys();
+  private final Collection<V> valueView = new Values();
+  private final Set<Entry<K, V>> entryView = new Entries();
 
   PrefixMap(
       CairnClient client, byte[] prefix, Codec<K> keys, Codec<V> values, WriteOption[] options) {
@@ -55,9 +48,18 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
             .toArray(WriteOption[]::new);
   }
 
-  @SuppressWarnings("unchecked") // for another type the codec throws a ClassCastException
-  private byte[] stored(Object key) {
-    return Bytes.concat(prefix, keys.encode((K) requireNonNull(key)));
+  private byte[] stored(K key) {
+    return Bytes.concat(prefix, keys.encode(requireNonNull(key)));
+  }
+
+  /** Returns null for a key of another type, which the map cannot contain. */
+  @SuppressWarnings("unchecked")
+  private byte @Nullable [] storedOrNull(@Nullable Object key) {
+    try {
+      return stored((K) requireNonNull(key));
+    } catch (ClassCastException foreign) {
+      return null;
+    }
   }
 
   private K keyOf(byte[] stored) {
@@ -72,36 +74,72 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     return bytes == null ? null : values.decode(bytes);
   }
 
+  /** Returns the class and the encoding of an object; null if the codec does not take it. */
+  @SuppressWarnings("unchecked")
+  private static <T> @Nullable Object encodedOrNull(Codec<T> codec, @Nullable Object object) {
+    try {
+      return object == null
+          ? null
+          : List.of(object.getClass(), ByteString.copyFrom(codec.encode((T) object)));
+    } catch (RuntimeException foreign) {
+      return null;
+    }
+  }
+
+  /** Equal values need not have equal bytes, and a value need not be equal to its own copy. */
+  private boolean matches(@Nullable V found, Object expected) {
+    if (Objects.deepEquals(found, expected)) {
+      return true;
+    }
+    Object form = encodedOrNull(values, found);
+    return form != null && form.equals(encodedOrNull(values, expected));
+  }
+
+  /** Ignores an earlier interrupt, as other maps do, so that a cancelled task can clean up. */
+  static <T extends @Nullable Object> T call(Supplier<T> call) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      return call.get();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   // Reads
 
   @Override
   public @Nullable V get(Object key) {
-    VersionedValue found = client.get(stored(key), STRONG);
+    byte[] stored = storedOrNull(key);
+    VersionedValue found = stored == null ? null : call(() -> client.get(stored, STRONG));
     return found == null ? null : values.decode(found.value());
   }
 
   @Override
-  public boolean containsKey(Object key) {
-    return client.exists(stored(key), STRONG);
+  public boolean containsKey(@Nullable Object key) {
+    byte[] stored = storedOrNull(key);
+    return stored != null && call(() -> client.exists(stored, STRONG));
   }
 
   @Override
   public boolean containsValue(Object value) {
-    requireNonNull(value);
-    return Iterators.any(new Entries(), entry -> Objects.deepEquals(entry.getValue(), value));
+    return valueView.contains(value);
   }
 
   @Override
   public int size() {
-    try (CloseableIterator<byte[]> each = client.keys(all)) {
-      return Iterators.size(each);
-    }
+    return call(() -> count(all));
   }
 
   @Override
   public boolean isEmpty() {
-    try (CloseableIterator<byte[]> first = client.keys(all.limit(1))) {
-      return !first.hasNext();
+    return call(() -> count(all.limit(1))) == 0;
+  }
+
+  private int count(ScanOptions range) {
+    try (CloseableIterator<byte[]> each = client.keys(range)) {
+      return Iterators.size(each);
     }
   }
 
@@ -109,54 +147,92 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
 
   @Override
   public @Nullable V put(K key, V value) {
-    byte[] bytes = bytes(value);
-    return valueOrNull(client.getAndPut(stored(key), bytes, options));
+    requireNonNull(value);
+    return update(stored(key), old -> Outcome.write(value, old));
   }
 
   @Override
   public void putAll(Map<? extends K, ? extends V> entries) {
-    entries.forEach((key, value) -> client.put(stored(key), bytes(value), options));
+    call(
+        () -> {
+          try (PutWindow puts = client.putWindow()) {
+            entries.forEach((key, value) -> puts.put(stored(key), bytes(value), options));
+          }
+          return true;
+        });
   }
 
   @Override
   public @Nullable V remove(Object key) {
-    return valueOrNull(client.getAndDelete(stored(key)));
+    byte[] stored = storedOrNull(key);
+    return stored == null
+        ? null
+        : update(stored, old -> old == null ? Outcome.leave(null) : Outcome.write(null, old));
+  }
+
+  @Override
+  public boolean remove(Object key, @Nullable Object expected) {
+    byte[] stored = storedOrNull(key);
+    return stored != null && expected != null && swap(stored, expected, null);
   }
 
   @Override
   public void clear() {
-    client.clear(all.range(), STRONG);
+    call(
+        () -> {
+          client.clear(all.range(), STRONG);
+          return true;
+        });
   }
 
+  /** Takes no turn, because on a busy key it only reads. */
   @Override
   public @Nullable V putIfAbsent(K key, V value) {
     requireNonNull(value);
-    return update(key, old -> old == null ? Outcome.write(value, null) : Outcome.leave(old));
+    Function<Transaction, Outcome<V>> work =
+        work(stored(key), old -> old == null ? Outcome.write(value, null) : Outcome.leave(old));
+    return call(() -> client.transact(work)).result;
   }
 
   @Override
   public @Nullable V replace(K key, V value) {
     requireNonNull(value);
-    return update(key, old -> old == null ? Outcome.leave(null) : Outcome.write(value, old));
+    return update(
+        stored(key), old -> old == null ? Outcome.leave(null) : Outcome.write(value, old));
   }
 
   @Override
   public boolean replace(K key, V expected, V value) {
-    return swap(key, requireNonNull(expected), requireNonNull(value));
+    return swap(stored(key), requireNonNull(expected), requireNonNull(value));
+  }
+
+  private boolean swap(byte[] stored, Object expected, @Nullable V value) {
+    return update(
+            stored, old -> matches(old, expected) ? Outcome.write(value, old) : Outcome.leave(null))
+        != null;
+  }
+
+  /** The inherited method never ends if the function changes its argument. */
+  @Override
+  public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+    requireNonNull(function);
+    for (K key : keyView) {
+      computeIfPresent(key, function.andThen(Objects::requireNonNull));
+    }
   }
 
   @Override
-  public boolean remove(Object key, @Nullable Object expected) {
-    return expected != null && swap(key, expected, null);
-  }
-
-  /** Compares the decoded values, because equal values need not have equal bytes. */
-  private boolean swap(Object key, Object expected, @Nullable V value) {
-    return update(
-            key,
-            old ->
-                Objects.deepEquals(old, expected) ? Outcome.write(value, old) : Outcome.leave(null))
-        != null;
+  public @Nullable V computeIfAbsent(K key, Function<? super K, ? extends @Nullable V> function) {
+    requireNonNull(function);
+    V found = get(key); // needs no turn
+    return found != null
+        ? found
+        : update(
+            stored(key),
+            old -> {
+              V value = old == null ? function.apply(key) : null;
+              return value == null ? Outcome.leave(old) : Outcome.write(value, value);
+            });
   }
 
   @Override
@@ -176,14 +252,15 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   @Override
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
-    requireNonNull(value);
     requireNonNull(function);
-    return change(key, old -> old == null ? value : function.apply(old, value));
+    byte[] given = bytes(value); // each run gets a copy, because the function may change it
+    return change(
+        key, old -> old == null ? value : function.apply(old, values.decode(given.clone())));
   }
 
   private @Nullable V change(K key, UnaryOperator<@Nullable V> function) {
     return update(
-        key,
+        stored(key),
         old -> {
           V value = function.apply(old);
           return old == null && value == null ? Outcome.leave(null) : Outcome.write(value, value);
@@ -207,163 +284,156 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     }
   }
 
-  private @Nullable V update(Object key, Function<@Nullable V, Outcome<V>> decide) {
-    byte[] stored = stored(key);
-    return client.transact(
-            transaction -> {
-              Outcome<V> outcome = decide.apply(valueOrNull(transaction.get(stored)));
-              if (outcome.value != null) {
-                transaction.put(stored, bytes(outcome.value), options);
-              } else if (outcome.writes) {
-                transaction.delete(stored);
-              }
-              return outcome;
-            })
-        .result;
+  private @Nullable V update(byte[] stored, Function<@Nullable V, Outcome<V>> decide) {
+    return call(() -> client.transactOn(stored, work(stored, decide))).result;
   }
 
-  // Views. The size may change during a stream, so their spliterators promise none.
-
-  private static <T> Spliterator<T> unsized(Iterator<T> iterator) {
-    return Spliterators.spliteratorUnknownSize(
-        iterator, Spliterator.CONCURRENT | Spliterator.NONNULL | Spliterator.ORDERED);
+  private Function<Transaction, Outcome<V>> work(
+      byte[] stored, Function<@Nullable V, Outcome<V>> decide) {
+    return transaction -> {
+      Outcome<V> outcome = decide.apply(valueOrNull(transaction.get(stored)));
+      if (outcome.value != null) {
+        transaction.put(stored, bytes(outcome.value), options);
+      } else if (outcome.writes) {
+        transaction.delete(stored);
+      }
+      return outcome;
+    };
   }
 
-  /** The parts that the sets of keys and of entries share. */
-  private abstract class View<T> extends AbstractSet<T> {
-
-    @Override
-    public int size() {
-      return PrefixMap.this.size();
-    }
-
-    @Override
-    public boolean isEmpty() {
-      return PrefixMap.this.isEmpty();
-    }
-
-    @Override
-    public void clear() {
-      PrefixMap.this.clear();
-    }
-
-    @Override
-    public Spliterator<T> spliterator() {
-      return unsized(iterator());
-    }
+  private boolean deleteIf(byte[] stored, Condition condition) {
+    return call(() -> client.deleteIf(stored, condition)).done();
   }
+
+  // Views
 
   @Override
   public Set<K> keySet() {
-    return new View<>() {
-      @Override
-      public Iterator<K> iterator() {
-        return Iterators.transform(new Entries(), Entry::getKey);
-      }
-
-      @Override
-      public boolean contains(Object key) {
-        return containsKey(key);
-      }
-
-      @Override
-      public boolean remove(Object key) {
-        return client.deleteIf(stored(key), Condition.present()).done();
-      }
-    };
-  }
-
-  @Override
-  public Set<Entry<K, V>> entrySet() {
-    return new View<>() {
-      @Override
-      public Iterator<Entry<K, V>> iterator() {
-        return new Entries();
-      }
-
-      @Override
-      public boolean contains(Object other) {
-        return other instanceof Entry<?, ?> entry
-            && entry.getValue() != null
-            && Objects.deepEquals(get(entry.getKey()), entry.getValue());
-      }
-
-      @Override
-      public boolean remove(Object other) {
-        return other instanceof Entry<?, ?> entry
-            && PrefixMap.this.remove(entry.getKey(), entry.getValue());
-      }
-    };
+    return keyView;
   }
 
   @Override
   public Collection<V> values() {
-    Collection<V> plain = super.values();
-    return new ForwardingCollection<>() {
-      @Override
-      protected Collection<V> delegate() {
-        return plain;
-      }
-
-      @Override
-      public Spliterator<V> spliterator() {
-        return unsized(iterator());
-      }
-    };
+    return valueView;
   }
 
-  /** Reads the entries in the order of their stored keys, a page at a time. */
-  private final class Entries implements Iterator<Entry<K, V>> {
+  @Override
+  public Set<Entry<K, V>> entrySet() {
+    return entryView;
+  }
 
-    private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
-    private int pageSize = FIRST_PAGE;
-    private boolean isLastPage;
-    private byte[] lastKey = new byte[0];
-    private boolean mayRemove;
+  /** Reads no values, so it can remove those that the codec no longer understands. */
+  private final class Keys extends MapView.Keyed<K> {
 
-    @Override
-    public boolean hasNext() {
-      if (!page.hasNext() && !isLastPage) {
-        List<KeyValue> entries = new ArrayList<>();
-        long bytes = 0;
-        try (CloseableIterator<KeyValue> scan = client.scan(all.after(lastKey).limit(pageSize))) {
-          while (bytes < PAGE_BYTES && scan.hasNext()) {
-            KeyValue entry = scan.next();
-            entries.add(entry);
-            bytes += entry.key().length + entry.value().value().length;
-          }
-        }
-        isLastPage = bytes < PAGE_BYTES && entries.size() < pageSize;
-        pageSize = Math.min(LARGEST_PAGE, bytes < PAGE_BYTES ? 4 * pageSize : entries.size());
-        page = entries.iterator();
-      }
-      return page.hasNext();
+    Keys() {
+      super(PrefixMap.this);
     }
 
     @Override
-    public Entry<K, V> next() {
-      if (!hasNext()) {
-        throw new NoSuchElementException();
-      }
-      KeyValue found = page.next();
-      lastKey = found.key();
-      mayRemove = true;
-      return new SimpleEntry<>(keyOf(found.key()), values.decode(found.value().value())) {
-        @Override
-        public V setValue(V value) {
-          client.put(found.key(), bytes(value), options);
-          return super.setValue(value);
-        }
-      };
+    Iterator<Element<K>> elements() {
+      return Iterators.transform(
+          Pages.ofKeys(client, all),
+          stored -> new Element<>(keyOf(stored), () -> deleteIf(stored, Condition.present())));
     }
 
     @Override
-    public void remove() {
-      if (!mayRemove) {
-        throw new IllegalStateException("call next() before each remove()");
+    @Nullable Object formOrNull(@Nullable Object key) {
+      return encodedOrNull(keys, key);
+    }
+
+    @Override
+    public boolean contains(@Nullable Object key) {
+      return containsKey(key);
+    }
+
+    @Override
+    public boolean remove(@Nullable Object key) {
+      byte[] stored = storedOrNull(key);
+      return stored != null && deleteIf(stored, Condition.present());
+    }
+  }
+
+  private final class Values extends MapView<V> {
+
+    Values() {
+      super(PrefixMap.this);
+    }
+
+    @Override
+    Iterator<Element<V>> elements() {
+      return Iterators.transform(
+          entries(), entry -> new Element<>(entry.getValue(), entry::remove));
+    }
+
+    @Override
+    @Nullable Object formOrNull(@Nullable Object value) {
+      return encodedOrNull(values, value);
+    }
+  }
+
+  private final class Entries extends MapView.Keyed<Entry<K, V>> {
+
+    Entries() {
+      super(PrefixMap.this);
+    }
+
+    @Override
+    Iterator<Element<Entry<K, V>>> elements() {
+      return Iterators.transform(entries(), entry -> new Element<>(entry, entry::remove));
+    }
+
+    @Override
+    @Nullable Object formOrNull(@Nullable Object other) {
+      if (!(other instanceof Entry<?, ?> entry)) {
+        return null;
       }
-      mayRemove = false;
-      client.delete(lastKey, STRONG);
+      Object key = encodedOrNull(keys, entry.getKey());
+      Object value = encodedOrNull(values, entry.getValue());
+      return key == null || value == null ? null : List.of(key, value);
+    }
+
+    @Override
+    public boolean contains(@Nullable Object other) {
+      return other instanceof Entry<?, ?> entry
+          && entry.getKey() != null
+          && entry.getValue() != null
+          && matches(get(entry.getKey()), entry.getValue());
+    }
+
+    @Override
+    public boolean remove(@Nullable Object other) {
+      return other instanceof Entry<?, ?> entry
+          && entry.getKey() != null
+          && PrefixMap.this.remove(entry.getKey(), entry.getValue());
+    }
+  }
+
+  private Iterator<StoredEntry> entries() {
+    return Iterators.transform(Pages.ofEntries(client, all), StoredEntry::new);
+  }
+
+  /** An entry that writes through, and remembers its bytes because its value may be mutable. */
+  private final class StoredEntry extends SimpleEntry<K, V> {
+
+    private final byte[] storedKey;
+    private byte[] storedValue;
+
+    StoredEntry(KeyValue found) {
+      super(keyOf(found.key()), values.decode(found.value().value().clone()));
+      storedKey = found.key();
+      storedValue = found.value().value();
+    }
+
+    @Override
+    public V setValue(V value) {
+      byte[] bytes = bytes(value);
+      call(() -> client.put(storedKey, bytes, options));
+      storedValue = bytes;
+      return super.setValue(value);
+    }
+
+    boolean remove() {
+      return deleteIf(storedKey, Condition.value(storedValue));
     }
   }
 }

@@ -279,6 +279,15 @@ public final class Transaction {
     return txn;
   }
 
+  /** Returns the value and version that a commit gave its only key; null if they are unknown. */
+  @Nullable Found writtenOrNull(byte[] key, TxnResult result) {
+    long version =
+        result.versions().size() == 1 ? result.versions().get(0) : TxnResult.UNKNOWN_VERSION;
+    return writes.get(key) instanceof Set set && version != TxnResult.UNKNOWN_VERSION
+        ? new Found(set.value == null ? null : new VersionedValue(set.value, version, 0))
+        : null;
+  }
+
   /**
    * Returns the current values that a failed commit reports, so the next run need not read them.
    */

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,15 +25,38 @@ final class Transactions {
 
   private final ClientState state;
   private final CairnClient client;
+  private final KeyTurns turns = new KeyTurns();
 
   Transactions(ClientState state, CairnClient client) {
     this.state = state;
     this.client = client;
   }
 
+  /** Runs a function that uses only this key, in turn with the client's other threads. */
+  <T extends @Nullable Object> T runOn(byte[] key, Function<Transaction, T> work) {
+    state.callbacks().requireMayBlock();
+    try (KeyTurns.Turn turn = turns.take(key, state.options().deadline())) {
+      NavigableMap<byte[], Transaction.Found> known = new TreeMap<>(Arrays::compareUnsigned);
+      Transaction.Found inherited = turn.inheritedOrNull();
+      if (inherited != null) {
+        known.put(key, inherited);
+      }
+      return run(
+          work,
+          known,
+          (transaction, result) -> turn.handOn(transaction.writtenOrNull(key, result)));
+    }
+  }
+
   <T extends @Nullable Object> T run(Function<Transaction, T> work) {
+    return run(work, new TreeMap<>(Arrays::compareUnsigned), (transaction, result) -> {});
+  }
+
+  private <T extends @Nullable Object> T run(
+      Function<Transaction, T> work,
+      NavigableMap<byte[], Transaction.Found> known,
+      BiConsumer<Transaction, TxnResult> onCommit) {
     long beganNanos = state.timer().nanoTime();
-    NavigableMap<byte[], Transaction.Found> known = new TreeMap<>(Arrays::compareUnsigned);
     for (int conflicts = 0; ; conflicts++) {
       long runNanos = state.timer().nanoTime();
       Transaction transaction = new Transaction(client, known);
@@ -55,6 +79,9 @@ final class Transactions {
       }
       TxnResult ended = endOrNull(transaction, returned);
       if (ended == null || ended.done()) {
+        if (ended != null && returned) {
+          onCommit.accept(transaction, ended);
+        }
         return result.get();
       }
       if (ended.failedCheck() > 0 && ended.failedCheck() <= transaction.locks()) {
