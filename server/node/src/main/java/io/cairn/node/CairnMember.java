@@ -1,6 +1,7 @@
 package io.cairn.node;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +47,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class CairnMember implements EmbeddedNode {
   private static final Logger LOG = LoggerFactory.getLogger(CairnMember.class);
+
+  private static final Pattern STARTER_VARIABLE =
+      Pattern.compile("CAIRN_((MEMBER|CACHE|SHEDLOCK)_.*|CONSISTENCY|DEADLINE|REQUEST_?TIMEOUT)");
 
   private final CairnNode node;
 
@@ -130,11 +135,17 @@ public final class CairnMember implements EmbeddedNode {
       return inProgram(
           () -> {
             LoadedConfig loaded =
-                NodeConfigLoader.load(defaults(), settings, System.getenv(), configFile);
+                NodeConfigLoader.load(
+                    defaults(), settings, withoutStarter(System.getenv()), configFile);
             loaded.warnings().forEach(LOG::warn);
             return new CairnMember(CairnNode.start(loaded.config()));
           });
     }
+  }
+
+  /** Removes the properties of the Spring Boot starter, which would look like mistyped settings. */
+  static Map<String, String> withoutStarter(Map<String, String> environment) {
+    return Maps.filterKeys(environment, name -> !STARTER_VARIABLE.matcher(name).matches());
   }
 
   private static Map<String, String> defaults() {

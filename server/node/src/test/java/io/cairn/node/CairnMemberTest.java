@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +33,14 @@ class CairnMemberTest {
   private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);
 
   @TempDir Path directory;
+
+  @Test
+  void theStartersVariablesAreNoMistypedSettings() {
+    assertThat(
+            CairnMember.withoutStarter(
+                Map.of("CAIRN_MEMBER_CLUSTER_MEMBERS", "", "CAIRN_NODE_ID", "1")))
+        .containsOnlyKeys("CAIRN_NODE_ID");
+  }
 
   @Test
   @Tag("cluster")

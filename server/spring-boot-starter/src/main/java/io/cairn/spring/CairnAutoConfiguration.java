@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,7 +21,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -32,6 +32,8 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Makes Cairn's beans from {@link CairnProperties}. A bean of the program replaces each. */
@@ -98,16 +100,25 @@ public class CairnAutoConfiguration {
     return DistributedKVStore.over(client);
   }
 
-  /** A program that sets {@code spring.cache.type} has chosen another cache. */
   @Bean
   @ConditionalOnBean(CacheAspectSupport.class)
   @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
-  @ConditionalOnProperty(name = "spring.cache.type", havingValue = "cairn", matchIfMissing = true)
+  @Conditional(NoOtherCache.class)
   CairnCacheManager cacheManager(CairnClient client, CairnProperties properties) {
     CairnProperties.Caches caches = properties.cache();
-    Map<String, Duration> own = Objects.requireNonNullElse(caches.timesToLive(), Map.of());
     return new CairnCacheManager(
-        client, caches.prefix(), name -> own.getOrDefault(name, caches.timeToLive()));
+        client,
+        caches.prefix(),
+        name -> timeToLive(caches, name),
+        CairnCacheManager.serialization(),
+        caches.deadline());
+  }
+
+  /** An environment variable can spell a cache's name only without case and dashes. */
+  private static Duration timeToLive(CairnProperties.Caches caches, String name) {
+    Map<String, Duration> own = Objects.requireNonNullElse(caches.timesToLive(), Map.of());
+    String relaxed = name.replace("-", "").toLowerCase(Locale.ROOT);
+    return own.getOrDefault(name, own.getOrDefault(relaxed, caches.timeToLive()));
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -115,11 +126,13 @@ public class CairnAutoConfiguration {
   @Conditional(HasMemberSettings.class)
   static class Member {
 
+    /** Starts even if no bean needs it, because the other members do. */
     @Bean
+    @Lazy(false)
     @ConditionalOnMissingBean(EmbeddedNode.class)
-    CairnMember cairnMember(CairnProperties properties) {
+    CairnMember cairnMember(Environment environment) {
       CairnMember.Builder builder = CairnMember.builder();
-      Objects.requireNonNull(properties.member()).forEach(builder::set);
+      MemberSettings.of(Binder.get(environment)).forEach(builder::set);
       return builder.start();
     }
   }

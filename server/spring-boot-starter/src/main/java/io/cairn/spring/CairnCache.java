@@ -1,47 +1,69 @@
 package io.cairn.spring;
 
-import static io.cairn.client.ConsistencyLevel.STRONG;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.common.collect.Interner;
-import com.google.common.collect.Interners;
+import io.cairn.api.Failure;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
-import io.cairn.client.Condition;
-import io.cairn.client.KeyRange;
-import io.cairn.client.VersionedValue;
-import io.cairn.client.WriteOption;
-import io.cairn.client.Written;
+import io.cairn.client.InvalidRequestException;
+import io.cairn.spring.CacheEntries.Seen;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
-import org.springframework.util.ClassUtils;
 
-/** One cache of a {@link CairnCacheManager}. */
+/**
+ * One cache of a {@link CairnCacheManager}. Writes wait for the store, except on event loops. Reads
+ * of this process follow its earlier writes in either case. Codecs, loaders and the callbacks of
+ * {@link #retrieve} may block, so they leave the client's event loop first.
+ */
 final class CairnCache implements Cache {
+
+  /**
+   * Callers with equal tickets share a load.
+   *
+   * @param claim null if the store gave none; then the value is not stored
+   * @param writes without a claim, keeps a caller away from loads that began before its writes
+   */
+  private record Ticket(CacheKey key, @Nullable String claim, long writes) {}
+
+  /** A blocking load. Its result is null if it has failed. */
+  private record Load(Thread thread, CompletableFuture<@Nullable ValueWrapper> result) {}
 
   private final String name;
   private final CairnClient client;
-  private final String prefix;
-  private final WriteOption[] options;
-  private final Codec<Object> values;
+  private final Duration deadline;
+  private final CacheContent content;
+  private final CacheEntries entries;
+  private final PendingWrites pending = new PendingWrites();
+  private final AtomicLong writes = new AtomicLong();
+  private final Map<Ticket, Load> loads = new ConcurrentHashMap<>();
+  private final Map<Ticket, CompletableFuture<?>> asyncLoads = new ConcurrentHashMap<>();
 
-  /** One monitor for each key that is being loaded. */
-  private final Interner<String> loading = Interners.newWeakInterner();
+  /** True if the last read got no answer. Then the put after a miss does not wait again. */
+  private volatile boolean isSilent;
 
   CairnCache(
-      String name, CairnClient client, String prefix, Duration timeToLive, Codec<Object> values) {
+      String name,
+      CairnClient client,
+      String prefix,
+      Duration timeToLive,
+      Codec<Object> values,
+      Duration deadline) {
     this.name = name;
     this.client = client;
-    this.prefix = prefix;
-    this.values = values;
-    options =
-        timeToLive.isZero()
-            ? new WriteOption[] {STRONG}
-            : new WriteOption[] {STRONG, WriteOption.expireAfter(timeToLive)};
+    this.deadline = deadline;
+    content = new CacheContent(name, prefix, values);
+    entries = new CacheEntries(client.async(), prefix, timeToLive);
   }
 
   @Override
@@ -54,35 +76,14 @@ final class CairnCache implements Cache {
     return client;
   }
 
-  private String text(Object key) {
-    if (ClassUtils.getMethod(key.getClass(), "toString").getDeclaringClass() == Object.class) {
-      throw new IllegalArgumentException(
-          "A key of the cache "
-              + name
-              + " needs a toString() that is the same in every process. "
-              + key.getClass().getName()
-              + " has none.");
-    }
-    return prefix + key;
-  }
-
-  private byte[] stored(Object key) {
-    return Codec.TEXT.encode(text(key));
-  }
-
-  private byte[] bytes(@Nullable Object value) {
-    return value == null ? new byte[0] : values.encode(value);
-  }
-
-  private @Nullable ValueWrapper wrapperOrNull(@Nullable VersionedValue found) {
-    return found == null
-        ? null
-        : new SimpleValueWrapper(found.value().length == 0 ? null : values.decode(found.value()));
-  }
+  // Reads
 
   @Override
   public @Nullable ValueWrapper get(Object key) {
-    return wrapperOrNull(client.get(stored(key), STRONG));
+    CacheKey stored = content.keyOrNull(key);
+    return stored == null || !client.mayBlock()
+        ? null
+        : content.hitOrNull(Calls.await(tryRead(stored, entries::readValue)));
   }
 
   @Override
@@ -100,73 +101,287 @@ final class CairnCache implements Cache {
   @Override
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   public <T> @Nullable T get(Object key, Callable<T> loader) {
-    ValueWrapper found = get(key);
-    if (found != null) {
-      return (T) found.get();
+    Supplier<ValueWrapper> load =
+        () -> {
+          try {
+            return new SimpleValueWrapper(loader.call());
+          } catch (Exception failed) {
+            throw new ValueRetrievalException(key, loader, failed);
+          }
+        };
+    CacheKey stored = content.keyOrNull(key);
+    if (stored == null || !client.mayBlock()) {
+      return (T) load.get().get();
     }
-    synchronized (loading.intern(text(key))) {
-      found = get(key);
-      if (found != null) {
-        return (T) found.get();
+    ValueWrapper found = null;
+    while (found == null) {
+      Seen seen = Calls.await(tryRead(stored, entries::read));
+      found = content.hitOrNull(seen);
+      if (found == null) {
+        found = loadOnceOrNull(Calls.await(ticket(stored, seen)), load);
       }
-      T value;
-      try {
-        value = loader.call();
-      } catch (Exception failed) {
-        throw new ValueRetrievalException(key, loader, failed);
-      }
-      put(key, value);
-      return value;
     }
+    return (T) found.get();
   }
 
-  /** Leaves the client's event loop: what follows is the program's code, which may block. */
   @Override
   public CompletableFuture<@Nullable ValueWrapper> retrieve(Object key) {
-    return client.async().get(stored(key), STRONG).thenApplyAsync(this::wrapperOrNull);
+    CacheKey stored = content.keyOrNull(key);
+    return stored == null
+        ? completedFuture(null)
+        : offLoop(tryRead(stored, entries::readValue)).thenApply(content::hitOrNull);
   }
 
   @Override
-  @SuppressWarnings("unchecked")
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-    return retrieve(key)
+    CacheKey stored = content.keyOrNull(key);
+    if (stored == null) {
+      return loader.get();
+    }
+    return offLoop(tryRead(stored, entries::read))
         .thenCompose(
-            found ->
-                found != null
-                    ? CompletableFuture.completedFuture((T) found.get())
-                    : loader.get().thenCompose(value -> putAsync(key, value)));
+            seen ->
+                hitOr(
+                    seen,
+                    () -> ticket(stored, seen).thenCompose(ticket -> loadOnce(ticket, loader))));
   }
 
-  private <T> CompletableFuture<T> putAsync(Object key, T value) {
-    return client.async().put(stored(key), bytes(value), options).thenApplyAsync(version -> value);
+  @SuppressWarnings("unchecked")
+  private <T> CompletableFuture<T> hitOr(@Nullable Seen seen, Supplier<CompletableFuture<T>> miss) {
+    ValueWrapper hit = content.hitOrNull(seen);
+    return hit == null ? miss.get() : completedFuture((T) hit.get());
   }
 
+  private static <T extends @Nullable Object> CompletableFuture<T> offLoop(
+      CompletableFuture<T> call) {
+    return call.whenCompleteAsync((result, failure) -> {});
+  }
+
+  private CompletableFuture<Seen> read(
+      CacheKey key, Function<CacheKey, CompletableFuture<Seen>> request) {
+    return Calls.within(
+        deadline, pending.ended(key.entry()).thenCompose(ended -> request.apply(key)));
+  }
+
+  /** Completes with null if the store does not answer, or cannot have the key. */
+  private CompletableFuture<@Nullable Seen> tryRead(
+      CacheKey key, Function<CacheKey, CompletableFuture<Seen>> request) {
+    return read(key, request)
+        .handle(
+            (seen, failure) -> {
+              isSilent = failure != null && Calls.isOutage(failure);
+              if (failure != null) {
+                if (!Calls.isOutage(failure) && !Calls.has(failure, Failure.KEY_TOO_LARGE)) {
+                  throw new CompletionException(Calls.causeOf(failure));
+                }
+                content.warn("cannot read an entry, and reports a miss", failure);
+              }
+              return seen;
+            });
+  }
+
+  // Loads
+
+  private CompletableFuture<Ticket> ticket(CacheKey key, @Nullable Seen miss) {
+    Ticket unclaimed = new Ticket(key, null, writes.get());
+    return miss == null
+        ? completedFuture(unclaimed)
+        : Calls.within(deadline, entries.claim(miss))
+            .whenComplete(this::warnIfNotStored)
+            .handle((claim, failure) -> failure == null ? new Ticket(key, claim, 0) : unclaimed);
+  }
+
+  /** Returns null if another thread's load has failed. The caller then tries its own loader. */
+  private @Nullable ValueWrapper loadOnceOrNull(Ticket ticket, Supplier<ValueWrapper> loader) {
+    Load own = new Load(Thread.currentThread(), new CompletableFuture<>());
+    Load running = loads.putIfAbsent(ticket, own);
+    if (running != null) {
+      return running.thread.equals(own.thread) ? loader.get() : running.result.join();
+    }
+    ValueWrapper value = null;
+    try {
+      value = content.hitOrNull(Calls.await(readAgain(ticket)));
+      if (value == null) {
+        try {
+          value = loader.get();
+        } finally {
+          finish(ticket, value).join();
+        }
+      }
+      return value;
+    } finally {
+      loads.remove(ticket);
+      own.result.complete(value);
+    }
+  }
+
+  @SuppressWarnings("unchecked")
+  private <T> CompletableFuture<T> loadOnce(Ticket ticket, Supplier<CompletableFuture<T>> loader) {
+    CompletableFuture<T> own = new CompletableFuture<>();
+    CompletableFuture<T> running = (CompletableFuture<T>) asyncLoads.putIfAbsent(ticket, own);
+    if (running != null) {
+      return offLoop(running);
+    }
+    var unused = // the callback handles both endings
+        readAgain(ticket)
+            .thenComposeAsync(seen -> hitOr(seen, () -> load(ticket, loader)))
+            .handle(
+                (value, failure) -> {
+                  asyncLoads.remove(ticket);
+                  return failure == null ? own.complete(value) : own.completeExceptionally(failure);
+                });
+    return offLoop(own);
+  }
+
+  private <T> CompletableFuture<T> load(Ticket ticket, Supplier<CompletableFuture<T>> loader) {
+    CompletableFuture<T> loaded = completedFuture(loader).thenCompose(Supplier::get);
+    return loaded
+        .<@Nullable ValueWrapper>handle(
+            (value, failure) -> failure == null ? new SimpleValueWrapper(value) : null)
+        .thenComposeAsync(value -> finish(ticket, value))
+        .thenCompose(finished -> loaded);
+  }
+
+  /** A load with the same ticket may have ended since the miss. */
+  private CompletableFuture<@Nullable Seen> readAgain(Ticket ticket) {
+    return ticket.claim == null ? completedFuture(null) : tryRead(ticket.key, entries::readValue);
+  }
+
+  /** Stores a loaded value, or else releases the claim. Never fails. */
+  private CompletableFuture<Boolean> finish(Ticket ticket, @Nullable ValueWrapper loaded) {
+    String claim = ticket.claim;
+    if (claim == null) {
+      return completedFuture(false);
+    }
+    byte[] bytes = loaded == null ? null : content.bytesOrNull(loaded.get());
+    CompletableFuture<Boolean> write =
+        bytes == null
+            ? entries.release(ticket.key, claim)
+            : entries
+                .putIfClaimed(ticket.key, claim, bytes)
+                .whenComplete(this::warnIfNotStored)
+                .exceptionallyCompose(failure -> entries.release(ticket.key, claim));
+    return Calls.within(deadline, write).exceptionally(failure -> false);
+  }
+
+  private void warnIfNotStored(@Nullable Object unused, @Nullable Throwable failure) {
+    if (failure != null) {
+      content.warn("cannot store a value", failure);
+    }
+  }
+
+  // Writes
+
+  /** A value that cannot be stored evicts the old one, which is out of date. */
   @Override
   public void put(Object key, @Nullable Object value) {
-    client.put(stored(key), bytes(value), options);
+    CacheKey stored = content.keyOrNull(key);
+    if (stored == null) {
+      return;
+    }
+    byte[] bytes = content.bytesOrNull(value);
+    CompletableFuture<?> write =
+        write(
+            stored,
+            () ->
+                bytes == null
+                    ? entries.evict(stored)
+                    : entries
+                        .put(stored, bytes)
+                        .whenComplete(this::warnIfNotStored)
+                        .exceptionallyCompose(failure -> entries.evict(stored)));
+    if (!isSilent && waitsForWrites()) {
+      Throwable failure = Calls.within(deadline, write).handle((done, failed) -> failed).join();
+      if (failure != null && !Calls.isOutage(failure)) {
+        await(write); // throws it
+      }
+    }
   }
 
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-    Written written;
-    do { // the answer to a retry may lack the value that was found
-      written = client.putIf(stored(key), bytes(value), Condition.absent(), options);
-    } while (!written.done() && written.found() == null);
-    return wrapperOrNull(written.found());
+    Calls.requireMayBlock(client);
+    CacheKey stored = content.keyOrNull(key);
+    if (stored == null) {
+      return null;
+    }
+    byte[] bytes = content.bytesOrNull(value);
+    try {
+      while (true) {
+        Seen seen = Calls.await(read(stored, entries::read));
+        ValueWrapper hit = content.hitOrNull(seen);
+        if (hit != null || bytes == null || await(entries.putIfUnchanged(seen, bytes))) {
+          return hit;
+        }
+      }
+    } catch (InvalidRequestException tooLarge) {
+      warnIfNotStored(value, tooLarge);
+      return null;
+    }
   }
 
   @Override
   public void evict(Object key) {
-    client.delete(stored(key), STRONG);
+    CacheKey stored = content.keyOrNull(key);
+    if (stored != null) {
+      awaitIf(waitsForWrites(), write(stored, () -> entries.evict(stored)));
+    }
   }
 
   @Override
   public boolean evictIfPresent(Object key) {
-    return client.deleteIf(stored(key), Condition.present()).done();
+    CacheKey stored = content.keyOrNull(key);
+    AtomicBoolean wasPresent = new AtomicBoolean();
+    if (stored != null) {
+      awaitIf(
+          client.mayBlock(),
+          write(stored, () -> entries.evictIfPresent(stored).thenAccept(wasPresent::set)));
+    }
+    return wasPresent.get();
   }
 
   @Override
   public void clear() {
-    client.clear(KeyRange.prefix(Codec.TEXT.encode(prefix)), STRONG);
+    awaitIf(waitsForWrites(), track(pending.clear(entries::clear)));
+  }
+
+  /** Returns false, which the contract allows if it is unknown whether there were entries. */
+  @Override
+  public boolean invalidate() {
+    awaitIf(client.mayBlock(), track(pending.clear(entries::clear)));
+    return false;
+  }
+
+  private CompletableFuture<?> write(CacheKey key, Supplier<CompletableFuture<?>> call) {
+    return track(pending.write(key.entry(), call));
+  }
+
+  /** Counts a write, and logs its failure because its caller may have left. */
+  private CompletableFuture<?> track(CompletableFuture<?> write) {
+    writes.incrementAndGet();
+    return write.whenComplete(
+        (done, failure) -> {
+          if (failure != null) {
+            content.warn("cannot write, so an old entry may stay until it expires", failure);
+          }
+        });
+  }
+
+  private boolean waitsForWrites() {
+    return client.mayBlock() && !Calls.isEventLoop();
+  }
+
+  private void awaitIf(boolean waits, CompletableFuture<?> write) {
+    if (waits) {
+      await(write);
+    }
+  }
+
+  private <T> T await(CompletableFuture<T> write) {
+    return Calls.await(Calls.within(deadline, write));
+  }
+
+  CompletableFuture<?> writesEnded() {
+    return pending.allEnded();
   }
 }

@@ -9,8 +9,10 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.serializer.support.DeserializingConverter;
@@ -19,16 +21,20 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Spring's caches in Cairn, shared by all instances of a program. An entry has the key {@code
- * PREFIX NAME/KEY}, with the text of its key. All calls are STRONG, so no instance sees an entry
- * after its eviction. Cairn never drops entries to make room: give them a time to live.
+ * PREFIX NAME/KEY}, if its key is text or a number. A key whose equality Cairn cannot tell is not
+ * cached. All calls are STRONG, so no instance sees an entry after its eviction is confirmed. Cairn
+ * never drops entries to make room: give them a time to live.
  */
-public final class CairnCacheManager implements CacheManager {
+public final class CairnCacheManager implements CacheManager, DisposableBean {
+
+  static final Duration DEADLINE = Duration.ofSeconds(2);
 
   private final CairnClient client;
   private final String prefix;
   private final Function<String, Duration> timeToLive;
   private final Codec<Object> values;
-  private final Map<String, Cache> caches = new ConcurrentHashMap<>();
+  private final Duration deadline;
+  private final Map<String, CairnCache> caches = new ConcurrentHashMap<>();
 
   /**
    * Stores the values by Java's serialization. Whoever can write these keys must be trusted then.
@@ -50,13 +56,31 @@ public final class CairnCacheManager implements CacheManager {
       String prefix,
       Function<String, Duration> timeToLive,
       Codec<Object> values) {
+    this(client, prefix, timeToLive, values, DEADLINE);
+  }
+
+  /**
+   * Waits for the store for another time than 2 s.
+   *
+   * @param deadline after this time a read is a miss, a put returns, and an eviction throws
+   */
+  public CairnCacheManager(
+      CairnClient client,
+      String prefix,
+      Function<String, Duration> timeToLive,
+      Codec<Object> values,
+      Duration deadline) {
+    if (deadline.isNegative() || deadline.isZero()) {
+      throw new IllegalArgumentException("cairn.cache.deadline must be positive.");
+    }
+    this.deadline = deadline;
     this.client = client;
     this.prefix = prefix;
     this.timeToLive = timeToLive;
     this.values = values;
   }
 
-  private static Codec<Object> serialization() {
+  static Codec<Object> serialization() {
     return Codec.of(
         new SerializingConverter()::convert,
         new DeserializingConverter(ClassUtils.getDefaultClassLoader())::convert);
@@ -67,13 +91,21 @@ public final class CairnCacheManager implements CacheManager {
     return caches.computeIfAbsent(name, this::newCache);
   }
 
-  private Cache newCache(String name) {
+  private CairnCache newCache(String name) {
     String own = prefix + URLEncoder.encode(name, UTF_8) + "/"; // no name is a prefix of another
-    return new CairnCache(name, client, own, timeToLive.apply(name), values);
+    return new CairnCache(name, client, own, timeToLive.apply(name), values, deadline);
   }
 
   @Override
   public Collection<String> getCacheNames() {
     return Set.copyOf(caches.keySet());
+  }
+
+  /** Waits, within the deadline, for the writes whose callers did not wait. */
+  @Override
+  public void destroy() {
+    CompletableFuture<?>[] writes =
+        caches.values().stream().map(CairnCache::writesEnded).toArray(CompletableFuture<?>[]::new);
+    Calls.within(deadline, CompletableFuture.allOf(writes)).handle((done, late) -> true).join();
   }
 }

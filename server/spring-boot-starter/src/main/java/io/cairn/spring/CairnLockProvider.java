@@ -1,5 +1,6 @@
 package io.cairn.spring;
 
+import io.cairn.api.Printable;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.Condition;
@@ -8,19 +9,25 @@ import io.cairn.client.Written;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * ShedLock's locks as keys that expire. The store's clock decides about expiry, so the programs'
- * clocks need not agree. A holder whose lock has expired cannot release that of the next holder.
+ * clocks need not agree. A holder whose lock has expired cannot release that of the next holder. An
+ * interrupt cancels no call, because that could leave a lock without a holder.
  */
 public final class CairnLockProvider implements ExtensibleLockProvider {
 
+  private static final Logger LOG = LoggerFactory.getLogger(CairnLockProvider.class);
+  private static final Duration LONGEST_UNLOCK_WAIT = Duration.ofSeconds(10);
   private static final Duration SHORTEST = Duration.ofMillis(1);
 
   private final CairnClient client;
@@ -38,18 +45,25 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
 
   @Override
   public Optional<SimpleLock> lock(LockConfiguration lock) {
-    return hold(lock, Condition.absent(), lock.getLockAtMostUntil());
+    return hold(lock, Condition.absent());
   }
 
-  private Optional<SimpleLock> hold(LockConfiguration lock, Condition condition, Instant until) {
-    Duration left = Duration.between(ClockProvider.now(), until);
+  private Optional<SimpleLock> hold(LockConfiguration lock, Condition condition) {
+    Calls.requireMayBlock(client);
     Written written =
-        client.putIf(
-            key(lock),
-            Codec.TEXT.encode(Utils.getHostname()),
-            condition,
-            WriteOption.expireAfter(left.compareTo(SHORTEST) < 0 ? SHORTEST : left));
+        Calls.await(Calls.inTurn(() -> put(lock, condition, lock.getLockAtMostUntil())));
     return written.done() ? Optional.of(new Held(lock, written.version())) : Optional.empty();
+  }
+
+  private CompletableFuture<Written> put(
+      LockConfiguration lock, Condition condition, Instant until) {
+    byte[] holder = Codec.TEXT.encode(Utils.getHostname());
+    return client.async().putIf(key(lock), holder, condition, WriteOption.expireAfter(left(until)));
+  }
+
+  private static Duration left(Instant until) {
+    Duration left = Duration.between(ClockProvider.now(), until);
+    return left.compareTo(SHORTEST) < 0 ? SHORTEST : left;
   }
 
   private byte[] key(LockConfiguration lock) {
@@ -65,19 +79,33 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
       isStillMine = Condition.version(version);
     }
 
+    /** Never throws, which would hide the job's result. Tries until the lock has expired. */
     @Override
     protected void doUnlock() {
-      Instant until = lockConfiguration.getLockAtLeastUntil();
-      if (until.isAfter(ClockProvider.now())) {
-        var unused = hold(lockConfiguration, isStillMine, until);
-      } else {
-        client.deleteIf(key(lockConfiguration), isStillMine);
+      CompletableFuture<?> released =
+          Calls.repeat(this::release, Calls::isOutage, left(lockConfiguration.getLockAtMostUntil()))
+              .whenComplete(
+                  (written, failure) -> {
+                    if (failure != null) {
+                      String name = Printable.line(lockConfiguration.getName());
+                      LOG.warn("The lock {} may stay until it expires.", name, failure);
+                    }
+                  });
+      if (client.mayBlock()) {
+        Calls.within(LONGEST_UNLOCK_WAIT, released).handle((written, failure) -> true).join();
       }
+    }
+
+    private CompletableFuture<Written> release() {
+      Instant until = lockConfiguration.getLockAtLeastUntil();
+      return until.isAfter(ClockProvider.now())
+          ? put(lockConfiguration, isStillMine, until)
+          : client.async().deleteIf(key(lockConfiguration), isStillMine);
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-      return hold(longer, isStillMine, longer.getLockAtMostUntil());
+      return hold(longer, isStillMine);
     }
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -49,11 +50,23 @@ public record CairnProperties(
    * @param prefix of all their keys
    * @param timeToLive of an entry; zero for no expiry
    * @param timesToLive of single caches, by name
+   * @param deadline the longest wait for an answer of the store
    */
   public record Caches(
       @DefaultValue("cache/") String prefix,
       @DefaultValue("1h") Duration timeToLive,
-      @Nullable Map<String, Duration> timesToLive) {}
+      @Nullable Map<String, Duration> timesToLive,
+      @DefaultValue("2s") Duration deadline) {
+
+    /** Takes all properties. */
+    @ConstructorBinding
+    public Caches {}
+
+    /** Takes the default deadline. */
+    public Caches(String prefix, Duration timeToLive, @Nullable Map<String, Duration> timesToLive) {
+      this(prefix, timeToLive, timesToLive, CairnCacheManager.DEADLINE);
+    }
+  }
 
   /**
    * The keys of ShedLock's locks.

@@ -6,19 +6,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnMember;
+import io.cairn.node.config.Settings;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -31,6 +35,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.cache.Cache;
@@ -39,7 +45,12 @@ import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** Two real applications: one with a member, and one that is a client of it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -94,17 +105,21 @@ class StarterTest {
   void startBoth(@TempDir Path directory) {
     member =
         start(
-            "cairn.member.data-dir=" + directory,
+            "spring.main.lazy-initialization=true",
+            "cairn.cache.deadline=1m",
+            "cairn.member.dataDir=" + directory,
             "cairn.member.listen=127.0.0.1:0",
-            "cairn.member.split-keys=cache/prices/m",
+            "cairn.member.split-keys[0]=cache/prices/m",
             "cairn.member.log.disk-reserve=64MiB",
             "cairn.member.log.segment-size=8MiB",
             "cairn.member.log.max-record=1280KiB",
             "cairn.member.limits.max-unapplied=4MiB");
+    assertThat(directory).as("a member is never lazy").isNotEmptyDirectory();
     caller =
         start(
             "cairn.endpoints=127.0.0.1:" + member.getBean(CairnMember.class).port(),
             "cairn.consistency=eventual",
+            "cairn.cache.deadline=1m",
             "cairn.cache.time-to-live=5h",
             "cairn.cache.times-to-live.brief=1ms",
             "cairn.cache.times-to-live.lasting=0");
@@ -165,7 +180,6 @@ class StarterTest {
     cache("lasting").clear();
     assertThat(cache("lasting").putIfAbsent("x", 4)).isNull();
     assertThat(cache("lasting/x").get("y", Integer.class)).isEqualTo(2);
-    assertThatThrownBy(() -> cache("lasting").get(new int[1])).hasMessageContaining("toString()");
   }
 
   private static Optional<SimpleLock> lock(
@@ -195,6 +209,127 @@ class StarterTest {
         .until(() -> lock(caller, "late", HOUR, Duration.ZERO).isPresent());
     late.unlock();
     assertThat(lock(member, "late", HOUR, Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void anInterruptLeavesNoLockBehind() {
+    Thread.currentThread().interrupt();
+    try {
+      for (int i = 0; i < 20; i++) {
+        lock(caller, "stop", HOUR, Duration.ZERO)
+            .orElseThrow()
+            .extend(HOUR, Duration.ZERO)
+            .orElseThrow()
+            .unlock();
+      }
+    } finally {
+      assertThat(Thread.interrupted()).isTrue();
+    }
+  }
+
+  @Test
+  void aCallbackOfTheClientMayUnlock() {
+    SimpleLock held = lock(caller, "async", HOUR, Duration.ZERO).orElseThrow();
+    caller.getBean(CairnClient.class).async().status().thenRun(held::unlock).join();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> lock(member, "async", HOUR, Duration.ZERO).isPresent());
+  }
+
+  @Test
+  void memberSettingsBindInEverySpelling() {
+    StandardEnvironment environment = new StandardEnvironment();
+    environment
+        .getPropertySources()
+        .addFirst(
+            new SystemEnvironmentPropertySource(
+                "systemEnvironment",
+                Map.of(
+                    "CAIRN_MEMBER_DATADIR",
+                    "first",
+                    "CAIRN_MEMBER_NODE_ID",
+                    "2",
+                    "CAIRN_MEMBER_SPLITKEYS_0",
+                    "a",
+                    "CAIRN_MEMBER_SPLITKEYS_1",
+                    "b")));
+    environment
+        .getPropertySources()
+        .addLast(
+            new MapPropertySource(
+                "file",
+                Map.of(
+                    "cairn.member.data-dir",
+                    "second",
+                    "cairn.member.limits.maxValue",
+                    "2MiB",
+                    "cairn.member.cluster.members[0]",
+                    "1=a",
+                    "cairn.member.cluster.members[1]",
+                    "2=b")));
+    assertThat(MemberSettings.of(Binder.get(environment)))
+        .isEqualTo(
+            Map.of(
+                "data-dir",
+                "first",
+                "node-id",
+                "2",
+                "split-keys",
+                "a,b",
+                "limits.max-value",
+                "2MiB",
+                "cluster.members",
+                "1=a,2=b"));
+  }
+
+  @Test
+  void editorsKnowEveryPropertyAndOnlyRealSettings() throws Exception {
+    String metadata =
+        Files.readString(Path.of("src/main/resources/META-INF/spring-configuration-metadata.json"));
+    assertThat(metadata).contains(quotedProperties("cairn", CairnProperties.class).toList());
+    assertThat(
+            Pattern.compile("\"value\": \"(.*)\"")
+                .matcher(metadata)
+                .results()
+                .map(each -> each.group(1)))
+        .isSubsetOf(Settings.ALL.stream().map(each -> each.key()).toList());
+  }
+
+  private static Stream<String> quotedProperties(String name, Class<?> type) {
+    return type.isRecord()
+        ? Stream.of(type.getRecordComponents())
+            .flatMap(
+                each ->
+                    quotedProperties(
+                        name + "." + DataObjectPropertyName.toDashedForm(each.getName()),
+                        each.getType()))
+        : Stream.of('"' + name + '"');
+  }
+
+  @Test
+  void aConfiguredCaffeineStays() {
+    String spec = "spring.cache.caffeine.spec";
+    assertThat(choosesCairn(Map.of(spec, "maximumSize=1"), false)).isFalse();
+    assertThat(choosesCairn(Map.of(), true)).isFalse();
+    assertThat(choosesCairn(Map.of(spec, "maximumSize=1", "spring.cache.type", "cairn"), true))
+        .isTrue();
+  }
+
+  @Conditional(NoOtherCache.class)
+  static class Chosen {}
+
+  private static boolean choosesCairn(Map<String, Object> properties, boolean hasCaffeineBean) {
+    try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
+      context
+          .getEnvironment()
+          .getPropertySources()
+          .addFirst(new MapPropertySource("test", properties));
+      if (hasCaffeineBean) {
+        context.registerBean(Caffeine.class, Caffeine::newBuilder);
+      }
+      context.registerBean("chosen", Chosen.class);
+      return context.containsBeanDefinition("chosen");
+    }
   }
 
   @Test

@@ -15,6 +15,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.context.ApplicationContext;
 
 /**
@@ -69,6 +70,10 @@ public class Program implements ApplicationRunner {
     Cache cache = context.getBean(CacheManager.class).getCache("prices");
     cache.put("tea", 3);
     check(connected.exists("cache/prices/tea"), "the cache is not in the store");
+    // These keys are read with the help of Spring's internals.
+    record Item(String name) {}
+    cache.put(new SimpleKey(new Item("tea"), 1), 4);
+    check(cache.get(new SimpleKey(new Item("tea"), 1)) != null, "a key of parts is not cached");
     cache.clear();
     // The indicator's type depends on the version of Spring Boot.
     Object indicator = context.getBean("cairnHealthIndicator");
