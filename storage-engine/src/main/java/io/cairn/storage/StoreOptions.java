@@ -77,7 +77,7 @@ public record StoreOptions(
         32 * MIB,
         6,
         (int) (8 * KIB),
-        List.of(Compression.NONE, Compression.LZ4),
+        List.of(Compression.LZ4),
         10,
         1000,
         Math.max(3, Math.min(8, processors))); // 3 are one flush and two compactions

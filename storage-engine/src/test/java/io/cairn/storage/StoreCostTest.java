@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -53,6 +55,27 @@ class StoreCostTest {
         }
         long bytes = handles.db.getPerfContext().getBlockReadByte() - before;
         assertThat(bytes / 200).isBetween(100L, 16_000L);
+      } finally {
+        handles.close(() -> {});
+      }
+    }
+  }
+
+  @Test
+  void filesOfAscendingKeysAreWrittenOnce() throws Exception {
+    StoreOptions options = StoreOptions.defaults();
+    try (StoreResources resources = StoreResources.open(options);
+        FlushOptions flush = new FlushOptions()) {
+      RocksHandles handles = RocksHandles.open(directory, options, resources, Integer.MAX_VALUE);
+      try {
+        for (int file = 0; file < 4; file++) {
+          handles.db.put(handles.data, handles.writeOptions, bytes("k" + file), new byte[1000]);
+          handles.db.flush(flush, handles.data);
+        }
+        await().until(() -> !handles.db.getProperty("rocksdb.num-files-at-level0").equals("4"));
+        assertThat(handles.db.getColumnFamilyMetaData(handles.data).fileCount())
+            .as("a compaction would have joined them")
+            .isEqualTo(4);
       } finally {
         handles.close(() -> {});
       }

@@ -68,7 +68,8 @@ public final class ImportCommand extends ClientCommand {
   static final int MAX_LINE_BYTES =
       Math.toIntExact(6 * (Settings.MAX_KEY.max() + Settings.MAX_VALUE.max()) + 1024);
 
-  private static final long MAX_BYTES_UNDER_WAY = 8 << 20;
+  /** Half of what a node takes on one stream by default, where each row counts with an overhead. */
+  private static final long MAX_BYTES_UNDER_WAY = 4 << 20;
 
   @Parameters(paramLabel = "FILE", description = "The file; - is stdin.")
   String file;
@@ -118,8 +119,8 @@ public final class ImportCommand extends ClientCommand {
       names = "--in-flight",
       order = 8,
       paramLabel = "N",
-      defaultValue = "512",
-      description = "The most rows that are sent but not confirmed. Default: 512.")
+      defaultValue = "4096",
+      description = "The most rows that are sent but not confirmed. Default: 4096.")
   int inFlight;
 
   @Mixin BytesOption bytes;
