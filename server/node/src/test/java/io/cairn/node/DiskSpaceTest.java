@@ -11,9 +11,11 @@ import io.cairn.v1.ShardStatus;
 import io.cairn.v1.SplitShard;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -39,7 +41,9 @@ class DiskSpaceTest {
     try (CairnNode node = TestNodes.start(directory);
         CairnClient client = connect(node)) {
       for (int i = 0; i < 20; i++) {
-        DistributedKVStore.over(client).put("key/" + i, Integer.toString(i).repeat(10_000));
+        byte[] noise = new byte[12_000];
+        new Random(i).nextBytes(noise);
+        DistributedKVStore.over(client).put("key/" + i, Base64.getEncoder().encodeToString(noise));
       }
     }
     try (CairnNode node =

@@ -291,7 +291,9 @@ class SalvageDamageTest {
   }
 
   private static void store(Path node, int shard, LogRecord record) {
-    StoreOptions options = StoreOptions.defaults();
+    var plain = List.of(StoreOptions.Compression.NONE); // so that flip finds the values
+    StoreOptions options =
+        new StoreOptions(256 << 20, 256 << 20, 32 << 20, 6, 8192, plain, 10, 1000, 3);
     try (StoreResources resources = StoreResources.open(options);
         RocksDbStore store =
             RocksDbStore.open(node.resolve("shards/" + shard + "/store"), options, resources);

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -76,7 +77,9 @@ final class DemoLoad {
   }
 
   private byte[] value(int number) {
-    return ByteBuffer.allocate(valueBytes).putInt(number).array();
+    byte[] value = new byte[valueBytes];
+    new SplittableRandom(number).nextBytes(value); // zeros would not make a store's files grow
+    return ByteBuffer.wrap(value).putInt(number).array();
   }
 
   /** Returns the number of the put that wrote the entry; -1 if no put of this load did. */
