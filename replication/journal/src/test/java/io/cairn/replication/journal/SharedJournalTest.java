@@ -60,6 +60,7 @@ class SharedJournalTest {
       groups.addAndGet(isJournal(file) ? 1 : 0);
     }
 
+    @SuppressWarnings("UnusedVariable") // subclasses use the file
     void beforeForce(Path file) throws IOException {}
 
     @Override
