@@ -53,6 +53,9 @@ public final class RetryWindow {
   private long startOffset;
   private long endOffset;
 
+  /** So many of the newest operations are not in the table yet. */
+  private int unindexed;
+
   public RetryWindow(int operations, long offset) {
     capacity = operations;
     size = Math.min(operations, FIRST_SIZE);
@@ -72,6 +75,7 @@ public final class RetryWindow {
     startPosition = other.startPosition;
     startOffset = other.startOffset;
     endOffset = other.endOffset;
+    unindexed = other.unindexed;
   }
 
   private static long[] newTable(int size) {
@@ -127,9 +131,7 @@ public final class RetryWindow {
     clientIds[position] = clientId;
     sequences[position] = sequence;
     endOffset++;
-    if (clientId != Operation.NO_CLIENT) {
-      insert(position);
-    }
+    unindexed++;
   }
 
   /**
@@ -150,7 +152,9 @@ public final class RetryWindow {
     while (endOffset > newEndOffset && endOffset > startOffset) {
       endOffset--;
       int position = position(endOffset);
-      if (clientIds[position] != Operation.NO_CLIENT) {
+      if (unindexed > 0) {
+        unindexed--;
+      } else if (clientIds[position] != Operation.NO_CLIENT) {
         removeFromTable(position);
       }
     }
@@ -161,6 +165,7 @@ public final class RetryWindow {
 
   /** Returns the offset of a write, or -1 if it is not in the window. */
   public long find(long clientId, long sequence) {
+    index();
     int mask = table.length - 1;
     int hash = hash(clientId, sequence);
     for (int slot = hash & mask; table[slot] != FREE; slot = slot + 1 & mask) {
@@ -191,7 +196,13 @@ public final class RetryWindow {
     startPosition = 0;
     startOffset = endOffset - count;
     table = newTable(size);
-    for (int position = 0; position < count; position++) {
+    unindexed = count;
+  }
+
+  /** Brings the table up to date. Only a leader searches it, so followers never pay for it. */
+  private void index() {
+    for (; unindexed > 0; unindexed--) {
+      int position = position(endOffset - unindexed);
       if (clientIds[position] != Operation.NO_CLIENT) {
         insert(position);
       }
@@ -216,7 +227,9 @@ public final class RetryWindow {
   }
 
   private void removeFirst() {
-    if (clientIds[startPosition] != Operation.NO_CLIENT) {
+    if (unindexed == endOffset - startOffset) {
+      unindexed--;
+    } else if (clientIds[startPosition] != Operation.NO_CLIENT) {
       removeFromTable(startPosition);
     }
     startOffset++;

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -60,6 +61,28 @@ class RetryWindowProperties {
       assertThat(window.startOffset()).isEqualTo(start);
       for (long offset = 0; offset < window.endOffset(); offset++) {
         assertThat(window.find(7, offset)).isEqualTo(offset < start ? -1 : offset);
+      }
+    }
+  }
+
+  /** A follower searches nothing until it leads. */
+  @Property(tries = 200)
+  void findsTheSameHoweverSeldomItIsSearched(@ForAll long seed) {
+    Random random = new Random(seed);
+    RetryWindow often = new RetryWindow(1 + random.nextInt(30), 1_000);
+    RetryWindow seldom = often.copy();
+    for (int sequence = 0; sequence < 300; sequence++) {
+      long end = often.endOffset() - (random.nextInt(10) == 0 ? random.nextInt(12) : 0);
+      for (RetryWindow window : List.of(often, seldom)) {
+        window.cut(end);
+        window.add(7, sequence);
+      }
+      assertThat(often.find(7, sequence)).isEqualTo(end);
+      if (random.nextInt(20) == 0) {
+        seldom = seldom.copy();
+        for (int earlier = 0; earlier <= sequence; earlier++) {
+          assertThat(seldom.find(7, earlier)).isEqualTo(often.find(7, earlier));
+        }
       }
     }
   }
