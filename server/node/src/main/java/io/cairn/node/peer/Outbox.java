@@ -35,14 +35,12 @@ final class Outbox {
     return waitingBytes >= BURST_BYTES;
   }
 
-  /** Returns true if it is the first, so that the caller must arrange for {@link #drain}. */
-  boolean add(PeerMessage message) {
+  void add(PeerMessage message) {
     if (waitingBytes >= maxBytes && !message.getAppend().getRecords().isEmpty()) {
-      return false;
+      return;
     }
     waitingBytes += message.getSerializedSize();
     waiting.add(message);
-    return waiting.size() == 1;
   }
 
   /**

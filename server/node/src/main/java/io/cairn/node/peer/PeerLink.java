@@ -61,7 +61,9 @@ final class PeerLink implements AutoCloseable {
 
   private final int nodeId;
   private final Function<String, ManagedChannel> newChannel;
-  private final Runnable wakeLoop;
+  private final Executor loop;
+  private final Runnable wakeLoop = this::wakeLoop;
+  private boolean isDrainPlanned; // guarded by this
   private final Runnable drain = this::drain;
   private final BooleanSupplier isReady = this::isReady;
   private final Hello hello;
@@ -102,7 +104,7 @@ final class PeerLink implements AutoCloseable {
     this.nodeId = nodeId;
     this.addresses = List.copyOf(addresses);
     this.newChannel = newChannel;
-    wakeLoop = () -> loop.execute(drain); // it ends only after the link is closed
+    this.loop = loop;
     this.hello = hello;
     this.timer = timer;
     this.listener = listener;
@@ -172,13 +174,20 @@ final class PeerLink implements AutoCloseable {
     if (stream == null || (to != null && !to.equals(peer))) {
       return false;
     }
-    if (outbox.add(message)) {
-      Round.atEnd(wakeLoop);
-    }
+    outbox.add(message);
+    Round.atEnd(wakeLoop); // each time, so that no sender depends on the round of another
     return true;
   }
 
+  private synchronized void wakeLoop() {
+    if (!isDrainPlanned && !closed) {
+      isDrainPlanned = true;
+      loop.execute(drain);
+    }
+  }
+
   private synchronized void drain() {
+    isDrainPlanned = false;
     if (stream != null) {
       outbox.drain(takesBatches, isReady, stream::onNext);
     } else {

@@ -171,10 +171,13 @@ final class ShardLog implements Effect.LogHandler {
     return true;
   }
 
-  /** True if all effects are appends, and are small enough to be written and forced quickly. */
+  /** True if the effects only append, and little enough to be written and forced quickly. */
   private boolean isQuick() {
     long bytes = 0;
     for (int i = 0; i < effects.size(); i++) {
+      if (effects.get(i) instanceof Effect.TrimLog trim && !log.canTrim(trim.beforeOffset())) {
+        continue; // the retry window moves on with each tick, and seldom frees a file
+      }
       if (!(effects.get(i) instanceof Effect.Append append) || !log.isQuick(append.record())) {
         return false;
       }

@@ -26,21 +26,20 @@ public final class Round {
       work.run();
       return;
     }
-    Round round = new Round();
-    CURRENT.set(round);
+    CURRENT.set(new Round());
     try {
       work.run();
     } finally {
-      CURRENT.set(null);
-      round.end();
+      leave();
     }
   }
 
   /**
-   * Makes each pass of an event loop a round. Its end takes two tasks, and so comes after all tasks
-   * that were queued while the loop read its connections.
+   * Makes each pass of an event loop, or of another single thread with a queue, a round. Its end
+   * takes two tasks, and so comes after all tasks that were queued while the loop read its
+   * connections.
    */
-  static void eachPassOf(Executor loop, FailStop failStop) {
+  public static void eachPassOf(Executor loop, FailStop failStop) {
     Round round = new Round();
     Runnable end =
         () -> {
@@ -69,6 +68,15 @@ public final class Round {
       if (round.wakeUps.size() == 1) {
         round.planEnd.run();
       }
+    }
+  }
+
+  /** Ends the rounds of this thread's passes. Call it before its queue begins to drop tasks. */
+  public static void leave() {
+    Round round = CURRENT.get();
+    CURRENT.set(null);
+    if (round != null) {
+      round.end();
     }
   }
 

@@ -44,8 +44,7 @@ class OutboxTest {
     for (int shard = 0; shard < sizes.length; shard++) {
       Append.Builder append =
           Append.newBuilder().setRecords(ByteString.copyFrom(new byte[sizes[shard]]));
-      assertThat(outbox.add(PeerMessage.newBuilder().setShard(shard).setAppend(append).build()))
-          .isEqualTo(shard == 0);
+      outbox.add(PeerMessage.newBuilder().setShard(shard).setAppend(append).build());
     }
   }
 

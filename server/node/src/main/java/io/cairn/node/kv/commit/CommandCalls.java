@@ -186,7 +186,7 @@ public final class CommandCalls {
           CommandCodec.writeId(request.getWriteId()),
           reply -> {
             call.onReply(reply);
-            call.flush();
+            commits.run(call::flush); // with the other answers of this round
           });
     }
   }

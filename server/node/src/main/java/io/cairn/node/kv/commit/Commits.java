@@ -11,7 +11,9 @@ import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
+import io.cairn.node.thread.Inbox;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.node.thread.Round;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitAnswer;
 import io.cairn.peer.v1.CommitRequest;
@@ -48,6 +50,7 @@ public final class Commits implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
 
   private final NodeThread thread;
+  private final Inbox inbox;
   private final Surroundings around;
   private final DiskReads diskReads;
   private final CommitLinks links;
@@ -75,6 +78,8 @@ public final class Commits implements AutoCloseable {
         new Limits(
             config.limits().maxMessageBytes(), maxTransactionBytes + maxTransactionBytes / 2);
     thread = new NodeThread("cairn-commit", around.shards().failStop());
+    Round.eachPassOf(thread, around.shards().failStop());
+    inbox = new Inbox(thread);
     calls = new CommitCalls(links, thread);
     lane = around.lanes().addThread(thread, thread::isCurrent);
   }
@@ -123,7 +128,7 @@ public final class Commits implements AutoCloseable {
   /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
   void run(Runnable task) {
     around.shards().rest().disturb();
-    thread.execute(task);
+    inbox.execute(task);
   }
 
   ScheduledExecutorService timer() {
@@ -374,6 +379,7 @@ public final class Commits implements AutoCloseable {
   /** Stops the commit thread, and waits until it no longer reads any store. */
   @Override
   public void close() {
+    thread.execute(Round::leave);
     thread.close();
   }
 }
