@@ -25,12 +25,17 @@ final class RowRing {
   private static final int SIZE = 0;
   private static final int KEY_LENGTH = 2;
   private static final int VALUE_LENGTH = 4;
-  private static final int WAS_READ = 6;
+  private static final int USE = 6;
   private static final int IS_HIDDEN = 7;
   private static final int GENERATION = 8;
   private static final int HASH = 16;
   private static final int VALUE_CRC = 20;
   private static final int KEY = 24;
+
+  // The byte USE has a flag, and the number of batches that may still renew the row before its
+  // next read. Three renewals cost about as much as one miss.
+  private static final byte WAS_READ = 4;
+  private static final byte RENEWALS = 3;
 
   private static final int BUCKET_BYTES = 8 * Long.BYTES;
 
@@ -98,15 +103,28 @@ final class RowRing {
     if (page.get(row + IS_HIDDEN) != 0 || page.getInt(row + VALUE_CRC) != crc(scratch, 0, length)) {
       return StoredRecord.notCached();
     }
-    page.put(row + WAS_READ, (byte) 1);
+    page.put(row + USE, (byte) (WAS_READ | RENEWALS));
     hits++;
     return StoredValue.parseOrNull(scratch, length, false);
   }
 
-  /** Hides a row from reads until it gets a value. */
-  void hide(int slot) {
+  /**
+   * Hides a row until it gets a value. Removes it instead if it is only written; then returns
+   * false.
+   */
+  boolean hideOrRemove(int slot) {
     int address = (int) entry(slot);
-    rows.page(address).put(inPage(address) + IS_HIDDEN, (byte) 1);
+    ByteBuffer page = rows.page(address);
+    int row = inPage(address);
+    if (page.get(row + IS_HIDDEN) == 0) {
+      byte use = page.get(row + USE);
+      if ((use & RENEWALS) == 0) {
+        setEntry(slot, 0);
+        return false;
+      }
+      page.put(row + USE, (byte) (use - 1)).put(row + IS_HIDDEN, (byte) 1);
+    }
+    return true;
   }
 
   boolean isHidden(int slot) {
@@ -153,7 +171,7 @@ final class RowRing {
     page.putShort(row + SIZE, (short) size);
     page.putShort(row + KEY_LENGTH, (short) length);
     page.putShort(row + VALUE_LENGTH, (short) 0);
-    page.put(row + WAS_READ, (byte) 0);
+    page.put(row + USE, RENEWALS);
     page.put(row + IS_HIDDEN, (byte) 1);
     page.putLong(row + GENERATION, generation);
     page.putInt(row + HASH, hash);
@@ -176,8 +194,10 @@ final class RowRing {
     for (int size = page.getShort(SIZE); size != 0; size = page.getShort(row + SIZE)) {
       int hash = page.getInt(row + HASH);
       int slot = slotWith(hash, entryOf(hash, start + row));
-      if (slot != NO_SLOT && page.get(row + WAS_READ) != 0 && kept + size <= MOST_KEPT_BYTES) {
-        page.get(row, scratch, 0, size).put(kept, scratch, 0, size).put(kept + WAS_READ, (byte) 0);
+      if (slot != NO_SLOT
+          && (page.get(row + USE) & WAS_READ) != 0
+          && kept + size <= MOST_KEPT_BYTES) {
+        page.get(row, scratch, 0, size).put(kept, scratch, 0, size).put(kept + USE, RENEWALS);
         setEntry(slot, entryOf(hash, start + kept));
         kept += size;
       } else if (slot != NO_SLOT) {

@@ -98,8 +98,7 @@ final class StoreRows {
       RowRing ring = cache.ring(hash);
       synchronized (ring) {
         int slot = ring.find(hash, current, writes.bytes, writes.keyPosition, writes.keyLength);
-        if (slot != RowRing.NO_SLOT) {
-          ring.hide(slot);
+        if (slot != RowRing.NO_SLOT && ring.hideOrRemove(slot)) {
           writes.mark();
         }
       }

@@ -48,6 +48,15 @@ class RowCacheTest {
   }
 
   @Test
+  void aRowThatIsOnlyWrittenLeavesTheCache() {
+    for (int version = 2; version <= 5; version++) {
+      StoreTesting.apply(store, "key", "new", version);
+    }
+    assertVersion(5);
+    assertThat(resources.rowCacheStatistics().hits()).isZero();
+  }
+
+  @Test
   void aReadThatAWriteOvertookKeepsItsSnapshotAndLeavesNoRow() {
     store.multiGet(
         List.of(KEY, KEY),
