@@ -3,7 +3,6 @@ package io.cairn.compare;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.report.Samples;
 import io.cairn.compare.report.Tables;
-import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,10 +33,10 @@ final class Comparison {
   }
 
   /** Measures, with all data in this directory, and writes the report. */
-  void run(Children children, Installation installation, List<Store> stores, Path directory)
+  void run(Children children, List<Store> stores, Path directory)
       throws IOException, InterruptedException {
     System.err.printf(Locale.ROOT, "this takes about %.0f minutes%n", Math.ceil(minutes()));
-    Rounds rounds = new Rounds(children, installation, options, sections, directory, samples::add);
+    Rounds rounds = new Rounds(children, options, sections, directory, samples::add);
     for (int round = 1; round <= options.rounds(); round++) {
       rounds.run(round, stores);
       report();

@@ -1,6 +1,7 @@
 package io.cairn.compare;
 
 import io.cairn.compare.process.Children;
+import io.cairn.compare.process.Forces;
 import io.cairn.compare.report.Machine;
 import io.cairn.compare.servers.CairnStore;
 import io.cairn.compare.servers.EchoStore;
@@ -50,8 +51,10 @@ public final class Main {
       throws IOException, InterruptedException {
     boolean outage =
         !arguments.isEmpty() && Set.of("failover", "restart").contains(arguments.get(0));
+    boolean inTurns = arguments.indexOf("turns") == 0;
     Options options =
-        Options.parse(outage ? arguments.subList(1, arguments.size()) : arguments, home);
+        Options.parse(
+            outage || inTurns ? arguments.subList(1, arguments.size()) : arguments, home, inTurns);
     Path directory = Directories.onDisk(options.directory());
     Installation installation = new Installation(home, cairn, directory);
     Children children = new Children();
@@ -64,14 +67,26 @@ public final class Main {
                   Directories.delete(directory);
                 }));
     List<Store> stores = stores(installation, options);
+    if (inTurns) {
+      List<Side> sides =
+          options.sides().stream()
+              .distinct()
+              .map(text -> Side.parse(text, stores, options))
+              .toList();
+      List<Workload> loads =
+          options.loads().stream().distinct().map(text -> Workload.parse(text, options)).toList();
+      List<String> about = about(arguments, sides.stream().map(Side::store).toList(), directory);
+      new SideBySide(options, sides, loads, Forces.preload(children, home, directory))
+          .run(children, directory, about);
+      return;
+    }
     if (!outage) {
-      new Comparison(options, about(arguments, stores, directory))
-          .run(children, installation, stores, directory);
+      new Comparison(options, about(arguments, stores, directory)).run(children, stores, directory);
       return;
     }
     List<Store> both =
         stores.stream().filter(one -> Set.of("cairn", "etcd").contains(one.name())).toList();
-    Outages outages = new Outages(children, installation, directory, options.rounds());
+    Outages outages = new Outages(children, directory, options.rounds());
     List<String> report = about(arguments, both, directory);
     report.add("");
     report.addAll(

@@ -24,8 +24,11 @@ import picocli.CommandLine.UnmatchedArgumentException;
  *
  * @param only a regular expression for the sections that are measured
  * @param settleMillis time under load before each measurement window
- * @param warmUpMillis time under load for each client before its first window
+ * @param warmUpMillis time under load for each client before its first window; in turns, the limit
+ *     for all together
  * @param keyCount keys in each data set
+ * @param sides what takes turns; see {@link Side#parse}
+ * @param loads the loads of the turns; see {@link Workload#parse}
  */
 record Options(
     Set<String> stores,
@@ -37,6 +40,8 @@ record Options(
     long warmUpMillis,
     int keyCount,
     List<Work> works,
+    List<String> sides,
+    List<String> loads,
     Path directory,
     Path output) {
 
@@ -52,7 +57,7 @@ record Options(
           "rheakv",
           "echo");
 
-  private static final int SMALL_BYTES = 128;
+  static final int SMALL_BYTES = 128;
   private static final int LARGE_BYTES = 1024;
 
   /** The defaults of the options, except those of the folders. */
@@ -67,6 +72,9 @@ record Options(
           "--keys", "50000",
           "--in-flight", "1,16,64,256",
           "--in-flight-1k", "64");
+
+  private static final Map<String, String> TURNS_DEFAULTS =
+      Map.of("--nodes", "3", "--rounds", "15", "--seconds", "0.5", "--warm-up", "420");
 
   private static final Map<String, String> QUICK_DEFAULTS =
       Map.of(
@@ -83,17 +91,34 @@ record Options(
    * @param home default directory of the data and the report
    * @throws IllegalArgumentException with a sentence for the user
    */
-  static Options parse(List<String> arguments, Path home) {
+  static Options parse(List<String> arguments, Path home, boolean inTurns) {
     Map<String, String> defaults = new HashMap<>(DEFAULTS);
     defaults.put("--dir", home.resolve("target/data").toString());
     defaults.put("--output", home.resolve("target/report").toString());
+    defaults.put("--sides", "cairn,cairn:24");
+    defaults.put("--loads", "strong-put,strong-put:1,eventual-get,ycsb-a");
+    if (inTurns) {
+      defaults.putAll(TURNS_DEFAULTS);
+    }
     if (arguments.contains("--quick")) {
       defaults.putAll(QUICK_DEFAULTS);
     }
     CommandSpec given = read(arguments, defaults);
+    for (String name :
+        inTurns
+            ? List.of("--stores", "--only", "--in-flight", "--in-flight-1k")
+            : List.of("--sides", "--loads")) {
+      if (!given.findOption(name).originalStringValues().isEmpty()) {
+        throw new IllegalArgumentException(
+            name + (inTurns ? " is not" : " is only") + " for turns");
+      }
+    }
     Set<Integer> nodes = new TreeSet<>(numbers(given, "--nodes"));
     if (!Set.of(1, 3).containsAll(nodes)) {
       throw new IllegalArgumentException("--nodes is 1, 3 or 1,3");
+    }
+    if (inTurns && nodes.size() > 1) {
+      throw new IllegalArgumentException("--nodes is 1 or 3 for turns");
     }
     List<Work> works = new ArrayList<>();
     numbersOrNone(given, "--in-flight").forEach(count -> works.add(new Work(count, SMALL_BYTES)));
@@ -110,6 +135,8 @@ record Options(
         Math.round(seconds(given, "--warm-up") * 1_000),
         numbers(given, "--keys").get(0),
         works,
+        List.of(text(given, "--sides").split(",", -1)),
+        List.of(text(given, "--loads").split(",", -1)),
         Path.of(text(given, "--dir")).toAbsolutePath(),
         Path.of(text(given, "--output")).toAbsolutePath());
   }

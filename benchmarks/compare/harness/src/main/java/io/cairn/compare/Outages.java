@@ -4,7 +4,6 @@ import io.cairn.compare.process.Child;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.ClientProcess;
 import io.cairn.compare.report.Outage;
-import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Server;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
@@ -30,13 +29,11 @@ final class Outages {
   }
 
   private final Children children;
-  private final Installation installation;
   private final Path directory;
   private final int times;
 
-  Outages(Children children, Installation installation, Path directory, int times) {
+  Outages(Children children, Path directory, int times) {
     this.children = children;
-    this.installation = installation;
     this.directory = directory;
     this.times = times;
   }
@@ -57,7 +54,7 @@ final class Outages {
     for (int i = 0; i < times; i++) {
       for (Store store : stores) {
         try (Session session =
-            new Session(children, installation, store, directory.resolve(store.name()), nodes)) {
+            new Session(children, store, directory.resolve(store.name()), nodes)) {
           double took = trial.seconds(session);
           System.err.printf(Locale.ROOT, "%s: %.2f s%n", store.name(), took);
           seconds.computeIfAbsent(store.name(), name -> new ArrayList<>()).add(took);

@@ -63,6 +63,13 @@ final class Plan {
               List.of(CAIRN, CAIRN_TWO_SHARDS, new Contender("etcd", "", "etcd, Txn")),
               List.of(CAIRN, CAIRN_TWO_SHARDS)),
           new Section(
+              "three-put-two",
+              "Three nodes, a transaction that puts two keys",
+              3,
+              Operation.PUT_TWO,
+              List.of(CAIRN, CAIRN_24_SHARDS),
+              List.of(CAIRN)),
+          new Section(
               "three-increment",
               "Three nodes, increment",
               3,
@@ -181,6 +188,11 @@ final class Plan {
             .filter(one -> stores.contains(one.store()))
             .toList(),
         section.subjects().stream().filter(one -> stores.contains(one.store())).toList());
+  }
+
+  /** Returns the label that a store has in its first section. */
+  static String label(String store) {
+    return of(Set.of(1, 3), Set.of(store), Pattern.compile("")).get(0).contenders().get(0).label();
   }
 
   /** Valkey does whatever Redis does. */

@@ -2,7 +2,6 @@ package io.cairn.compare;
 
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.process.Children;
-import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +23,6 @@ final class Rounds {
   private static final Work WARM_UP = new Work(64, 128);
 
   private final Children children;
-  private final Installation installation;
   private final Options options;
   private final List<Section> sections;
   private final Path directory;
@@ -32,13 +30,11 @@ final class Rounds {
 
   Rounds(
       Children children,
-      Installation installation,
       Options options,
       List<Section> sections,
       Path directory,
       Consumer<Sample> samples) {
     this.children = children;
-    this.installation = installation;
     this.options = options;
     this.sections = sections;
     this.directory = directory;
@@ -81,7 +77,7 @@ final class Rounds {
         store.name(),
         nodes);
     Path data = directory.resolve(store.name() + "-" + nodes);
-    try (Session session = new Session(children, installation, store, data, nodes)) {
+    try (Session session = new Session(children, store, data, nodes)) {
       Set<String> variants = new LinkedHashSet<>();
       here.forEach(one -> ofStore(one, store).forEach(it -> variants.add(it.variant())));
       String first = variants.iterator().next();

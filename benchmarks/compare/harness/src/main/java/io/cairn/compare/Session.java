@@ -6,7 +6,6 @@ import io.cairn.compare.process.Child;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.ClientProcess;
 import io.cairn.compare.process.CpuTime;
-import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Server;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
@@ -23,17 +22,14 @@ final class Session implements AutoCloseable {
   private static final int READY_SECONDS = 60;
 
   private final Children children;
-  private final Installation installation;
   private final Store store;
   private final Path directory;
   private final List<Server> servers;
   private final Map<String, ClientProcess> clients = new LinkedHashMap<>();
 
   /** Starts the servers. */
-  Session(Children children, Installation installation, Store store, Path directory, int nodes)
-      throws IOException {
+  Session(Children children, Store store, Path directory, int nodes) throws IOException {
     this.children = children;
-    this.installation = installation;
     this.store = store;
     this.directory = Files.createDirectories(directory);
     this.servers = store.start(children, directory, nodes);
@@ -56,7 +52,9 @@ final class Session implements AutoCloseable {
     ClientProcess client =
         children.client(
             "the client of " + store.name(),
-            installation.java(store.module(), store.clientClass(), List.of(variant, endpoints)),
+            store
+                .installation()
+                .java(store.module(), store.clientClass(), List.of(variant, endpoints)),
             directory.resolve("client-" + variant + ".log"));
     clients.put(variant, client);
     client.ask("ready " + READY_SECONDS);

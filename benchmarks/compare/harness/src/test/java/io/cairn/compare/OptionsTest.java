@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class OptionsTest {
   private static Options parse(String... arguments) {
-    return Options.parse(List.of(arguments), Path.of("/home"));
+    return Options.parse(List.of(arguments), Path.of("/home"), false);
   }
 
   @Test
@@ -54,6 +54,7 @@ class OptionsTest {
         "--stores",
         "zookeeper");
     wrong("--seconds takes seconds, more than 0, below 3600", "--seconds", "-1");
+    wrong("--loads is only for turns", "--loads", "ycsb-a");
     wrong("what is \"fail-over\"?", "fail-over");
   }
 

@@ -7,9 +7,15 @@ import java.util.List;
  * One measurement of one side in {@link Turns}.
  *
  * @param answered the operations that succeeded
+ * @param medianMicros their median latency
  */
 public record Turn(
-    long answered, long failed, long nanos, ProcessorTime.Used nodes, ProcessorTime.Used client) {
+    long answered,
+    long failed,
+    long nanos,
+    double medianMicros,
+    ProcessorTime.Used nodes,
+    ProcessorTime.Used client) {
   /** A load that returns after its last answer. */
   public interface Load {
     Timeline run() throws IOException, InterruptedException;
@@ -23,7 +29,12 @@ public record Turn(
     Timeline result = load.run();
     ProcessorTime.Used client = ofClient.usedSince(); // first, because reading the nodes takes time
     return new Turn(
-        result.answered(), result.failed(), result.nanos(), ofNodes.usedSince(), client);
+        result.answered(),
+        result.failed(),
+        result.nanos(),
+        result.latencies().percentileNanos(50) / 1e3,
+        ofNodes.usedSince(),
+        client);
   }
 
   public double perSecond() {

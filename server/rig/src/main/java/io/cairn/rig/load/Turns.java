@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import java.util.function.BiPredicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
@@ -66,8 +67,12 @@ public final class Turns {
 
   /** Like {@link #spread}, but relative to the baseline in the same round. */
   public Spread ratio(int side, ToDoubleFunction<Turn> figure) {
+    return ratio(side, 0, figure);
+  }
+
+  private Spread ratio(int side, int other, ToDoubleFunction<Turn> figure) {
     List<Turn> own = sides.get(side).turns;
-    List<Turn> base = sides.get(0).turns;
+    List<Turn> base = sides.get(other).turns;
     return Spread.of(
         IntStream.range(0, own.size())
             .mapToObj(i -> figure.applyAsDouble(own.get(i)) / figure.applyAsDouble(base.get(i)))
@@ -83,12 +88,24 @@ public final class Turns {
     return sides.get(side).turns.stream().mapToLong(Turn::failed).sum();
   }
 
-  /** Returns a table with a row for each side, and one for each ratio. */
+  /** Returns a table with a row for each side, and one for each ratio to the baseline. */
   public String report() {
+    return report((side, other) -> side > 0 && other == 0);
+  }
+
+  /** Like {@link #report()}, with a ratio for each pair of indexes that the predicate accepts. */
+  public String report(BiPredicate<Integer, Integer> isCompared) {
     String heading = "median (quartiles), rounds: " + sides.get(0).turns.size();
     StringBuilder table =
         new StringBuilder(
-            row(heading, "operations/s", "nodes us/op", "client us/op", "compilers", "failed"));
+            row(
+                heading,
+                "operations/s",
+                "nodes us/op",
+                "client us/op",
+                "median us",
+                "compilers",
+                "failed"));
     for (int side = 0; side < sides.size(); side++) {
       table.append(
           row(
@@ -96,24 +113,29 @@ public final class Turns {
               cell(spread(side, Turn::perSecond), 0),
               cell(spread(side, Turn::nodesMicros), 1),
               cell(spread(side, Turn::clientMicros), 1),
+              number(spread(side, Turn::medianMicros).median(), 0),
               number(spread(side, Turn::compilers).median(), 2),
               failed(side)));
-      if (side > 0) {
-        table.append(
-            row(
-                "  relative to the first",
-                cell(ratio(side, Turn::perSecond), 3),
-                cell(ratio(side, Turn::nodesMicros), 3),
-                cell(ratio(side, Turn::clientMicros), 3),
-                "",
-                ""));
+      for (int other = 0; other < sides.size(); other++) {
+        if (isCompared.test(side, other)) {
+          table.append(
+              row(
+                  "  to " + sides.get(other).name,
+                  cell(ratio(side, other, Turn::perSecond), 3),
+                  cell(ratio(side, other, Turn::nodesMicros), 3),
+                  cell(ratio(side, other, Turn::clientMicros), 3),
+                  number(ratio(side, other, Turn::medianMicros).median(), 2),
+                  "",
+                  ""));
+        }
       }
     }
     return table.toString();
   }
 
   private static String row(Object... cells) {
-    return String.format(Locale.ROOT, "%-31s %26s %21s %21s %9s %6s", cells).stripTrailing() + "\n";
+    return String.format(Locale.ROOT, "%-31s %26s %21s %21s %9s %9s %6s", cells).stripTrailing()
+        + "\n";
   }
 
   private static String cell(Spread spread, int decimals) {

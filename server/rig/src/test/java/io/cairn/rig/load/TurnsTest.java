@@ -19,7 +19,8 @@ class TurnsTest {
     return () -> {
       int round = order.length() / 2 + 1;
       order.append(name);
-      return new Turn(speed * round, failed, SECOND, new Used(SECOND, 0), new Used(SECOND / 2, 0));
+      return new Turn(
+          speed * round, failed, SECOND, 1e6 / speed, new Used(SECOND, 0), new Used(SECOND / 2, 0));
     };
   }
 
@@ -32,7 +33,11 @@ class TurnsTest {
     assertThat(turns.failed()).isEqualTo(17);
     assertThat(turns.report())
         .containsIgnoringWhitespaces(
-            "b 20,000 (12,000-28,000) 50.0 (35.7-83.3) 25.0 (17.9-41.7) 0.00 17");
+            "b 20,000 (12,000-28,000) 50.0 (35.7-83.3) 25.0 (17.9-41.7) 500 0.00 17");
+    assertThat(turns.report((side, other) -> side < other))
+        .containsIgnoringWhitespaces(
+            "to b 0.500 (0.500-0.500) 2.000 (2.000-2.000) 2.000 (2.000-2.000) 2.00")
+        .doesNotContain("to a");
   }
 
   @Test

@@ -16,8 +16,10 @@ import io.cairn.compare.client.Target;
 import io.cairn.compare.client.WatchedPuts;
 import io.cairn.compare.client.Ycsb;
 import io.cairn.v1.DescribeResponse;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +67,7 @@ public final class CairnTarget implements Target {
               answer.from(
                   transact(async, List.of(key, Operation.counterpart(key)), value),
                   result -> result != null);
+      case PUT_TWO -> putTwo(async);
       case INCREMENT ->
           (key, value, answer) ->
               answer.from(async.increment(Operation.counter(key), 1), sum -> sum != null);
@@ -85,6 +88,17 @@ public final class CairnTarget implements Target {
   private static Call put(AsyncCairnClient async, ConsistencyLevel level) {
     return (key, value, answer) ->
         answer.from(async.put(key, value, level), version -> version != null);
+  }
+
+  /** The second key is a neighbour of the previous call's key, so the two calls do not conflict. */
+  private static Call putTwo(AsyncCairnClient async) {
+    AtomicReference<byte[]> neighbour = new AtomicReference<>(new byte[1]);
+    return (key, value, answer) -> {
+      byte[] second = neighbour.getAndSet(Arrays.copyOf(key, key.length + 1));
+      answer.from(
+          async.txn(new Txn().put(key, value).put(second, value)),
+          result -> result != null && result.done());
+    };
   }
 
   /** Does the same as {@link CairnClient#transact}, but blocks no thread. */
@@ -118,10 +132,19 @@ public final class CairnTarget implements Target {
   }
 
   @Override
+  public void endLoad() {
+    if (watch != null) {
+      watch.close();
+      watch = null;
+    }
+  }
+
+  @Override
   public boolean isReady() {
     DescribeResponse cluster = client.describe();
     if (cluster.getShardsCount() == 0
-        || cluster.getShards(0).getInSyncReplicasCount() < endpoints.size()) {
+        || cluster.getShardsList().stream()
+            .anyMatch(shard -> shard.getInSyncReplicasCount() < endpoints.size())) {
       return false;
     }
     client.put(new byte[] {'r'}, new byte[0]);

@@ -68,12 +68,14 @@ public final class EtcdTarget implements Target {
       case STRONG_PUT -> put(kv);
       case WATCHED_PUT -> {
         if (watcher == null) {
+          // The first puts may arrive before the watch does.
+          long next = kv.get(ALL_KEYS).get().getHeader().getRevision() + 1;
           watcher =
               client()
                   .getWatchClient()
                   .watch(
                       ALL_KEYS,
-                      WatchOption.builder().isPrefix(true).build(),
+                      WatchOption.builder().isPrefix(true).withRevision(next).build(),
                       Watch.listener(
                           news ->
                               news.getEvents()
@@ -111,6 +113,7 @@ public final class EtcdTarget implements Target {
                   done -> done != null);
       case STRONG_GET -> get(kv, GetOption.DEFAULT);
       case EVENTUAL_GET -> get(kv, serializable);
+      case PUT_TWO -> throw new IllegalArgumentException("etcd has no shards; see TRANSFER");
       case INCREMENT -> throw new IllegalArgumentException("etcd has no increment");
       case EVENTUAL_PUT -> throw new IllegalArgumentException("etcd has no weaker put");
     };
@@ -162,6 +165,14 @@ public final class EtcdTarget implements Target {
       leaderClient = client;
     }
     return client;
+  }
+
+  @Override
+  public void endLoad() {
+    if (watcher != null) {
+      watcher.close();
+      watcher = null;
+    }
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ public final class Client {
   private final List<String> endpoints;
   private final String variant;
   private final Map<String, Dataset> datasets = new HashMap<>();
+  private final Map<String, IntSupplier> keys = new HashMap<>();
   private final Target target;
 
   private Client(Target.Factory factory, List<String> endpoints, String variant) throws Exception {
@@ -44,7 +46,9 @@ public final class Client {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     @Nullable String line;
     while ((line = input.readLine()) != null) {
-      say(client.obey(line.split(" ", -1)));
+      String answer = client.obey(line.split(" ", -1));
+      client.target.endLoad();
+      say(answer);
     }
     // Some clients leave threads behind that would keep the process alive.
     Runtime.getRuntime().halt(0);
@@ -65,7 +69,8 @@ public final class Client {
         return Load.measure(
                 target.call(operation),
                 data,
-                Ycsb.keys(operation, data.size()),
+                keys.computeIfAbsent(
+                    operation + "/" + data.size(), name -> Ycsb.keys(operation, data.size())),
                 Integer.parseInt(words[2]),
                 Long.parseLong(words[5]),
                 Long.parseLong(words[6]),

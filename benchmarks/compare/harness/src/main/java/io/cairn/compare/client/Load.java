@@ -32,6 +32,7 @@ final class Load {
    * Repeats an operation.
    *
    * @param keys draws the index of the next key
+   * @param warmUpMillis 0 measures every operation, until the last has ended
    * @param onWindow runs when the warm-up ends and the measurement begins
    */
   static Measured measure(
@@ -48,15 +49,18 @@ final class Load {
             inFlight,
             number -> true,
             (number, answer) -> call.start(data, keys.getAsInt(), answer));
-    lanes.measure(); // so that the warm-up compiles the measuring too
+    Timeline whole = lanes.measure(); // so that the warm-up compiles the measuring too
     lanes.start();
     Thread.sleep(warmUpMillis);
     onWindow.run();
-    Timeline window = lanes.measure();
+    Timeline window = warmUpMillis == 0 ? whole : lanes.measure();
     Thread.sleep(windowMillis);
-    window.end(System.nanoTime());
+    if (warmUpMillis > 0) {
+      window.end(System.nanoTime());
+    }
     lanes.stop();
     lanes.awaitEnd();
+    whole.end(System.nanoTime());
     Throwable failure = lanes.firstFailureOrNull();
     if (failure != null) {
       System.err.println("first of " + lanes.failures() + " failures: " + failure);

@@ -26,6 +26,8 @@ public enum Operation {
    * store has them in different shards.
    */
   TRANSFER,
+  /** A transaction that puts two keys, each in a random shard, and reads nothing. */
+  PUT_TWO,
   /** Adds 1 to a number, as durably as a STRONG_PUT. */
   INCREMENT,
   /** A STRONG_PUT that ends when a watch of all keys has reported it to the same client. */

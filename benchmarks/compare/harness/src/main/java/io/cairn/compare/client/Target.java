@@ -24,6 +24,9 @@ public interface Target extends AutoCloseable {
    */
   Call call(Operation operation) throws Exception;
 
+  /** Ends what a call has set up, because an open watch would slow down the next load. */
+  default void endLoad() {}
+
   /**
    * True if all nodes run and are in sync.
    *

@@ -26,6 +26,10 @@ public final class Child {
     return process.pid();
   }
 
+  public ProcessHandle handle() {
+    return process.toHandle();
+  }
+
   Process process() {
     return process;
   }

@@ -3,6 +3,7 @@ package io.cairn.compare.process;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -11,7 +12,13 @@ import java.util.Map;
  */
 public final class Children {
   private final List<Child> all = new ArrayList<>();
+  private final Map<String, String> serverEnvironment = new HashMap<>();
   private boolean closed;
+
+  /** Sets a variable for all servers that start from now on. */
+  void setForServers(String variable, String value) {
+    serverEnvironment.put(variable, value);
+  }
 
   /**
    * Starts a server. Its output and errors go to a file.
@@ -21,6 +28,7 @@ public final class Children {
   public Child server(String name, List<String> command, Map<String, String> environment, Path log)
       throws IOException {
     ProcessBuilder builder = builder(command, log);
+    builder.environment().putAll(serverEnvironment);
     builder.environment().putAll(environment);
     builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     return add(name, builder, log);

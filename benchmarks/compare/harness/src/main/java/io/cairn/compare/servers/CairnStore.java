@@ -18,10 +18,20 @@ import java.util.stream.Collectors;
  * @param readLeaseMillis time in which a leader answers STRONG reads without asking the followers;
  *     0, the default, disables this
  * @param splitKeys where the first shards begin, but for the first one
+ * @param settings further settings of each node, as NAME=VALUE
  */
 public record CairnStore(
-    Installation installation, boolean divided, int readLeaseMillis, List<String> splitKeys)
+    Installation installation,
+    boolean divided,
+    int readLeaseMillis,
+    List<String> splitKeys,
+    List<String> settings)
     implements Store {
+
+  public CairnStore(
+      Installation installation, boolean divided, int readLeaseMillis, List<String> splitKeys) {
+    this(installation, divided, readLeaseMillis, splitKeys, List.of());
+  }
 
   @Override
   public String name() {
@@ -52,7 +62,7 @@ public record CairnStore(
 
   @Override
   public List<Server> start(Children children, Path directory, int nodes) throws IOException {
-    List<Integer> ports = Ports.free(3 * nodes);
+    List<Integer> ports = Ports.free(4 * nodes);
     List<String> members = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       String peer = Ports.endpoint(ports.get(3 * i + 1));
@@ -61,12 +71,14 @@ public record CairnStore(
     List<Server> servers = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       String endpoint = Ports.endpoint(ports.get(3 * i));
+      String metrics = Ports.endpoint(ports.get(3 * nodes + i));
       Path config = directory.resolve("node-" + (i + 1) + ".yaml");
       List<String> lines = new ArrayList<>();
       lines.add("data-dir: " + directory.resolve("node-" + (i + 1)));
       lines.add("node-id: " + (i + 1));
       lines.add("listen: " + endpoint);
-      lines.add("metrics-listen: \"off\"");
+      lines.add("metrics-listen: " + metrics);
+      settings.forEach(setting -> lines.add(setting.replaceFirst("=", ": ")));
       if (!splitKeys.isEmpty()) {
         lines.add("split-keys: \"" + String.join(",", splitKeys) + "\"");
       }
@@ -82,7 +94,8 @@ public record CairnStore(
                   List.of(launcher(), "start", "--config", config.toString()),
                   Map.of(),
                   directory.resolve("node-" + (i + 1) + ".log")),
-              endpoint));
+              endpoint,
+              metrics));
     }
     return servers;
   }

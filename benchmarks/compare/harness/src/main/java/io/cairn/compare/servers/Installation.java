@@ -38,10 +38,27 @@ public record Installation(Path home, Path cairn, Path temporary) {
     command.addAll(JVM_FLAGS);
     command.add("-Djava.io.tmpdir=" + temporary);
     command.add("-cp");
-    command.add(home.resolve(module).resolve("target/classes") + ":" + libraries(module));
+    command.add(
+        home.resolve(module).resolve("target/classes")
+            + ":"
+            + cairnClient(module)
+            + libraries(module));
     command.add(mainClass);
     command.addAll(arguments);
     return command;
+  }
+
+  /** The client comes from the distribution, so that another build is measured with its own. */
+  private String cairnClient(String module) throws IOException {
+    StringBuilder path = new StringBuilder();
+    if (module.equals("cairn")) {
+      try (var jars =
+          Files.newDirectoryStream(
+              cairn.resolve("lib"), "cairn-{server-client,server-api,replication-core}-*.jar")) {
+        jars.forEach(jar -> path.append(jar).append(':'));
+      }
+    }
+    return path.toString();
   }
 
   private String libraries(String module) throws IOException {
@@ -63,16 +80,17 @@ public record Installation(Path home, Path cairn, Path temporary) {
   }
 
   /**
-   * Runs a program to its end.
+   * Runs a program to its end, and returns its output.
    *
    * @throws IOException if it fails; the message has its output
    */
-  static void run(String... command) throws IOException, InterruptedException {
+  public static String run(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String text = output(process);
     if (process.waitFor() != 0) {
       throw new IOException(String.join(" ", command) + ": " + text.strip());
     }
+    return text;
   }
 
   private static String output(Process process) throws IOException {

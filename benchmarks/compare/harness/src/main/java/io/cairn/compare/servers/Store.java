@@ -10,6 +10,8 @@ public interface Store {
 
   String name();
 
+  Installation installation();
+
   /** The versions of server and client, in a few words. */
   String version() throws IOException;
 

@@ -83,7 +83,7 @@ public final class RedisTarget implements Target {
                     script, ScriptOutputType.INTEGER, new byte[][] {key}, value, value),
             done -> done != null && done == 1);
       }
-      case TRANSACT, TRANSFER ->
+      case TRANSACT, TRANSFER, PUT_TWO ->
           throw new IllegalArgumentException(
               "a Redis transaction needs a connection for itself; see CONDITIONAL_PUT");
       case INCREMENT ->

@@ -73,7 +73,8 @@ public final class RheaKvTarget implements Target {
           (key, value, answer) ->
               answer.from(store.compareAndPut(key, value, value), Boolean.TRUE::equals);
       case INCREMENT -> throw new IllegalArgumentException("RheaKV has no increment");
-      case TRANSACT, TRANSFER -> throw new IllegalArgumentException("RheaKV has no transactions");
+      case TRANSACT, TRANSFER, PUT_TWO ->
+          throw new IllegalArgumentException("RheaKV has no transactions");
       case WATCHED_PUT -> throw new IllegalArgumentException("RheaKV has no watch");
       case STRONG_GET -> get(true);
       case EVENTUAL_GET -> get(false);

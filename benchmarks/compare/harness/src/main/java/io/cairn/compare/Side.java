@@ -1,0 +1,62 @@
+package io.cairn.compare;
+
+import io.cairn.compare.servers.CairnStore;
+import io.cairn.compare.servers.Installation;
+import io.cairn.compare.servers.Store;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A cluster that takes turns with others.
+ *
+ * @param name as on the command line
+ * @param label a Cairn cluster's name in the samples
+ */
+record Side(String name, String label, Store store) {
+  private static final Pattern BUILD =
+      Pattern.compile("(cairn|[^:]*/[^:]*)(?::([1-9]\\d{0,2}))?((?::[^:=]+=[^:]*)*)");
+
+  /**
+   * Parses the name of a store, or {@code BUILD[:SHARDS][:SETTING=VALUE]...}. BUILD is "cairn" or
+   * the path of another built checkout.
+   */
+  static Side parse(String text, List<Store> stores, Options options) {
+    Matcher parts = BUILD.matcher(text);
+    if (!parts.matches()) {
+      return stores.stream()
+          .filter(store -> store.name().equals(text))
+          .map(store -> new Side(text, Plan.label(text), store))
+          .findFirst()
+          .orElseThrow(() -> new IllegalArgumentException("there is no side \"" + text + "\""));
+    }
+    Installation build = stores.get(0).installation();
+    List<String> label = new ArrayList<>(List.of("Cairn"));
+    if (!parts.group(1).equals("cairn")) {
+      Path other = Path.of(parts.group(1), "server/cli/target/cairn").toAbsolutePath();
+      if (!Files.isDirectory(other)) {
+        throw new IllegalArgumentException(other + " is missing; build that checkout first");
+      }
+      build = new Installation(build.home(), other, build.temporary());
+      label.add(parts.group(1));
+    }
+    int shards = parts.group(2) == null ? 1 : Integer.parseInt(parts.group(2));
+    if (shards > 1) {
+      label.add(shards + " shards");
+    }
+    List<String> settings = Stream.of(parts.group(3).split(":", -1)).skip(1).toList();
+    label.addAll(settings);
+    return new Side(
+        text,
+        String.join(", ", label),
+        new CairnStore(build, false, 0, options.splitKeys(shards), settings));
+  }
+
+  boolean isThisBuild() {
+    return name.matches("cairn[^/:]*(:.*)?");
+  }
+}

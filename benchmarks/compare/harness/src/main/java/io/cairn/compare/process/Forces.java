@@ -1,0 +1,44 @@
+package io.cairn.compare.process;
+
+import io.cairn.compare.servers.Installation;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteOrder;
+import java.nio.LongBuffer;
+import java.nio.channels.FileChannel.MapMode;
+import java.nio.file.Path;
+
+/** Counts and delays the forces of all servers, through the library {@code forces.c}. */
+public final class Forces {
+  private final LongBuffer shared;
+
+  private Forces(LongBuffer shared) {
+    this.shared = shared;
+  }
+
+  /** Builds the library in the directory. Servers that start afterwards load it. */
+  public static Forces preload(Children children, Path home, Path directory)
+      throws IOException, InterruptedException {
+    String library = directory.resolve("forces.so").toString();
+    Installation.run(
+        "cc", "-O2", "-shared", "-fPIC", "-o", library, home.resolve("forces.c").toString());
+    String path = directory.resolve("forces").toString();
+    children.setForServers("LD_PRELOAD", library);
+    children.setForServers("COMPARE_FORCES", path);
+    try (RandomAccessFile file = new RandomAccessFile(path, "rw")) {
+      return new Forces(
+          file.getChannel()
+              .map(MapMode.READ_WRITE, 0, 2L * Long.BYTES)
+              .order(ByteOrder.nativeOrder())
+              .asLongBuffer());
+    }
+  }
+
+  public long count() {
+    return shared.get(0);
+  }
+
+  public void delayEach(long micros) {
+    shared.put(1, micros);
+  }
+}
