@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.compare.servers.EtcdStore;
+import io.cairn.compare.servers.Installation;
+import io.cairn.compare.servers.Store;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -78,6 +81,25 @@ class OptionsTest {
     assertThat(Plan.of(options.nodes(), options.stores(), options.only()))
         .extracting(Section::id)
         .containsExactly("three-ycsb-a", "three-ycsb-b");
+  }
+
+  @Test
+  void aSideTakesTurnsUnderTheLoadsThatItCanRun() {
+    Path home = Path.of("/home");
+    Options options = Options.parse(List.of(), home, true);
+    List<Store> stores = List.of(new EtcdStore(new Installation(home, home, home)));
+    Side etcd = Side.parse("etcd", stores, options);
+    Side cairn = Side.parse("cairn:3:a=b", stores, options);
+    Workload slow = Workload.parse("strong-put:16:slow", options);
+
+    assertThat(slow.work()).isEqualTo(new Work(16, 128));
+    assertThat(slow.label(cairn)).contains("Cairn, 3 shards, a=b, slow disk");
+    assertThat(slow.label(etcd)).isEmpty();
+    assertThat(Workload.parse("watch", options).label(etcd)).contains("etcd, Watch");
+    assertThatIllegalArgumentException().isThrownBy(() -> Workload.parse("watch:0", options));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Side.parse("no/build", stores, options))
+        .withMessageContaining("build that checkout");
   }
 
   @Test
