@@ -388,10 +388,19 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       </build>
     </profile>
     <profile>
-      <!-- -Pfull,rest leaves out the tests that `./mvnw verify` runs. -->
+      <!-- -Pfull,rest leaves out the tests that `./mvnw verify` runs, and those for the night. It also leaves out
+           Error Prone, so that it can use the classes of that build. -->
       <id>rest</id>
+      <properties>
+        <excludedGroups>soak</excludedGroups>
+        <compiler.checks>-g</compiler.checks>
+      </properties>
       <build>
         <plugins>
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions><execution><id>unchecked-classes</id><phase>none</phase></execution></executions>
+          </plugin>
           <plugin>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>

@@ -27,6 +27,7 @@ class DemoIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("soak")
   void aClusterGrowsByItselfAndNothingIsLeft() throws Exception {
     Process demo = demo("--grow", "--duration", "15s");
 

@@ -18,13 +18,22 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class KillMinusNineIT {
 
-  private static final int KILLS = 20;
   private static final long SEED = 20261124;
 
   @TempDir Path directory;
 
   @Test
   void noAcknowledgedWriteIsLost() throws Exception {
+    assertNothingIsLost(8);
+  }
+
+  @Test
+  @Tag("soak")
+  void noAcknowledgedWriteIsLostInManyKills() throws Exception {
+    assertNothingIsLost(20);
+  }
+
+  private void assertNothingIsLost(int kills) throws Exception {
     ByteArrayOutputStream story = new ByteArrayOutputStream();
     Path cairn = Path.of("../cli/target/cairn/bin/cairn").toRealPath();
     Experiment experiment =
@@ -34,10 +43,10 @@ class KillMinusNineIT {
             new Random(SEED),
             new PrintStream(story, true, StandardCharsets.UTF_8));
 
-    Experiment.Report report = Kills.run(experiment, KILLS);
+    Experiment.Report report = Kills.run(experiment, kills);
 
     assertThat(report.good()).as("%s%n%s", report, story).isTrue();
-    assertThat(report.runs()).isEqualTo(KILLS);
+    assertThat(report.runs()).isEqualTo(kills);
     // With hardly any load the test would prove nothing.
     assertThat(report.acknowledged()).isGreaterThan(1_000);
   }

@@ -44,6 +44,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
+  @Tag("soak")
   void everyPromiseHoldsInTheOtherSeeds() {
     runBatch(FIRST_SEED + SHORT_BATCH, SEEDS - SHORT_BATCH);
   }

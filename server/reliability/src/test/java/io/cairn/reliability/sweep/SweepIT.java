@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,10 +18,16 @@ class SweepIT {
 
   @TempDir Path directory;
 
+  @Test
+  void aNodeComesBackFromAFailedStartOrJournalTurn() throws Exception {
+    aNodeComesBack(
+        "standalone (FIRST_START|RESTART|JOURNAL_TURN) (NO_SPACE|IO_ERROR|CRASH)", 70, 12);
+  }
+
   @ParameterizedTest
+  @Tag("soak")
   @CsvSource({
     "'standalone (SPLIT NO_SPACE|MERGE CRASH|KILLED (DELETE|FLIP_ANY_BYTE))', 9, 25",
-    "'standalone (FIRST_START|RESTART|JOURNAL_TURN) (NO_SPACE|IO_ERROR|CRASH)', 70, 12",
     "'member (INSTALL NO_SPACE|REPAIR CRASH|KILLED (DELETE|CUT_SHORT))', 50, 5"
   })
   void aNodeComesBack(String pattern, int stride, int leastCases) throws Exception {
