@@ -21,6 +21,12 @@ public record Turn(
     Timeline run() throws IOException, InterruptedException;
   }
 
+  /** Creates a turn whose operations have no latency of their own, such as the rows of a scan. */
+  public Turn(
+      long answered, long failed, long nanos, ProcessorTime.Used nodes, ProcessorTime.Used client) {
+    this(answered, failed, nanos, Double.NaN, nodes, client);
+  }
+
   /** Measures a load whose client is this process. */
   public static Turn measure(List<ProcessHandle> nodes, Load load)
       throws IOException, InterruptedException {
