@@ -126,6 +126,15 @@ public final class Main {
   }
 
   @Command(
+      name = "moment",
+      description =
+          "Compare scans of one moment with plain ones, and puts with and without them.%n"
+              + "-Dwarm-up=SECONDS (60), -Dseconds=SECONDS (60)")
+  int moment() throws IOException, InterruptedException {
+    return MomentScans.run(seconds("warm-up", 60), seconds("seconds", 60), System.out) ? 0 : 1;
+  }
+
+  @Command(
       name = "load",
       description = "[1|3 [VALUES]] [SETTING=VALUE...]: load so many values of 1 KiB (7500000).")
   int load(@Parameters(paramLabel = "ARGUMENT", arity = "0..*") @Nullable List<String> words)

@@ -8,9 +8,11 @@ import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.GetRequest;
+import io.cairn.v1.HoldRequest;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.OpenMomentRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.TxnRequest;
@@ -43,7 +45,8 @@ public enum Capability {
   CUTS("A backup"),
   /** No request needs it, because a node that does not forward answers NOT_LEADER. */
   FORWARDING("Forwarding"),
-  BACKUP_NOTES("A note of a backup or a restore");
+  BACKUP_NOTES("A note of a backup or a restore"),
+  ONE_MOMENT("A scan of one moment");
 
   /** Release 01994544 names no capabilities. It has these, and release 149962e has none. */
   private static final Set<Capability> UNANNOUNCED =
@@ -105,6 +108,8 @@ public enum Capability {
       return CUTS;
     } else if (request instanceof BackupsRequest) {
       return BACKUP_NOTES;
+    } else if (request instanceof OpenMomentRequest || request instanceof HoldRequest) {
+      return ONE_MOMENT;
     }
     return request instanceof ChangeRequest change ? ofChangeOrNull(change) : null;
   }
@@ -119,7 +124,11 @@ public enum Capability {
   }
 
   private static @Nullable Capability ofReadOrNull(Consistency level) {
-    return level == Consistency.CONSISTENCY_SESSION ? SESSION_READS : null;
+    return switch (level) {
+      case CONSISTENCY_SESSION -> SESSION_READS;
+      case CONSISTENCY_ONE_MOMENT -> ONE_MOMENT;
+      case CONSISTENCY_UNSPECIFIED, CONSISTENCY_STRONG, CONSISTENCY_EVENTUAL, UNRECOGNIZED -> null;
+    };
   }
 
   private static @Nullable Capability ofChangeOrNull(ChangeRequest change) {

@@ -71,6 +71,17 @@ public record FailureStatus(
   }
 
   /**
+   * Returns the failure of a scan that can no longer read its moment.
+   *
+   * @param cause a sentence
+   */
+  public static FailureStatus momentLost(String cause) {
+    return ofRead(
+        Failure.MOMENT_LOST,
+        "The scan has lost its moment: discard its entries, and scan again. " + cause);
+  }
+
+  /**
    * Returns a copy with another outcome, for example for a clear that only some shards completed.
    */
   public FailureStatus withWriteOutcome(WriteOutcome newWriteOutcome) {

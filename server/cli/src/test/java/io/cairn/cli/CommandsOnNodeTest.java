@@ -52,6 +52,16 @@ class CommandsOnNodeTest {
   }
 
   @Test
+  void scanKeysAndExportReadOneMoment() {
+    run("put", "greeting", "hi");
+    for (String command : List.of("scan", "keys", "export")) {
+      assertThat(run(command, "--one-moment").out()).startsWith("greeting").hasLineCount(1);
+      assertThat(run(command, "--one-moment", "--consistency", "eventual").exitCode())
+          .isEqualTo(ExitCode.USAGE);
+    }
+  }
+
+  @Test
   void putGetExistsDelete() {
     assertThat(run("put", "greeting", "hällo").out()).startsWith("ok, version ");
     assertThat(run("get", "greeting").out()).isEqualTo("hällo\n");

@@ -63,6 +63,21 @@ public final class AsyncCairnClient {
     return new AsyncCairnClient(client, false, true);
   }
 
+  /**
+   * Like {@link CairnClient#scan}, but passes each entry to an action. The scan has a thread of its
+   * own, on which the action may block. If it throws, the scan fails with that exception.
+   *
+   * @return the number of entries. Cancelling it ends the scan before its next entry.
+   */
+  public CompletableFuture<Long> scan(ScanOptions options, Consumer<? super KeyValue> action) {
+    return AsyncScan.start(client, new ResumingScan<>(client, ScanRpc.SCAN, options), action);
+  }
+
+  /** Like {@link #scan}, for the keys alone. */
+  public CompletableFuture<Long> keys(ScanOptions options, Consumer<? super byte[]> action) {
+    return AsyncScan.start(client, new ResumingScan<>(client, ScanRpc.KEYS, options), action);
+  }
+
   /** Returns the value of a key, or null if the key does not exist. */
   public CompletableFuture<@Nullable VersionedValue> get(byte[] key) {
     return get(key, client.options().defaultLevel());

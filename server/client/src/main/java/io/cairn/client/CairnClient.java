@@ -273,7 +273,8 @@ public final class CairnClient implements AutoCloseable {
    * read it to its end.
    *
    * <p>A scan sees each shard at one point in time. If the connection breaks, the scan
-   * automatically resumes after the last entry, and sees the shards as they are then.
+   * automatically resumes after the last entry, and sees the shards as they are then. For one
+   * moment of all shards, use {@link ScanOptions#atOneMoment()}.
    */
   public CloseableIterator<KeyValue> scan(ScanOptions options) {
     return openScan(options);

@@ -26,7 +26,8 @@ public enum ConsistencyLevel implements WriteOption {
     return switch (level) {
       case CONSISTENCY_EVENTUAL -> EVENTUAL;
       case CONSISTENCY_SESSION -> SESSION;
-      case CONSISTENCY_STRONG, CONSISTENCY_UNSPECIFIED, UNRECOGNIZED -> STRONG;
+      case CONSISTENCY_STRONG, CONSISTENCY_ONE_MOMENT, CONSISTENCY_UNSPECIFIED, UNRECOGNIZED ->
+          STRONG;
     };
   }
 

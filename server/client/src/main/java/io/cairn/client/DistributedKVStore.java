@@ -343,9 +343,20 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Like {@link #scan}, for any number of entries. Close it, as a {@link #keyStream}. */
   public Stream<Map.Entry<String, String>> entryStream(String prefix, ConsistencyLevel level) {
-    return client
-        .scan(ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix))).at(level))
-        .stream()
+    return entryStream(ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix))).at(level));
+  }
+
+  /**
+   * Returns the entries of a prefix as they were at {@linkplain ScanOptions#atOneMoment one
+   * moment}. Close the stream.
+   */
+  public Stream<Map.Entry<String, String>> entryStreamAtOneMoment(String prefix) {
+    return entryStream(
+        ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix))).atOneMoment());
+  }
+
+  private Stream<Map.Entry<String, String>> entryStream(ScanOptions options) {
+    return client.scan(options).stream()
         .map(
             entry ->
                 Map.entry(

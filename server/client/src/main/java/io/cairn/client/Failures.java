@@ -45,6 +45,11 @@ final class Failures {
         Failure.NOT_LEADER, "Shard " + shard + " has no leader at present.");
   }
 
+  static FailureStatus unknownNode(int nodeId) {
+    return FailureStatus.ofRead(
+        Failure.NOT_LEADER, "The address of node " + nodeId + " is not known.");
+  }
+
   static FailureStatus closedMeanwhile() {
     return FailureStatus.ofRead(Failure.CLIENT_CLOSED, "The client was closed meanwhile.");
   }

@@ -15,6 +15,8 @@ import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.ExistsResponse;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.GetResponse;
+import io.cairn.v1.HoldRequest;
+import io.cairn.v1.HoldResponse;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.MultiGetRequest;
@@ -32,15 +34,19 @@ import io.cairn.v1.WatchResponse;
 import io.cairn.v1.WriteId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Internal: the client with which a node passes requests on; programs must not use it. It takes
- * requests that the node has checked, and returns the answers as they came. Only reading a scan
- * blocks. Thread-safe.
+ * requests that the node has checked, and returns the answers as they came. Only reading a scan and
+ * {@link #hold} block. Thread-safe.
  */
 public final class Relay implements AutoCloseable {
 
@@ -243,7 +249,8 @@ public final class Relay implements AutoCloseable {
             request.getReverse(),
             request.getLimit(),
             ConsistencyLevel.fromWire(request.getConsistency()),
-            request.getAfter().toByteArray());
+            request.getAfter().toByteArray(),
+            request.getConsistency() == Consistency.CONSISTENCY_ONE_MOMENT);
     return new ResumingScan<>(
         client,
         rpc,
@@ -256,6 +263,35 @@ public final class Relay implements AutoCloseable {
                   ? read
                   : Seen.newBuilder().setOffset(rpc.readOffset().applyAsLong(chunk)).build());
         });
+  }
+
+  /**
+   * Begins a call of {@code Moments/Hold}. The callbacks run on any thread, and must not wait.
+   *
+   * @param version the metadata in which the node leads. Waits for the map, if that is older.
+   * @throws CairnException if the node is not known
+   */
+  public RelayedHold hold(
+      int nodeId,
+      long version,
+      HoldRequest request,
+      Consumer<HoldResponse> onAnswer,
+      Consumer<CairnException> onEnd)
+      throws InterruptedException {
+    ShardMap map = client.cluster().mapOrNull();
+    if (map == null || map.version() < version) {
+      try {
+        map = client.cluster().fetch().get(1, TimeUnit.SECONDS);
+      } catch (ExecutionException | TimeoutException e) {
+        // the old map may have the node's address too
+      }
+    }
+    Node node = map == null ? null : map.nodeOrNull(nodeId);
+    if (node == null) {
+      throw CairnException.of(Failures.unknownNode(nodeId), null);
+    }
+    node.reconnect();
+    return new RelayedHold(client.cluster(), node, request, onAnswer, onEnd);
   }
 
   /**

@@ -9,6 +9,8 @@ import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
+import io.cairn.v1.Consistency;
+import io.cairn.v1.MomentPart;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
 import io.grpc.CallOptions;
@@ -38,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * when the caller has read one.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
- * whichever node then serves the next keys.
+ * whichever node then serves the next keys. A scan of one moment fails instead. Over several
+ * shards, it reads the parts of an {@link OpenMoment}.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
  * up to 1 MB in the client, and counts towards its node's limit on scans.
@@ -46,6 +49,7 @@ import org.jspecify.annotations.Nullable;
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private static final int CHUNKS_AHEAD = 2;
+  private static final int PART_RETRIES = 5;
 
   private static final Cleaner FORGOTTEN = Cleaner.create();
 
@@ -77,6 +81,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private long returned;
   private final Map<Integer, Long> readOffsets = new TreeMap<>();
   private final List<Span> read = new ArrayList<>();
+
+  /** True once a scan of one moment has got a chunk. Until then it may take another moment. */
+  private boolean hasMoment;
+
   private boolean finished;
   private @Nullable CairnException failed;
 
@@ -99,10 +107,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     this.rpc = rpc;
     this.options = options;
     this.range = options.range();
-    ConsistencyLevel asked = options.level();
+    ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
     this.level =
         client.cluster().levelOfRead(asked == null ? client.options().defaultLevel() : asked);
-    this.ending = FORGOTTEN.register(this, current::close);
+    this.ending = FORGOTTEN.register(this, current::closeAll);
   }
 
   /**
@@ -111,6 +119,16 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
    */
   private static final class Current<Q, A, T> {
     private @Nullable Stream<Q, A, T> stream;
+    private volatile @Nullable OpenMoment moment;
+
+    synchronized void closeAll() {
+      close();
+      OpenMoment open = moment;
+      moment = null;
+      if (open != null) {
+        open.close();
+      }
+    }
 
     synchronized void set(Stream<Q, A, T> opened) {
       stream = opened;
@@ -132,6 +150,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
     private List<T> items = List.of();
     private int taken;
+    private boolean hasAnswered;
 
     /** The range to request from another node; null for none. */
     private @Nullable KeyRange rest;
@@ -187,7 +206,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       throw failed; // again, so that the caller never mistakes the scan for complete
     }
     while (next == null && !finished) {
-      if (options.limit() > 0 && returned >= options.limit()) {
+      OpenMoment moment = current.moment;
+      if ((options.limit() > 0 && returned >= options.limit())
+          || (moment != null && !moment.hasPart())) {
         close();
       } else if (current.stream == null) {
         open();
@@ -234,6 +255,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), null);
     }
+    OpenMoment moment = current.moment;
+    if (moment != null) {
+      openPart(moment);
+      return;
+    }
     ShardMap map = map();
     if (isStrong() && map.rangeRefusalOrNull() != null) {
       awaitMap(); // one node may lead them all by now
@@ -259,7 +285,56 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (node.equals(brokenNode)) {
       node.reconnect();
     }
-    Q request = request(map);
+    if (options.oneMoment() && !node.forwards() && shard != lastShard(map)) {
+      takeMoment(node);
+    } else {
+      openStream(node, request(map));
+    }
+  }
+
+  private void takeMoment(Node node) {
+    OpenMoment moment = new OpenMoment(node, options, rpc.keysOnly());
+    current.moment = moment;
+    long waitedNanos = client.timer().nanoTime() - waitingSinceNanos;
+    try {
+      FailureStatus failure =
+          moment.takeOrRefuse(
+              client.options().attemptNanos(failures + 1, timeouts),
+              client.options().deadline().toNanos() - waitedNanos);
+      if (failure != null) {
+        timeouts += failure.failure() == Failure.DEADLINE_EXCEEDED ? 1 : 0;
+        onBroken(node, failure, null);
+      }
+    } catch (InterruptedException e) {
+      throw interrupted(e);
+    }
+  }
+
+  private void openPart(OpenMoment moment) {
+    MomentPart part = moment.part();
+    if (map().nodeOrNull(part.getNodeId()) == null) {
+      awaitMap();
+    }
+    Node node = map().nodeOrNull(part.getNodeId());
+    if (node == null) {
+      onBroken(null, Failures.unknownNode(part.getNodeId()), null);
+      return;
+    }
+    node.reconnect();
+    ScanRpc.Rest rest =
+        new ScanRpc.Rest(
+            KeyRange.fromWire(part.getRange()),
+            options.reverse(),
+            Consistency.CONSISTENCY_ONE_MOMENT,
+            ByteString.EMPTY,
+            itemsLeft(),
+            List.of(),
+            0,
+            moment.id());
+    openStream(node, rpc.request().apply(rest));
+  }
+
+  private void openStream(Node node, Q request) {
     Stream<Q, A, T> stream = new Stream<>(node, rpc, request);
     current.set(stream);
     stream.open(request);
@@ -279,6 +354,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     return map.shardOf(Arrays.compareUnsigned(next, start) > 0 ? next : start);
   }
 
+  private int lastShard(ShardMap map) {
+    return options.reverse() ? map.shardOf(range.start()) : map.shardBefore(range.end());
+  }
+
   private Q request(ShardMap map) {
     boolean session = level == ConsistencyLevel.SESSION;
     KeySelection keys =
@@ -289,11 +368,12 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
             new ScanRpc.Rest(
                 range,
                 options.reverse(),
-                level.toWire(),
+                options.oneMoment() ? Consistency.CONSISTENCY_ONE_MOMENT : level.toWire(),
                 after(),
                 itemsLeft(),
                 session ? map.seen(keys) : List.of(),
-                session ? client.options().maxStalenessMillis() : 0));
+                session ? client.options().maxStalenessMillis() : 0,
+                0));
   }
 
   private boolean isStrong() {
@@ -345,7 +425,14 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private void takeEvent(Stream<Q, A, T> open) {
     beginWaiting();
-    Event event = await(open.events, client.options().attemptNanos(failures + 1, timeouts));
+    // No other node has the moment, and one that forwards is silent while it takes it.
+    boolean isPatient = hasMoment || (options.oneMoment() && open.node.forwards());
+    Event event =
+        await(
+            open.events,
+            isPatient
+                ? client.options().deadline().toNanos()
+                : client.options().attemptNanos(failures + 1, timeouts));
     if (event == null) {
       timeouts++;
       onBroken(open, Status.DEADLINE_EXCEEDED, new Metadata());
@@ -364,7 +451,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private void onEnd(Stream<Q, A, T> open) {
     current.close();
     KeyRange rest = open.rest;
-    if (rest == null) {
+    OpenMoment moment = current.moment;
+    if (moment != null) {
+      moment.onPartRead();
+    } else if (rest == null) {
       finished = true;
     } else {
       range = rest;
@@ -399,6 +489,12 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     open.rest = rpc.rest().apply(message);
     open.items = rpc.items().apply(message);
     open.taken = 0;
+    open.hasAnswered = true;
+    hasMoment = options.oneMoment();
+    OpenMoment moment = current.moment;
+    if (moment != null) {
+      moment.onChunk();
+    }
     open.call.request(1);
     failures = 0;
     timeouts = 0;
@@ -410,20 +506,36 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   /** Waits before another stream is opened. Throws if the scan has failed for good. */
   private void onBroken(@Nullable Node node, FailureStatus failure, @Nullable Throwable cause) {
-    current.close();
+    // A part that has not begun may still be held: its node may be busy, or not connected yet.
+    boolean isUnread = current.stream == null || !current.stream.hasAnswered;
+    boolean mayAskAgain =
+        !hasMoment
+            || (isUnread && (failures < PART_RETRIES || failure.failure() == Failure.OVERLOADED));
+    if (hasMoment) {
+      current.close();
+    } else {
+      current.closeAll();
+    }
     brokenNode = node;
     failures++;
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), cause);
     }
+    boolean mayPass =
+        failure.failure().isRetryable()
+            || failure.failure() == Failure.OTHER_CLUSTER
+            || (failure.failure() == Failure.MOMENT_LOST && !hasMoment);
+    if (mayPass && !mayAskAgain) {
+      throw fail(FailureStatus.momentLost(failure.message()), cause);
+    }
     long pauseNanos = pauseNanos(node, failure);
     long waitedNanos = client.timer().nanoTime() - waitingSinceNanos;
-    if (!(failure.failure().isRetryable() || failure.failure() == Failure.OTHER_CLUSTER)
+    if (!mayPass
         || failures >= client.options().maxAttempts()
         || waitedNanos + pauseNanos >= client.options().deadline().toNanos()) {
-      throw fail(
-          Failures.withStory(failure, failures, waitedNanos, client.cluster().foreignerOrNull()),
-          cause);
+      FailureStatus told =
+          Failures.withStory(failure, failures, waitedNanos, client.cluster().foreignerOrNull());
+      throw fail(mayPass && hasMoment ? FailureStatus.momentLost(told.message()) : told, cause);
     }
     BlockingQueue<Event> pause = new LinkedBlockingQueue<>();
     client.timer().schedule(() -> pause.add(new PauseOver()), pauseNanos);

@@ -15,9 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param limit the most entries to return; 0 for all
  * @param level the consistency level; null for the client's default
  * @param after exclusive start of the scan, in its direction; empty for the start of the range
+ * @param oneMoment see {@link #atOneMoment()}
  */
 public record ScanOptions(
-    KeyRange range, boolean reverse, long limit, @Nullable ConsistencyLevel level, byte[] after) {
+    KeyRange range,
+    boolean reverse,
+    long limit,
+    @Nullable ConsistencyLevel level,
+    byte[] after,
+    boolean oneMoment) {
 
   private static final ScanOptions ALL =
       new ScanOptions(KeyRange.all(), false, 0, null, new byte[0]);
@@ -26,7 +32,16 @@ public record ScanOptions(
     if (limit < 0) {
       throw new IllegalArgumentException("limit must be 0 (for all) or more, not " + limit);
     }
+    if (oneMoment && level != null && level != ConsistencyLevel.STRONG) {
+      throw new IllegalArgumentException("a scan of one moment is STRONG, and cannot be " + level);
+    }
     after = after.clone();
+  }
+
+  /** A scan that sees each shard at a moment of its own. */
+  public ScanOptions(
+      KeyRange range, boolean reverse, long limit, @Nullable ConsistencyLevel level, byte[] after) {
+    this(range, reverse, limit, level, after, false);
   }
 
   /** Every key, forward, at the client's default level. */
@@ -41,7 +56,7 @@ public record ScanOptions(
 
   /** The same scan from the last key to the first. */
   public ScanOptions reversed() {
-    return new ScanOptions(range, true, limit, level, after);
+    return new ScanOptions(range, true, limit, level, after, oneMoment);
   }
 
   /**
@@ -50,16 +65,28 @@ public record ScanOptions(
    * @param newLimit 0 for all
    */
   public ScanOptions limit(long newLimit) {
-    return new ScanOptions(range, reverse, newLimit, level, after);
+    return new ScanOptions(range, reverse, newLimit, level, after, oneMoment);
   }
 
   /** The same scan at a consistency level. */
   public ScanOptions at(ConsistencyLevel newLevel) {
-    return new ScanOptions(range, reverse, limit, newLevel, after);
+    return new ScanOptions(range, reverse, limit, newLevel, after, oneMoment);
+  }
+
+  /**
+   * The same scan, with all keys as they were at one moment, in however many shards they are. It
+   * sees whole transactions, and every STRONG write that was confirmed before it was first read. It
+   * is STRONG whatever the client's default, and never conflicts with writers.
+   *
+   * <p>It never continues at another moment. If a node that it needs fails, reading throws a {@link
+   * CairnException} with the reason MOMENT_LOST.
+   */
+  public ScanOptions atOneMoment() {
+    return new ScanOptions(range, reverse, limit, level, after, true);
   }
 
   /** The same scan, starting after a key, such as the last one that an earlier scan returned. */
   public ScanOptions after(byte[] lastKey) {
-    return new ScanOptions(range, reverse, limit, level, lastKey);
+    return new ScanOptions(range, reverse, limit, level, lastKey, oneMoment);
   }
 }

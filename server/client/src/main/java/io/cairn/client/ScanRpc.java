@@ -47,6 +47,7 @@ record ScanRpc<Q, A, T>(
    * @param limit 0 for all
    * @param seen how far the client has seen the keys, for a SESSION read
    * @param maxStalenessMillis for a session read; 0 for data of any age
+   * @param moment the open moment of which the range is a part; 0 for none
    */
   record Rest(
       KeyRange range,
@@ -55,7 +56,12 @@ record ScanRpc<Q, A, T>(
       ByteString after,
       long limit,
       List<Seen> seen,
-      int maxStalenessMillis) {}
+      int maxStalenessMillis,
+      long moment) {}
+
+  boolean keysOnly() {
+    return method.equals(KvGrpc.getKeysMethod());
+  }
 
   /** Returns this method with other items, and with the session of another client. */
   <U> ScanRpc<Q, A, U> relayed(
@@ -72,7 +78,8 @@ record ScanRpc<Q, A, T>(
                 it.after,
                 it.limit,
                 it.consistency == Consistency.CONSISTENCY_SESSION ? seen : List.of(),
-                it.consistency == Consistency.CONSISTENCY_SESSION ? maxStalenessMillis : 0);
+                it.consistency == Consistency.CONSISTENCY_SESSION ? maxStalenessMillis : 0,
+                it.moment);
     return new ScanRpc<>(
         method, request.compose(own), header, readOffset, read, newItems, rest, newKey);
   }
@@ -89,6 +96,7 @@ record ScanRpc<Q, A, T>(
                   .setAfter(rest.after)
                   .addAllSeen(rest.seen)
                   .setMaxStalenessMillis(rest.maxStalenessMillis)
+                  .setMoment(rest.moment)
                   .setPartial(true)
                   .build(),
           ScanResponse::getHeader,
@@ -116,6 +124,7 @@ record ScanRpc<Q, A, T>(
                   .setAfter(rest.after)
                   .addAllSeen(rest.seen)
                   .setMaxStalenessMillis(rest.maxStalenessMillis)
+                  .setMoment(rest.moment)
                   .setPartial(true)
                   .build(),
           KeysResponse::getHeader,

@@ -77,6 +77,8 @@ class OlderNodeTest {
     assertRefused(() -> client.multiGet(List.of(KEY), SESSION));
     assertRefused(() -> client.scan(ScanOptions.all().at(SESSION)).hasNext());
     assertRefused(() -> client.keys(ScanOptions.all().at(SESSION)).hasNext());
+    assertRefused(() -> client.scan(ScanOptions.all().atOneMoment()).hasNext());
+    assertRefused(() -> client.keys(ScanOptions.in(KeyRange.prefix(KEY)).atOneMoment()).hasNext());
     assertRefused(() -> client.watch(WatchOptions.key(KEY)));
     assertRefused(
         () ->

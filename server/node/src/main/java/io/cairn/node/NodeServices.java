@@ -10,6 +10,7 @@ import io.cairn.node.forward.Forwarder;
 import io.cairn.node.kv.KvService;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.kv.expiry.Expiry;
+import io.cairn.node.kv.read.MomentService;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
@@ -100,22 +101,26 @@ final class NodeServices {
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
-    localServer =
-        new LocalServer(
-            services(kv, feed, service), kv.localCalls(), config.limits().maxMessageBytes());
-    parts.add(this::stopCalls);
     Forwarder.Self self =
         new Forwarder.Self(
             directory.identity().nodeId(),
             this::newChannel,
             TlsFiles.ofCalls(security.tlsOrNull()));
     Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
+    MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());
+    localServer =
+        new LocalServer(
+            services(kv, moments, feed, service),
+            kv.localCalls(),
+            config.limits().maxMessageBytes());
+    parts.add(this::stopCalls);
     parts.add(forwarder::close);
     parts.add(kv::endPipelines);
     parts.add(feed::close);
     transport.start(
         services(
             kv.forwarding(forwarder, config.limits().maxScans()),
+            moments,
             feed.forwarding(forwarder),
             service),
         security);
@@ -124,9 +129,10 @@ final class NodeServices {
 
   @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
   private List<BindableService> services(
-      BindableService kv, BindableService feed, ClusterService cluster) {
+      BindableService kv, MomentService moments, BindableService feed, ClusterService cluster) {
     return List.of(
         kv,
+        moments,
         feed,
         cluster,
         healthBoard.service(),

@@ -22,6 +22,7 @@ import io.cairn.v1.KeyRange;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.Limits;
+import io.cairn.v1.MomentsGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.NodeHealth;
@@ -112,6 +113,7 @@ class RequestChecksTest {
   void bytesThatAreNoMessageAreRefusedOnEveryPath() {
     List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
     methods.addAll(KvGrpc.getServiceDescriptor().getMethods());
+    methods.addAll(MomentsGrpc.getServiceDescriptor().getMethods());
     methods.addAll(ChangeFeedGrpc.getServiceDescriptor().getMethods());
     methods.addAll(ClusterGrpc.getServiceDescriptor().getMethods());
     kv.put(TestNodes.put("kept", "1"));

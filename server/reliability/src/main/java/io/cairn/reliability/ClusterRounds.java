@@ -256,6 +256,7 @@ final class ClusterRounds implements AutoCloseable {
     report.addRound(recorder.operations().size() + transactions, checked);
     report.add(violations, lost);
     print(number, stage, violations, lost);
+    System.out.println("  sums of one moment: " + (transfers.scans() + overShards.scans()));
     if (!violations.isEmpty() || !lost.isEmpty()) {
       write(number, stage, violations, lost);
     } else {

@@ -2,6 +2,10 @@ package io.cairn.reliability;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.CloseableIterator;
+import io.cairn.client.KeyRange;
+import io.cairn.client.KeyValue;
+import io.cairn.client.ScanOptions;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
@@ -9,6 +13,7 @@ import io.cairn.replication.simulator.history.SerializabilityChecker;
 import io.cairn.replication.simulator.history.SerializabilityChecker.Changes;
 import io.cairn.replication.simulator.history.SerializabilityChecker.Transaction;
 import io.cairn.replication.simulator.history.SeveralLogsChecker;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -28,6 +33,7 @@ final class Transfers {
   private static final int ACCOUNTS = 6;
   private static final int MONEY = 100;
   private static final int MAX_ATTEMPTS = 20;
+  private static final int MOVES_PER_SCAN = 8;
 
   private final List<String> accounts = new ArrayList<>();
 
@@ -44,6 +50,7 @@ final class Transfers {
 
   private final AtomicLong written = new AtomicLong();
 
+  private final AtomicLong scans = new AtomicLong();
   private final ClientThreads threads;
   private final List<Transaction> transactions = Collections.synchronizedList(new ArrayList<>());
   private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
@@ -75,6 +82,9 @@ final class Transfers {
    * created or lost.
    */
   private void move(CairnClient client, Random random) {
+    if (random.nextInt(MOVES_PER_SCAN) == 0) {
+      scanAll(client, random.nextBoolean());
+    }
     List<VersionedValue> balances = readAll(client);
     int from = random.nextInt(ACCOUNTS);
     int to = (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
@@ -135,10 +145,44 @@ final class Transfers {
     Txn read = new Txn();
     accounts.forEach(read::get);
     long invoked = System.nanoTime();
-    List<VersionedValue> balances = present(client.txn(read).found());
+    return judged(invoked, present(client.txn(read).found()), "a transaction");
+  }
+
+  /**
+   * Reads all accounts with a scan of one moment. The history has it as a transaction that only
+   * reads.
+   */
+  private void scanAll(CairnClient client, boolean reverse) {
+    KeyRange range =
+        KeyRange.between(
+            Collections.min(accounts).getBytes(StandardCharsets.UTF_8),
+            (Collections.max(accounts) + "\0").getBytes(StandardCharsets.UTF_8));
+    ScanOptions options = ScanOptions.in(range).atOneMoment();
+    Map<Integer, VersionedValue> balances = new TreeMap<>();
+    long invoked = System.nanoTime();
+    try (CloseableIterator<KeyValue> scan = client.scan(reverse ? options.reversed() : options)) {
+      scan.forEachRemaining(
+          entry -> {
+            int account = accounts.indexOf(new String(entry.key(), StandardCharsets.UTF_8));
+            if (account >= 0) {
+              balances.put(account, entry.value());
+            }
+          });
+    }
+    judged(invoked, List.copyOf(balances.values()), "a scan of one moment");
+    scans.incrementAndGet();
+  }
+
+  private List<VersionedValue> judged(long invoked, List<VersionedValue> balances, String reader) {
     int sum = balances.stream().mapToInt(Transfers::money).sum();
     if (balances.size() != ACCOUNTS || sum != ACCOUNTS * MONEY) {
-      violations.add("the accounts have " + sum + " together instead of " + ACCOUNTS * MONEY);
+      violations.add(
+          "in "
+              + reader
+              + ", the accounts have "
+              + sum
+              + " together instead of "
+              + ACCOUNTS * MONEY);
     }
     add(invoked, accounts, balances, List.of());
     return balances;
@@ -228,6 +272,10 @@ final class Transfers {
                         each.invokeTime(), each.returnTime(), each.reads()))
             .toList(),
         others);
+  }
+
+  long scans() {
+    return scans.get();
   }
 
   int count() {

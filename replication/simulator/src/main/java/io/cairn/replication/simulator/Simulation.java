@@ -120,7 +120,7 @@ public final class Simulation {
         new LockClient(cluster, 200 + i, holders).takeSoon();
       }
     }
-    if (shape.has(Trait.BACKUPS)) {
+    if (shape.has(Trait.BACKUPS) || shape.has(Trait.MOMENTS)) {
       new Backups(cluster).start();
     }
     nemesis.start();

@@ -18,7 +18,16 @@ class CutSimulationTest {
 
   @Test
   void eachCutIsOneMomentWithWholeTransactions() {
-    Bias sharded = Bias.NONE.with(Trait.BACKUPS).without(Trait.ONE_SHARD);
+    run(Trait.BACKUPS, Event.BACKUP_CUTS);
+  }
+
+  @Test
+  void eachScanOfOneMomentReadsTheStoresAtSuchACut() {
+    run(Trait.MOMENTS, Event.MOMENTS_SCANNED);
+  }
+
+  private static void run(Trait cutters, Event taken) {
+    Bias sharded = Bias.NONE.with(cutters).without(Trait.ONE_SHARD);
     Map<Event, Integer> totals = new EnumMap<>(Event.class);
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       Bias bias = seed % 2 == 0 ? sharded : sharded.with(Trait.TRANSACTIONS);
@@ -31,7 +40,7 @@ class CutSimulationTest {
       }
     }
     System.out.println(SEEDS + " seeds from " + FIRST_SEED + " with cuts: " + totals);
-    assertThat(totals.getOrDefault(Event.BACKUP_CUTS, 0)).isGreaterThanOrEqualTo(SEEDS);
+    assertThat(totals.getOrDefault(taken, 0)).isGreaterThanOrEqualTo(SEEDS);
     assertThat(totals.getOrDefault(Event.SPLITS, 0)).isGreaterThanOrEqualTo(SEEDS / 10);
   }
 }

@@ -81,6 +81,7 @@ public final class ExportCommand extends ClientCommand {
   @Mixin RangeOptions range;
   @Mixin BytesOption bytes;
   @Mixin LevelOption consistency;
+  @Mixin MomentOption moment;
 
   @Override
   protected Duration defaultTimeout() {
@@ -90,7 +91,7 @@ public final class ExportCommand extends ClientCommand {
   @Override
   protected void checkArguments() {
     bytes.check();
-    range.range(bytes);
+    options();
     delimiter.orNull(format());
     if (escapesFormulas && (!format().isTable() || bytes.notation() == Notation.BASE64)) {
       throw CliException.usage("--escape-formulas is for tsv and csv only, without --base64.");
@@ -98,6 +99,10 @@ public final class ExportCommand extends ClientCommand {
     if (header && !format().isTable()) {
       throw CliException.usage("--header is for tsv and csv only.");
     }
+  }
+
+  private ScanOptions options() {
+    return moment.addTo(ScanOptions.in(range.range(bytes)).at(consistency.level));
   }
 
   private RowFormat format() {
@@ -223,8 +228,7 @@ public final class ExportCommand extends ClientCommand {
       writer.writeHeader();
     }
     Totals totals = new Totals();
-    ScanOptions options = ScanOptions.in(range.range(bytes)).at(consistency.level);
-    try (CloseableIterator<KeyValue> entries = client.scan(options)) {
+    try (CloseableIterator<KeyValue> entries = client.scan(options())) {
       while (entries.hasNext()) {
         KeyValue entry = entries.next();
         Row row = new Row(entry.key(), entry.value().value(), entry.value().ttlMillis());

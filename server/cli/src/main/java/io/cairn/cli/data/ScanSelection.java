@@ -25,6 +25,7 @@ final class ScanSelection {
 
   @Mixin BytesOption bytes;
   @Mixin ReadLevelOption consistency;
+  @Mixin MomentOption moment;
 
   /** Refuses invalid options, before any node is asked. */
   void check() {
@@ -44,6 +45,6 @@ final class ScanSelection {
       throw CliException.usage("--limit must be 0 (for all) or more, not " + limit + ".");
     }
     ScanOptions options = ScanOptions.in(range.range(bytes)).limit(limit).at(consistency.level());
-    return reverse ? options.reversed() : options;
+    return moment.addTo(reverse ? options.reversed() : options);
   }
 }

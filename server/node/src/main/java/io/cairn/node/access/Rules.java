@@ -6,6 +6,7 @@ import static io.cairn.node.access.KeyRights.write;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.MomentsGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,6 +30,7 @@ final class Rules {
     keys(KvGrpc.getMultiGetMethod(), KeyRights::multiGet);
     keys(KvGrpc.getScanMethod(), (user, request) -> read(user, request.getRange()));
     keys(KvGrpc.getKeysMethod(), (user, request) -> read(user, request.getRange()));
+    keys(MomentsGrpc.getOpenMethod(), (user, request) -> read(user, request.getRange()));
     keys(KvGrpc.getPutMethod(), (user, request) -> write(user, request.getKey()));
     keys(KvGrpc.getDeleteMethod(), (user, request) -> write(user, request.getKey()));
     keys(KvGrpc.getIncrementMethod(), (user, request) -> write(user, request.getKey()));
@@ -42,6 +44,7 @@ final class Rules {
     duty(ClusterGrpc.getChangeMethod(), Duty.OPERATE);
     duty(ClusterGrpc.getDigestMethod(), Duty.OPERATE);
     duty(ClusterGrpc.getCutMethod(), Duty.BACK_UP);
+    duty(MomentsGrpc.getHoldMethod(), Duty.BACK_UP); // its caller decides how long writes pause
   }
 
   private Rules() {}

@@ -112,7 +112,7 @@ final class CutCall implements StreamObserver<CutRequest> {
             drop(
                 shard,
                 switch (reason) {
-                  case PAUSED -> "is paused by another backup";
+                  case PAUSED -> "is paused by another backup, or by a scan";
                   case LOCKED -> "has a transaction that has not ended";
                   default -> "is being split or merged, or gets another leader";
                 });

@@ -77,7 +77,7 @@ final class Calls implements PipelinePath.Table {
     Call.Check<List<Integer>> lists = named -> ShardLists.problemOrNull(named, around.shards());
     DiskReads diskReads = pool.diskReads();
     CommandCalls commands = new CommandCalls(around, diskReads, commits, config);
-    Scans scans = new Scans(around, pool.scanners(), metrics, limits.maxScans());
+    Scans scans = new Scans(around, pool, metrics, limits.maxScans());
     long scanBytes = Admission.CALL_BYTES + 2L * limits.scanChunkBytes();
 
     get =

@@ -174,7 +174,8 @@ public final class Answers {
       case PAUSED ->
           FailureStatus.ofRead(
               Failure.NOT_SERVING,
-              which + " has paused its writes for a split, a merge or a backup: try again soon.");
+              which
+                  + " has paused its writes for a split, a merge, a backup or a scan: try again soon.");
       case MOVED ->
           FailureStatus.ofRead(
               Failure.NOT_LEADER,

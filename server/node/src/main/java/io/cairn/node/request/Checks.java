@@ -21,6 +21,7 @@ import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.LastCut;
 import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.OpenMomentRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.Seen;
 import io.cairn.v1.TxnCheck;
@@ -273,9 +274,24 @@ public final class Checks {
 
   public @Nullable FailureStatus scan(ScanQuery query) {
     return first(
-        range(query.range()),
-        bound("The key to continue after", query.after()),
-        readLevel(query.consistency(), query.maxStalenessMillis()));
+        range(query.range()), bound("The key to continue after", query.after()), scanLevel(query));
+  }
+
+  private @Nullable FailureStatus scanLevel(ScanQuery query) {
+    if (query.isOneMoment()) {
+      return readLevel(Consistency.CONSISTENCY_STRONG, query.maxStalenessMillis());
+    }
+    return query.moment() == 0
+        ? readLevel(query.consistency(), query.maxStalenessMillis())
+        : FailureStatus.ofRead(
+            Failure.INVALID_CONSISTENCY, "A scan that names a moment needs the level ONE_MOMENT.");
+  }
+
+  public @Nullable FailureStatus moment(OpenMomentRequest request) {
+    return first(
+        Malformed.problemOrNull(request),
+        range(request.getRange()),
+        bound("The key to continue after", request.getAfter()));
   }
 
   /**
@@ -406,6 +422,11 @@ public final class Checks {
   }
 
   private @Nullable FailureStatus consistency(Consistency consistency) {
+    if (consistency == Consistency.CONSISTENCY_ONE_MOMENT) {
+      return FailureStatus.ofRead(
+          Failure.INVALID_CONSISTENCY,
+          "ONE_MOMENT is a level of Scan and Keys: use STRONG, or a Txn for several keys.");
+    }
     return consistency == Consistency.UNRECOGNIZED
         ? FailureStatus.ofRead(
             Failure.INVALID_CONSISTENCY,

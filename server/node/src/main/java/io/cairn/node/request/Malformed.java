@@ -6,6 +6,8 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.CutRequest;
 import io.cairn.v1.GetRequest;
+import io.cairn.v1.HoldRequest;
+import io.cairn.v1.OpenMomentRequest;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PutRequest;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -35,6 +37,8 @@ public final class Malformed {
   private static final PutRequest PUT = PutRequest.newBuilder().build();
   private static final PipelineRequest PIPELINE = PipelineRequest.newBuilder().build();
   private static final CutRequest CUT = CutRequest.newBuilder().build();
+  private static final OpenMomentRequest MOMENT = OpenMomentRequest.newBuilder().build();
+  private static final HoldRequest HOLD = HoldRequest.newBuilder().setScan(MOMENT).build();
 
   /**
    * These calls look for their stand-ins themselves. That saves gets and puts an object each, and a
@@ -49,13 +53,21 @@ public final class Malformed {
           PipelineRequest.class,
           PIPELINE,
           CutRequest.class,
-          CUT);
+          CUT,
+          OpenMomentRequest.class,
+          MOMENT,
+          HoldRequest.class,
+          HOLD);
 
   private Malformed() {}
 
   @SuppressWarnings("ReferenceEquality") // an equal request is merely empty
   public static @Nullable FailureStatus problemOrNull(Message request) {
-    return request == GET || request == PUT || request == PIPELINE || request == CUT
+    return request == GET
+            || request == PUT
+            || request == PIPELINE
+            || request == CUT
+            || request == MOMENT
         ? FAILURE
         : null;
   }

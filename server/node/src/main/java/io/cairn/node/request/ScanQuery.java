@@ -17,6 +17,7 @@ import java.util.List;
  * @param maxStalenessMillis how old the data of a session read may be; 0 for any age
  * @param partial true if the client asks other nodes for what this one does not have
  * @param shards see {@link ShardLists}
+ * @param moment the open moment of which the scan reads a part; 0 for none
  */
 public record ScanQuery(
     KeyRange range,
@@ -27,7 +28,8 @@ public record ScanQuery(
     List<Seen> seen,
     int maxStalenessMillis,
     boolean partial,
-    List<Integer> shards) {
+    List<Integer> shards,
+    long moment) {
 
   @SuppressWarnings("deprecation") // old programs still send the list of shards
   public static ScanQuery of(ScanRequest request) {
@@ -40,7 +42,8 @@ public record ScanQuery(
         request.getSeenList(),
         request.getMaxStalenessMillis(),
         request.getPartial(),
-        request.getShardsList());
+        request.getShardsList(),
+        request.getMoment());
   }
 
   @SuppressWarnings("deprecation") // old programs still send the list of shards
@@ -54,7 +57,12 @@ public record ScanQuery(
         request.getSeenList(),
         request.getMaxStalenessMillis(),
         request.getPartial(),
-        request.getShardsList());
+        request.getShardsList(),
+        request.getMoment());
+  }
+
+  public boolean isOneMoment() {
+    return consistency == Consistency.CONSISTENCY_ONE_MOMENT;
   }
 
   /** The limit as a number of entries. An unsigned limit too large for a long means no limit. */

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Applier {
   /** A wish for a cursor on the store as it is after the first record that reaches the offset. */
-  private record Halt(long offset, CompletableFuture<@Nullable StoreCursor> cursor) {}
+  private record Halt(
+      long offset, Supplier<StoreCursor> opener, CompletableFuture<@Nullable StoreCursor> cursor) {}
 
   /** Buffers are freed this often, so that they go to the shards that are busy now. */
   private static final int KEEP_TICKS = 200;
@@ -40,13 +42,13 @@ final class Applier {
   private final Consumer<Input> reports;
   private final Predicate<RuntimeException> outlives;
   private final ConcurrentLinkedQueue<LogRecord> queue = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Halt> halts = new ConcurrentLinkedQueue<>();
   private final Runnable turn = this::turn;
 
   /** True from when a turn is handed to the threads until it has ended. */
   private final AtomicBoolean hasTurn = new AtomicBoolean();
 
   private volatile boolean wantsTurn;
-  private volatile @Nullable Halt halt;
   private volatile int backlog;
   private volatile long keptBytes;
   private volatile boolean isFreeingDue;
@@ -170,20 +172,25 @@ final class Applier {
   /** Returns false if the store is full or busy. */
   private boolean applyBatch() {
     boolean isRetry = lastBaseOffset >= 0;
-    while (!isRetry && !writer.isFull() && (lastBaseOffset < 0 || reachedOrNull() == null)) {
-      LogRecord record = queue.poll();
-      if (record == null) {
-        break;
+    while (!isRetry && !writer.isFull() && !queue.isEmpty()) {
+      // Asked after the queue: a halt that came before the next record is then seen.
+      if (isAtHalt()) {
+        if (last != null) {
+          break;
+        }
+        offerReached();
       }
+      LogRecord record = queue.remove();
       lastBaseOffset = writer.endOffset();
       writer.add(record);
       last = record;
       memoryBytes += record.memoryBytes();
     }
     if (last == null) {
+      offerReached();
       return true;
     }
-    boolean mayHaveMore = isRetry || writer.isFull() || reachedOrNull() != null;
+    boolean mayHaveMore = isRetry || writer.isFull() || !queue.isEmpty();
     long began = System.nanoTime();
     if (!writer.tryApply()) {
       return false;
@@ -193,10 +200,7 @@ final class Applier {
     last = null;
     memoryBytes = 0;
     reports.accept(new Input.Applied(writer.endOffset()));
-    Halt reached = reachedOrNull();
-    if (reached != null) {
-      offer(reached, lastBaseOffset < reached.offset ? writer.endOffset() : -1);
-    }
+    offerReached();
     lastBaseOffset = -1;
     if (mayHaveMore) {
       wake();
@@ -204,36 +208,57 @@ final class Applier {
     return true;
   }
 
-  private @Nullable Halt reachedOrNull() {
-    Halt wanted = halt;
-    return wanted != null && writer.endOffset() >= wanted.offset && !wanted.cursor.isDone()
-        ? wanted
-        : null;
+  private boolean isAtHalt() {
+    return isAwaited() && halts.stream().anyMatch(halt -> halt.offset <= writer.endOffset());
   }
 
-  /** True while the caller of {@link #cursorAt} waits. */
+  /** Answers the halts that the store has reached. Call it only when the batch is applied. */
+  private void offerReached() {
+    if (isAwaited()) {
+      long end = writer.endOffset();
+      for (Halt halt : halts) {
+        if (halt.offset <= end) {
+          offer(halt, lastBaseOffset >= 0 && lastBaseOffset < halt.offset ? end : halt.offset);
+        }
+      }
+    }
+  }
+
+  /** True while a caller of {@link #cursorAt} waits. */
   boolean isAwaited() {
-    Halt wanted = halt;
-    return wanted != null && !wanted.cursor.isDone();
+    return !halts.isEmpty();
   }
 
   /**
    * Opens a cursor right after the first record that reaches this offset. That is the same state on
-   * all replicas. The result is null if the store is past it. One caller at a time, who closes the
-   * cursor or cancels the future.
+   * all replicas. The result is null if the store is past it. The caller closes the cursor or
+   * cancels the future.
    */
   CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
-    Halt wanted = new Halt(offset, new CompletableFuture<>());
-    halt = wanted;
+    Halt wanted = addHalt(offset, () -> store.scanUncached(ScanRange.all()));
     if (store.appliedOffset() >= offset) {
       offer(wanted, offset);
     }
     return wanted.cursor;
   }
 
+  /** Like {@link #cursorAt(long)}, for a scan. The calling thread does not touch the store. */
+  CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
+    Halt wanted = addHalt(offset, () -> store.scan(range));
+    askForTurn();
+    return wanted.cursor;
+  }
+
+  private Halt addHalt(long offset, Supplier<StoreCursor> opener) {
+    Halt wanted = new Halt(offset, opener, new CompletableFuture<>());
+    halts.add(wanted);
+    var unused = wanted.cursor.whenComplete((cursor, failure) -> halts.remove(wanted));
+    return wanted;
+  }
+
   private void offer(Halt wanted, long appliedOffset) {
     try {
-      StoreCursor cursor = store.scanUncached(ScanRange.all());
+      StoreCursor cursor = wanted.opener.get();
       if (cursor.appliedOffset() != appliedOffset || !wanted.cursor.complete(cursor)) {
         cursor.close();
         wanted.cursor.complete(null);
@@ -253,6 +278,7 @@ final class Applier {
       isRefused = work();
     }
     ended = true;
+    halts.forEach(halt -> halt.cursor.complete(null));
     writer.close();
     forgetBuffers();
   }

@@ -272,6 +272,10 @@ final class RunningReplica {
     return applier.cursorAt(offset);
   }
 
+  CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
+    return applier.cursorAt(offset, range);
+  }
+
   Shard.LogPin pinLog() {
     return shardLog.pin();
   }

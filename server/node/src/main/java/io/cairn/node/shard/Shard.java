@@ -14,6 +14,7 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreCursor;
 import java.nio.file.Path;
@@ -333,5 +334,11 @@ public final class Shard {
   /** See {@link Applier#cursorAt}. */
   public CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
     return slot.held().cursorAt(offset);
+  }
+
+  /** See {@link Applier#cursorAt(long, ScanRange)}. Gives null if the replica is gone. */
+  public CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
+    RunningReplica own = slot.runningOrNull();
+    return own == null ? CompletableFuture.completedFuture(null) : own.cursorAt(offset, range);
   }
 }

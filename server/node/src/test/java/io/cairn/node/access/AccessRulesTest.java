@@ -14,6 +14,7 @@ import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.LastCut;
+import io.cairn.v1.MomentsGrpc;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
@@ -39,6 +40,7 @@ class AccessRulesTest {
   private static final List<ServiceDescriptor> SERVICES =
       List.of(
           KvGrpc.getServiceDescriptor(),
+          MomentsGrpc.getServiceDescriptor(),
           ChangeFeedGrpc.getServiceDescriptor(),
           ClusterGrpc.getServiceDescriptor());
 
@@ -80,10 +82,16 @@ class AccessRulesTest {
                         MethodDescriptor::getFullMethodName, method -> Rules.of(method).duty())))
         .isEqualTo(
             Map.of(
-                "cairn.v1.Cluster/Status", Duty.MONITOR,
-                "cairn.v1.Cluster/Change", Duty.OPERATE,
-                "cairn.v1.Cluster/Cut", Duty.BACK_UP,
-                "cairn.v1.Cluster/Digest", Duty.OPERATE));
+                "cairn.v1.Cluster/Status",
+                Duty.MONITOR,
+                "cairn.v1.Cluster/Change",
+                Duty.OPERATE,
+                "cairn.v1.Cluster/Cut",
+                Duty.BACK_UP,
+                "cairn.v1.Moments/Hold",
+                Duty.BACK_UP,
+                "cairn.v1.Cluster/Digest",
+                Duty.OPERATE));
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.InMemoryStore;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import java.nio.charset.StandardCharsets;
@@ -132,6 +133,24 @@ class ApplierTest {
     try (StoreCursor cursor = Objects.requireNonNull(wanted.join())) {
       assertThat(cursor.appliedOffset()).isEqualTo(2);
     }
+    await().until(() -> store.appliedOffset() == 4);
+  }
+
+  @Test
+  void severalScansWaitForCursorsAtOnce() {
+    Applier applier = applier(store);
+    List<Long> offsets = List.of(3L, 0L, 1L, 3L);
+    var wanted = offsets.stream().map(at -> applier.cursorAt(at, ScanRange.all())).toList();
+    for (int offset = 0; offset < 4; offset++) {
+      applier.put(record(offset, 10));
+    }
+    applier.wake();
+    for (int i = 0; i < offsets.size(); i++) {
+      try (StoreCursor cursor = Objects.requireNonNull(wanted.get(i).join())) {
+        assertThat(cursor.appliedOffset()).isEqualTo(offsets.get(i));
+      }
+    }
+    assertThat(applier.cursorAt(2, ScanRange.all()).join()).as("the store is past it").isNull();
     await().until(() -> store.appliedOffset() == 4);
   }
 

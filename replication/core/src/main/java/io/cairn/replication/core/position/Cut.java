@@ -3,6 +3,7 @@ package io.cairn.replication.core.position;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
+import java.util.List;
 
 /**
  * One moment of the whole cluster: the ends of all logs, at a time when no transaction was in
@@ -20,6 +21,15 @@ public record Cut(Frontier bounds) {
     if (!missing.isEmpty()) {
       throw new IllegalArgumentException(
           "no range has the keys from \"" + missing.ranges().get(0).start() + "\" on");
+    }
+  }
+
+  /** True if the leaders' bounds have each of these keys exactly once. */
+  public static boolean covers(List<Frontier.Span> bounds, KeySelection keys) {
+    try {
+      return Frontier.of(bounds).keys().containsAll(keys);
+    } catch (IllegalArgumentException overlap) {
+      return false;
     }
   }
 

@@ -25,6 +25,9 @@ final class GatheredOperations {
    */
   private long @Nullable [] newest;
 
+  /** The offsets at which a record must end, in rising order. */
+  private final List<Long> recordEnds = new ArrayList<>();
+
   private int rangeDeletes;
   private long memoryBytes;
 
@@ -121,6 +124,13 @@ final class GatheredOperations {
     return Collections.unmodifiableList(operations);
   }
 
+  /** Keeps later operations out of the records of these, which end at this offset. */
+  void endRecordAt(long endOffset) {
+    if (!operations.isEmpty() && !recordEnds.contains(endOffset)) {
+      recordEnds.add(endOffset);
+    }
+  }
+
   /**
    * Removes the first operations and returns them as a record of at most this size. Never splits a
    * transaction. Always takes at least one write: another node may have offered a write that is
@@ -130,12 +140,16 @@ final class GatheredOperations {
       int maxRecordBytes, long epoch, long baseOffset, int previousCrc, long nowMillis) {
     int whole = 0;
     long bytes = LogRecord.HEADER_BYTES;
-    for (int i = 0; i < operations.size(); i++) {
+    long most = recordEnds.isEmpty() ? operations.size() : recordEnds.get(0) - baseOffset;
+    for (int i = 0; i < most; i++) {
       bytes += operations.get(i).length;
       if (whole > 0 && bytes > maxRecordBytes) {
         break;
       }
       whole = Operation.isJoined(operations.get(i)) ? whole : i + 1;
+    }
+    if (whole == most && !recordEnds.isEmpty()) {
+      recordEnds.remove(0);
     }
     List<byte[]> taken = operations.subList(0, whole);
     for (byte[] operation : taken) {

@@ -212,6 +212,9 @@ final class LeaderWrites {
    */
   void pause(boolean wanted, boolean seal, Consumer<Effect> effects) {
     boolean goesOn = (paused && !wanted) || (sealed && !seal);
+    if (seal) {
+      gathered.endRecordAt(nextOffset()); // so the store can be read exactly at the bound of a cut
+    }
     paused = wanted;
     sealed = seal;
     if (goesOn) {

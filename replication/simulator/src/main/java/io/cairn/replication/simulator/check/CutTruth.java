@@ -1,20 +1,27 @@
 package io.cairn.replication.simulator.check;
 
-import io.cairn.replication.core.position.Cut;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.simulator.history.Action;
 import io.cairn.replication.simulator.history.Answer;
 import io.cairn.replication.simulator.history.OperationRecord;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** Checks that each cut is one moment of the cluster, between the cut's beginning and its end. */
 public final class CutTruth {
-  private record Taken(Cut cut, long beganMicros, long endedMicros) {}
+  /** A store as a scan of one moment has read it. */
+  public record Scanned(Frontier.Span bound, long appliedOffset, Map<String, Versioned> entries) {}
+
+  private record Taken(Frontier cut, List<Scanned> scanned, long beganMicros, long endedMicros) {}
 
   private final ClusterTruth cluster;
   private final List<Taken> cuts = new ArrayList<>();
@@ -23,8 +30,12 @@ public final class CutTruth {
     this.cluster = cluster;
   }
 
-  public void onTaken(Cut cut, long beganMicros) {
-    cuts.add(new Taken(cut, beganMicros, cluster.world.nowMicros()));
+  /**
+   * @param cut the bounds of all keys, or of those of a scan
+   * @param scanned grows as the stores reach their bounds
+   */
+  public void onTaken(Frontier cut, List<Scanned> scanned, long beganMicros) {
+    cuts.add(new Taken(cut, scanned, beganMicros, cluster.world.nowMicros()));
   }
 
   /** Call it at the end of a run, when all changes are known. */
@@ -32,7 +43,26 @@ public final class CutTruth {
     for (Taken taken : cuts) {
       requireWholeTransactions(taken.cut, checkedValues(taken));
       requireOneMoment(taken.cut);
+      taken.scanned.forEach(this::requireStateAtBound);
     }
+  }
+
+  private void requireStateAtBound(Scanned store) {
+    long bound = store.bound.bound().offset();
+    Failure.require(
+        store.appliedOffset == bound,
+        "a scan cannot read its moment: the store went to {}, past the bound {}",
+        store.appliedOffset,
+        bound);
+    for (String key : Keys.within(Keys.select(store.bound.keys()))) {
+      if (!Versioned.isSame(store.entries.get(key), cluster.ledger.before(key, bound))) {
+        throw new Failure("a scan has not read " + key + " as it was at its moment: " + store);
+      }
+    }
+  }
+
+  private static boolean contains(Frontier cut, String key, long version) {
+    return version < Objects.requireNonNull(cut.boundOrNull(Keys.key(key))).offset();
   }
 
   /**
@@ -41,9 +71,9 @@ public final class CutTruth {
    */
   private Set<String> checkedValues(Taken taken) {
     Set<String> values = new HashSet<>();
-    for (String key : Keys.ALL) {
+    for (String key : Keys.within(taken.cut.keys())) {
       for (Ledger.Change change : cluster.ledger.of(key).values()) {
-        boolean isIn = taken.cut.contains(Keys.key(key), change.offset());
+        boolean isIn = contains(taken.cut, key, change.offset());
         if (isIn ? change.micros() > taken.endedMicros : change.micros() < taken.beganMicros) {
           String fault =
               isIn
@@ -59,16 +89,24 @@ public final class CutTruth {
     return values;
   }
 
-  private void requireWholeTransactions(Cut cut, Set<String> values) {
+  private void requireWholeTransactions(Frontier cut, Set<String> values) {
+    Set<String> inOrOutside = new HashSet<>(values);
+    for (String key : Keys.within(KeySelection.ALL.without(cut.keys()))) {
+      for (Ledger.Change change : cluster.ledger.of(key).values()) {
+        if (change.value() != null) {
+          inOrOutside.add(change.value().value());
+        }
+      }
+    }
     for (List<String> together : cluster.ledger.transactionValues()) {
-      if (together.stream().anyMatch(values::contains) && !values.containsAll(together)) {
+      if (together.stream().anyMatch(values::contains) && !inOrOutside.containsAll(together)) {
         throw new Failure("a cut has a part of a transaction: " + together + ", " + cut);
       }
     }
   }
 
   /** Fails if the cut has a write, but lacks one that was confirmed before that write began. */
-  private void requireOneMoment(Cut cut) {
+  private void requireOneMoment(Frontier cut) {
     long lastBegun = Long.MIN_VALUE;
     long firstLacking = Long.MAX_VALUE;
     for (OperationRecord write : cluster.history.operations()) {
@@ -76,8 +114,9 @@ public final class CutTruth {
       if (source != null
           && write.isConfirmedWrite()
           && write.invocation().level() == Consistency.STRONG
-          && write.action().kind() != Action.Kind.CLEAR) {
-        if (cut.contains(Keys.key(write.invocation().key()), source.offset())) {
+          && write.action().kind() != Action.Kind.CLEAR
+          && cut.keys().contains(Keys.key(write.invocation().key()))) {
+        if (contains(cut, write.invocation().key(), source.offset())) {
           lastBegun = Math.max(lastBegun, write.invokeTime());
         } else {
           firstLacking = Math.min(firstLacking, write.returnTime());

@@ -8,6 +8,10 @@ import io.cairn.replication.simulator.world.SimulatedStore;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /** Applies committed records to the store of a replica, and flushes the store now and then. */
 final class Applier {
@@ -21,6 +25,8 @@ final class Applier {
   // Progress reports not yet delivered to the replica. Each queue is delivered in order.
   private final ArrayDeque<Input> reports = new ArrayDeque<>();
   private final ArrayDeque<Input> flushReports = new ArrayDeque<>();
+
+  private final NavigableMap<Long, List<Runnable>> halts = new TreeMap<>();
 
   private boolean busy;
 
@@ -51,6 +57,18 @@ final class Applier {
     }
   }
 
+  /** Runs the task right after the first record that reaches the offset. */
+  void haltAt(long offset, Runnable task) {
+    halts.computeIfAbsent(offset, unused -> new ArrayList<>()).add(task);
+    runHalts();
+  }
+
+  private void runHalts() {
+    while (!halts.isEmpty() && halts.firstKey() <= store.appliedOffset()) {
+      halts.pollFirstEntry().getValue().forEach(Runnable::run);
+    }
+  }
+
   private void wake() {
     busy = true;
     int apply = chance.between(5, 500);
@@ -61,6 +79,7 @@ final class Applier {
     for (int left = chance.between(1, Math.max(1, queue.size())); left > 0; left--) {
       LogRecord record = queue.remove();
       store.apply(record);
+      runHalts();
       if (world.shape.has(Trait.SMALL_HEAPS) && chance.coin()) {
         replica.folder().mark = CommitMark.after(record);
       }

@@ -1,10 +1,15 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.simulator.world.SimulatedStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** One cut on one process. It pauses and resumes the shards that the process believes to lead. */
@@ -19,20 +24,32 @@ public final class CutStream {
   private final List<RunningReplica> leaders;
 
   /**
+   * @param keys only shards that have some of these are paused
    * @param onRefused runs for each shard that refuses a step
    */
-  public CutStream(SimulatedProcess process, long cut, Runnable onRefused) {
+  public CutStream(SimulatedProcess process, long cut, KeySelection keys, Runnable onRefused) {
     this.process = process;
     this.cut = cut;
     this.onRefused = onRefused;
     leaders =
         process.shards().replicas().stream()
             .filter(replica -> replica.status().role() == Role.LEADER)
+            .filter(replica -> mayHave(replica, keys))
             .toList();
   }
 
-  /** Calls back with the bounds, if all shards name theirs. */
-  public void pause(Consumer<List<Span>> then) {
+  private boolean mayHave(RunningReplica replica, KeySelection keys) {
+    ClusterMetadata table = process.shards().table();
+    ShardMetadata agreed = table.shards().get(replica.shard());
+    return agreed == null || table.keysOf(agreed).overlaps(keys);
+  }
+
+  /**
+   * Calls back with the bounds, if all shards name theirs.
+   *
+   * @param atBound gets each store when it has reached its bound
+   */
+  public void pause(BiConsumer<Span, SimulatedStore> atBound, Consumer<List<Span>> then) {
     List<Span> bounds = new ArrayList<>();
     Runnable maybeAnswer =
         () -> {
@@ -45,6 +62,8 @@ public final class CutStream {
       Consumer<Span> onPaused =
           bound -> {
             bounds.add(bound);
+            leader.applier.haltAt(
+                bound.bound().offset(), () -> atBound.accept(bound, leader.held.folder.store));
             maybeAnswer.run();
           };
       leader.requests().await(ReadBarrier.pause(cut, new Pause(onPaused, onRefused)));

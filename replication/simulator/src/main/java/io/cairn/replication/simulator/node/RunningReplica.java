@@ -44,7 +44,7 @@ public final class RunningReplica implements Effect.Handler {
   private final Machine machine;
   private final ReplicaChecks checks;
   private final LogThread logThread;
-  private final Applier applier;
+  final Applier applier;
   private final RequestHandler requests;
   private final SimulatedExpiry expiry;
   private final FeedHost feeds;

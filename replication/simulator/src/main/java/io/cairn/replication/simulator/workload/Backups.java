@@ -3,18 +3,25 @@ package io.cairn.replication.simulator.workload;
 import io.cairn.replication.core.position.Cut;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.simulator.check.CutTruth;
 import io.cairn.replication.simulator.node.Cluster;
 import io.cairn.replication.simulator.node.CutStream;
 import io.cairn.replication.simulator.node.SimulatedNode;
 import io.cairn.replication.simulator.node.SimulatedProcess;
 import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.SimulatedStore;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 
 /**
  * Takes cuts at random times. Some overlap. Some leave out a node, as a command with an outdated
- * description of the cluster would.
+ * description of the cluster would. With {@link Trait#MOMENTS}, most are those of scans: they cut a
+ * range, and read the stores at the bounds.
  */
 public final class Backups {
   private final Cluster cluster;
@@ -38,12 +45,22 @@ public final class Backups {
     }
   }
 
+  private KeySelection anyRange() {
+    return Keys.select(
+        Keys.range(
+            world.chance.coin() ? "" : Keys.REGISTERS.get(world.chance.between(0, 3)),
+            world.chance.coin() ? "" : Keys.REGISTERS.get(world.chance.between(4, 7))));
+  }
+
   /** One cut. If a message is lost it never ends, and its pauses run out. */
   private final class Attempt {
     private final long number = ++cuts;
     private final long beganMicros = world.nowMicros();
     private final List<CutStream> streams = new ArrayList<>();
     private final List<Span> bounds = new ArrayList<>();
+    private final boolean isScan = world.shape.has(Trait.MOMENTS) && world.chance.perMille(800);
+    private final KeySelection keys = isScan ? anyRange() : KeySelection.ALL;
+    private final List<CutTruth.Scanned> scanned = new ArrayList<>();
     private int silentNodes;
     private int confirmed;
     private boolean isDropped;
@@ -59,11 +76,19 @@ public final class Backups {
     }
 
     private void pause(SimulatedProcess process) {
-      CutStream stream = new CutStream(process, number, () -> world.network.deliver(this::drop));
+      CutStream stream =
+          new CutStream(process, number, keys, () -> world.network.deliver(this::drop));
       streams.add(stream);
-      stream.pause(named -> world.network.deliver(() -> onPaused(named)));
+      stream.pause(this::read, named -> world.network.deliver(() -> onPaused(named)));
       if (isDropped) {
         resume(stream);
+      }
+    }
+
+    private void read(Span bound, SimulatedStore store) {
+      if (isScan) {
+        scanned.add(
+            new CutTruth.Scanned(bound, store.appliedOffset(), new TreeMap<>(store.entries())));
       }
     }
 
@@ -82,17 +107,15 @@ public final class Backups {
       if (++confirmed < bounds.size() || isDropped) {
         return;
       }
-      Cut cut;
-      try {
-        cut = new Cut(Frontier.of(bounds));
-      } catch (IllegalArgumentException gapOrOverlap) {
+      if (!Cut.covers(bounds, keys)) {
         drop();
         return;
       }
+      Frontier cut = Frontier.of(bounds).within(keys);
       world.log(() -> "cut " + number + ": " + cut);
-      world.count(Event.BACKUP_CUTS);
+      world.count(isScan ? Event.MOMENTS_SCANNED : Event.BACKUP_CUTS);
       busyUntilMicros = 0;
-      cluster.truth.cuts.onTaken(cut, beganMicros);
+      cluster.truth.cuts.onTaken(cut, scanned, beganMicros);
     }
 
     private void drop() {

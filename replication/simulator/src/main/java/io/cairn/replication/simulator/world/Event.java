@@ -68,6 +68,7 @@ public enum Event {
   FEEDS_TRIMMED,
   BACKUP_CUTS,
   BACKUP_CUTS_DROPPED,
+  MOMENTS_SCANNED,
   /** Histories that took too long to check, or whose correct outcome cannot be determined. */
   UNDECIDED
 }

@@ -76,6 +76,8 @@ public enum Trait {
 
   /** Backups take cuts. Never drawn: these runs have a batch of their own. */
   BACKUPS(0),
+  /** Scans read one moment of a range. Never drawn: these runs have a batch of their own. */
+  MOMENTS(0),
   /** Disks hang or crawl. Never drawn: these runs have a batch of their own. */
   SICK_DISKS(0);
 
@@ -91,6 +93,7 @@ public enum Trait {
           EnumSet.of(FORCED_LEADERS, SESSIONS),
           EnumSet.of(FORCED_LEADERS, LOCKS),
           EnumSet.of(FORCED_LEADERS, BACKUPS),
+          EnumSet.of(FORCED_LEADERS, MOMENTS),
           EnumSet.of(OLD_COPIES, OPERATOR_FAULTS),
           EnumSet.of(READ_LEASE, LONG_READ_LEASE),
           EnumSet.of(DEPOSED_LEADERS, CRASHES, CALM),

@@ -80,7 +80,7 @@ final class ForwardedScan implements Runnable {
     if (failure == null) {
       sink.complete();
     } else {
-      answers.refuseRead(sink, failure);
+      answers.refuseRead(sink, sink.worded(failure));
     }
   }
 

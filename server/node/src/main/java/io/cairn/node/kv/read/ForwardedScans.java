@@ -38,7 +38,7 @@ public final class ForwardedScans {
             sink.complete();
             return;
           }
-          if (via.routing().forwards(query.partial())) {
+          if (query.moment() == 0 && via.routing().forwards(query.partial())) {
             sink.setSuccessor(
                 failure -> forwarder.mayOvercome(failure) && takeOver(query, bytes, sink));
           }

@@ -9,6 +9,7 @@ import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.storage.StoredRecord;
 import io.cairn.v1.Value;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ public final class Lookup {
         .setData(data)
         .setVersion(entry.offset())
         .setModifiedMillis(entry.modifiedMillis())
-        .setTtlMillis(timeLeft(entry.expiryMillis(), clock))
+        .setTtlMillis(timeLeft(entry.expiryMillis(), clock, System::nanoTime))
         .build();
   }
 
@@ -55,21 +56,21 @@ public final class Lookup {
   }
 
   static @Nullable Value valueOrNull(@Nullable StoredRecord record, ShardClock clock) {
-    return record == null ? null : value(record, clock);
+    return record == null ? null : value(record, clock, System::nanoTime);
   }
 
-  static Value value(StoredRecord record, ShardClock clock) {
+  static Value value(StoredRecord record, ShardClock clock, LongSupplier nanoTime) {
     return Value.newBuilder()
         .setData(UnsafeByteOperations.unsafeWrap(record.value()))
         .setVersion(record.version())
         .setModifiedMillis(record.modifiedMillis())
-        .setTtlMillis(timeLeft(record.expiryMillis(), clock))
+        .setTtlMillis(timeLeft(record.expiryMillis(), clock, nanoTime))
         .build();
   }
 
   /** Reads the time only for a key that expires, because that is 3 % of a scan. */
-  private static long timeLeft(long expiryMillis, ShardClock clock) {
-    return expiryMillis == 0 ? 0 : clock.timeLeft(expiryMillis, System.nanoTime());
+  private static long timeLeft(long expiryMillis, ShardClock clock, LongSupplier nanoTime) {
+    return expiryMillis == 0 ? 0 : clock.timeLeft(expiryMillis, nanoTime.getAsLong());
   }
 
   /** Selects one key. */

@@ -57,6 +57,16 @@ final class OpenScans {
     return place;
   }
 
+  /** Ends the scans that have not been read for this long. */
+  void endIdle(long maxIdleNanos) {
+    for (Place place : taken) {
+      if (place.idleNanos(nanoTime.getAsLong()) >= maxIdleNanos) {
+        place.giveBack();
+        place.onLost.run();
+      }
+    }
+  }
+
   private @Nullable Place longestIdleOrNull() {
     long nowNanos = nanoTime.getAsLong();
     return taken.stream()

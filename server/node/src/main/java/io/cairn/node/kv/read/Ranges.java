@@ -6,6 +6,7 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.storage.ScanRange;
 import io.cairn.v1.KeyRange;
+import io.cairn.v1.OpenMomentRequest;
 import java.util.Arrays;
 import java.util.List;
 
@@ -37,6 +38,10 @@ public final class Ranges {
       start = Arrays.compareUnsigned(next, start) > 0 ? next : start;
     }
     return new ScanRange(start, end, reverse, keysOnly);
+  }
+
+  static ScanRange of(OpenMomentRequest scan) {
+    return of(scan.getRange(), scan.getReverse(), scan.getAfter(), scan.getKeysOnly());
   }
 
   public static KeyRange toWire(ScanRange range) {

@@ -22,6 +22,7 @@ public final class ReadPool implements AutoCloseable {
   private final ThreadPoolExecutor multiReaders;
   private final ThreadPoolExecutor scanners;
   private final DiskReads diskReads;
+  private final HeldCursors heldCursors = new HeldCursors();
 
   public ReadPool(NodeConfig config, FailStop failStop) {
     int threads = config.storage().readThreads();
@@ -51,6 +52,10 @@ public final class ReadPool implements AutoCloseable {
   /** Runs reads of several keys, and requests for the status. */
   public Executor multiReaders() {
     return multiReaders;
+  }
+
+  HeldCursors heldCursors() {
+    return heldCursors;
   }
 
   public Executor scanners() {

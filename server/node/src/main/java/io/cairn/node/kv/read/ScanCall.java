@@ -52,6 +52,11 @@ final class ScanCall {
   /** The number of messages after which another scan gets the thread. */
   private static final int MESSAGES_PER_TURN = 16;
 
+  private static final FailureStatus NEEDS_A_CUT =
+      FailureStatus.ofRead(
+          Failure.NOT_LEADER,
+          "The range has several shards: let the node forward the scan, or call Moments/Open first.");
+
   private final Supplier<ShardTable> table;
   private final Selection selection;
   private final ReplyLane lane;
@@ -125,6 +130,23 @@ final class ScanCall {
     askForTurn();
   }
 
+  /** Like {@link #begin()}, for a part of an open moment. The scan closes the cursor. */
+  void begin(HeldCursors.Held held) {
+    Seen read = held.read();
+    cursor = held.cursor();
+    mayRead = true;
+    sink.sendHeader(
+        answers.header(List.of()).toBuilder()
+            .setShard(read.getShard())
+            .setEpoch(read.getEpoch())
+            .setOffset(read.getOffset())
+            .build(),
+        read);
+    sink.wakeups().goTo(this::askForTurn);
+    place.onLost(this::askForTurn);
+    askForTurn();
+  }
+
   /** Returns why this node cannot read the whole range, or null if it can. */
   private @Nullable FailureStatus problemOrNull() {
     for (ShardTable.Part each : table.get().parts(selection.range())) {
@@ -154,7 +176,10 @@ final class ScanCall {
     ShardTable.Part next = table.get().firstPart(left);
     part = next;
     view = selection.view().apply(next);
-    unreadable = problemOrNull(next.shard(), view);
+    unreadable =
+        sink.isOneMoment() && ShardTable.restOrNull(left, next) != null
+            ? NEEDS_A_CUT
+            : problemOrNull(next.shard(), view);
     mayRead = unreadable != null || view != View.NEWEST;
     if (!mayRead) {
       next.shard().whenApplied(Ranges.selection(next.range()), new Applied(next.shard()));
@@ -264,10 +289,10 @@ final class ScanCall {
             + " after its last key, and close scans that you do not read to their end.");
   }
 
-  private void refuse(FailureStatus status) {
+  void refuse(FailureStatus status) {
     end();
     if (!sink.handOver(status)) {
-      answers.refuseRead(sink, status);
+      answers.refuseRead(sink, sink.worded(status));
     }
   }
 
@@ -315,6 +340,9 @@ final class ScanCall {
       enterShard();
       askForTurn();
       return false;
+    }
+    if (sink.isOneMoment()) {
+      opened.stopClockAt(System.nanoTime());
     }
     cursor = opened;
     sentAny = true;

@@ -40,6 +40,7 @@ public abstract class ScanSink<R> implements Refusable {
   private final List<Seen> reads = new ArrayList<>();
 
   private Predicate<FailureStatus> successor = failure -> false;
+  private boolean isOneMoment;
 
   /**
    * @param timer counts the scan when it completes
@@ -62,7 +63,30 @@ public abstract class ScanSink<R> implements Refusable {
 
   /** Returns true if the scan continues elsewhere. Its sender must have ended. */
   final boolean handOver(FailureStatus failure) {
-    return successor.test(failure);
+    return !hasMoment() && successor.test(failure);
+  }
+
+  /** Forbids that the scan continues elsewhere once it has begun to read. */
+  final void keepToOneMoment() {
+    isOneMoment = true;
+  }
+
+  final boolean isOneMoment() {
+    return isOneMoment;
+  }
+
+  private boolean hasMoment() {
+    return isOneMoment && !reads.isEmpty();
+  }
+
+  /** Returns the failure for the client, which must not invite it to continue a moment. */
+  final FailureStatus worded(FailureStatus failure) {
+    return hasMoment() && failure.failure().isRetryable()
+        ? FailureStatus.momentLost(
+            failure.equals(ScanCall.placeLost())
+                ? "It was not read for a second or more, and another scan needed its place."
+                : failure.message())
+        : failure;
   }
 
   final Wakeups wakeups() {

@@ -16,11 +16,13 @@ public final class Scans {
   private final Surroundings around;
   private final Executor scanners;
 
+  private final HeldCursors heldCursors;
   private final OpenScans openScans;
 
-  public Scans(Surroundings around, Executor scanners, NodeMetrics metrics, int maxScans) {
+  public Scans(Surroundings around, ReadPool pool, NodeMetrics metrics, int maxScans) {
     this.around = around;
-    this.scanners = scanners;
+    scanners = pool.scanners();
+    heldCursors = pool.heldCursors();
 
     openScans = new OpenScans(maxScans, System::nanoTime);
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
@@ -61,7 +63,11 @@ public final class Scans {
             query.maxEntries(),
             part -> view(part, query),
             query.partial());
-    new ScanCall(
+    if (query.isOneMoment()) {
+      sink.keepToOneMoment();
+    }
+    ScanCall call =
+        new ScanCall(
             around.shards()::table,
             selection,
             around.lanes().current(),
@@ -69,7 +75,16 @@ public final class Scans {
             around.answers(),
             scanners,
             share,
-            place)
-        .begin();
+            place);
+    if (query.moment() == 0) {
+      call.begin();
+      return;
+    }
+    HeldCursors.Held held = heldCursors.takeOrNull(query.moment(), selection.range());
+    if (held == null) {
+      call.refuse(HeldCursors.NOT_HELD);
+    } else {
+      call.begin(held);
+    }
   }
 }

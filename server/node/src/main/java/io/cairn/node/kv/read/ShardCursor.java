@@ -6,6 +6,7 @@ import io.cairn.v1.Value;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ final class ShardCursor implements AutoCloseable {
   private final ShardClock clock;
   private final @Nullable TailCopy tail;
   private final Deque<TailCopy.Pending> pending;
+  private LongSupplier nanoTime = System::nanoTime;
   private boolean started;
   private boolean storedAtRecord;
   private byte[] key = new byte[0];
@@ -41,6 +43,11 @@ final class ShardCursor implements AutoCloseable {
       tail.forgetBelow(stored.appliedOffset());
       pending = tail.entries();
     }
+  }
+
+  /** Gives each key the time to live that it had at this {@link System#nanoTime}. */
+  void stopClockAt(long nanos) {
+    nanoTime = () -> nanos;
   }
 
   /** Everything below this offset is in the snapshot. */
@@ -79,7 +86,7 @@ final class ShardCursor implements AutoCloseable {
   private boolean takeStored() {
     key = stored.key();
     boolean deleted = tail != null && tail.isDeleted(key, Long.MIN_VALUE);
-    value = deleted ? null : Lookup.value(stored.record(), clock);
+    value = deleted ? null : Lookup.value(stored.record(), clock, nanoTime);
     storedAtRecord = stored.next();
     return !deleted;
   }

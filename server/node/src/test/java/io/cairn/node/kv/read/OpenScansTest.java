@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class OpenScansTest {
@@ -21,6 +22,21 @@ class OpenScansTest {
 
   private void pass(long millis) {
     nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+  }
+
+  @Test
+  void onlyAScanThatIsUnreadForTooLongIsEnded() {
+    AtomicLong time = new AtomicLong();
+    OpenScans two = new OpenScans(2, time::get);
+    OpenScans.Place unread = Objects.requireNonNull(two.takeOrNull());
+    OpenScans.Place slow = Objects.requireNonNull(two.takeOrNull());
+    unread.onIdle();
+    time.set(10);
+    slow.onIdle();
+    two.endIdle(10);
+    assertThat(unread.isLost()).isTrue();
+    assertThat(slow.isLost()).isFalse();
+    assertThat(two.count()).isOne();
   }
 
   @Test

@@ -1,0 +1,25 @@
+package io.cairn.cli.data;
+
+import io.cairn.cli.shell.CliException;
+import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.ScanOptions;
+import picocli.CommandLine.Option;
+
+/** The option that reads a whole range as it was at one moment. */
+final class MomentOption {
+  @Option(
+      names = "--one-moment",
+      order = 83,
+      description =
+          "Read all keys as they were at one moment, with whole transactions. Fails if a node that it"
+              + " needs is lost.")
+  boolean isWanted;
+
+  ScanOptions addTo(ScanOptions options) {
+    if (isWanted && options.level() != ConsistencyLevel.STRONG) {
+      throw CliException.usage(
+          "--one-moment is always strong: ask for no other consistency or staleness.");
+    }
+    return isWanted ? options.atOneMoment() : options;
+  }
+}

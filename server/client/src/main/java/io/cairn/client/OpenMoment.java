@@ -1,0 +1,114 @@
+package io.cairn.client;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.ByteString;
+import io.cairn.api.FailureStatus;
+import io.cairn.v1.MomentPart;
+import io.cairn.v1.MomentsGrpc;
+import io.cairn.v1.OpenMomentRequest;
+import io.cairn.v1.OpenMomentResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call of {@code Moments/Open}: the leaders hold the parts of a scan's range until it is closed.
+ * The scan's thread uses it, and any thread may close it. It must not refer to the scan, which
+ * could then never be garbage collected.
+ */
+final class OpenMoment extends ClientCall.Listener<OpenMomentResponse> {
+  private static final long SIGN_OF_LIFE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final Node node;
+  private final OpenMomentRequest request;
+  private final ClientCall<OpenMomentRequest, OpenMomentResponse> call;
+  private final Semaphore news = new Semaphore(0);
+  private volatile OpenMomentResponse answer = OpenMomentResponse.getDefaultInstance();
+  private volatile @Nullable FailureStatus failure;
+  private int partsRead;
+  private long sentNanos = System.nanoTime();
+  private boolean closed; // guarded by this
+
+  OpenMoment(Node node, ScanOptions options, boolean keysOnly) {
+    this.node = node;
+    request =
+        OpenMomentRequest.newBuilder()
+            .setRange(options.range().toWire())
+            .setReverse(options.reverse())
+            .setAfter(ByteString.copyFrom(options.after()))
+            .setKeysOnly(keysOnly)
+            .build();
+    call =
+        node.newCall(
+            MomentsGrpc.getOpenMethod(),
+            CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
+            request);
+  }
+
+  /**
+   * Asks for the moment, and waits for it. Returns null if it is taken, or else the reason.
+   *
+   * @param silenceNanos the longest wait for any message of the node
+   * @param totalNanos the longest wait in all
+   */
+  @Nullable FailureStatus takeOrRefuse(long silenceNanos, long totalNanos)
+      throws InterruptedException {
+    call.start(this, node.headers());
+    call.request(Integer.MAX_VALUE);
+    call.sendMessage(request);
+    while (id() == 0 && failure == null) {
+      long leftNanos = totalNanos - (System.nanoTime() - sentNanos);
+      if (!news.tryAcquire(Math.min(silenceNanos, leftNanos), TimeUnit.NANOSECONDS)) {
+        return Failures.noAnswer(node.name());
+      }
+    }
+    return failure;
+  }
+
+  @Override
+  public void onMessage(OpenMomentResponse message) {
+    answer = message;
+    news.release();
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    failure = Failures.read(status, trailers, node.name());
+    news.release();
+  }
+
+  long id() {
+    return answer.getMoment();
+  }
+
+  boolean hasPart() {
+    return partsRead < answer.getPartsCount();
+  }
+
+  /** The first part that is not read to its end. */
+  MomentPart part() {
+    return answer.getParts(partsRead);
+  }
+
+  void onPartRead() {
+    partsRead++;
+  }
+
+  /** Tells the node now and then that the scan is still being read. */
+  synchronized void onChunk() {
+    long nowNanos = System.nanoTime();
+    if (!closed && nowNanos - sentNanos >= SIGN_OF_LIFE_NANOS && call.isReady()) {
+      sentNanos = nowNanos;
+      call.sendMessage(request);
+    }
+  }
+
+  synchronized void close() {
+    closed = true;
+    call.cancel("The scan has ended.", null);
+  }
+}

@@ -1,0 +1,64 @@
+package io.cairn.client;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.cairn.v1.HoldRequest;
+import io.cairn.v1.HoldResponse;
+import io.cairn.v1.MomentsGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.function.Consumer;
+
+/**
+ * Internal: a node's call of {@code Moments/Hold} at a leader; programs must not use it. One thread
+ * at a time.
+ */
+public final class RelayedHold implements AutoCloseable {
+  private final HoldRequest request;
+  private final ClientCall<HoldRequest, HoldResponse> call;
+
+  RelayedHold(
+      Cluster cluster,
+      Node node,
+      HoldRequest request,
+      Consumer<HoldResponse> onAnswer,
+      Consumer<CairnException> onEnd) {
+    this.request = request;
+    call =
+        node.newCall(
+            MomentsGrpc.getHoldMethod(),
+            CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
+            request);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(HoldResponse answer) {
+            if (cluster.accepts(answer.getHeader(), node, false)) {
+              onAnswer.accept(answer);
+            } else {
+              onEnd.accept(CairnException.of(cluster.foreign(), null));
+            }
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            if (status.getCode() == Status.Code.UNAVAILABLE) {
+              node.onLost();
+            }
+            onEnd.accept(CairnException.of(Failures.read(status, trailers, node.name()), null));
+          }
+        },
+        node.headers());
+  }
+
+  public void nextStep() {
+    call.request(1);
+    call.sendMessage(request);
+  }
+
+  @Override
+  public void close() {
+    call.cancel("The moment has ended.", null);
+  }
+}

@@ -1,0 +1,69 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.forward.Forwarder;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.request.Checks;
+import io.cairn.v1.HoldRequest;
+import io.cairn.v1.HoldResponse;
+import io.cairn.v1.MomentsGrpc;
+import io.cairn.v1.OpenMomentRequest;
+import io.cairn.v1.OpenMomentResponse;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.security.SecureRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The service behind scans of one moment over several shards. Nothing here waits. */
+public final class MomentService extends MomentsGrpc.MomentsImplBase {
+  /** An open moment keeps overwritten values on the disks, so a forgotten one must end. */
+  private static final long MAX_UNREAD_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private final Forwarder forwarder;
+  private final OpenScans slots;
+  private final HoldCall.Shared shared;
+  private final SecureRandom random = new SecureRandom();
+
+  /** Counts down, because the cuts of backups count up. */
+  private final AtomicLong cuts = new AtomicLong();
+
+  public MomentService(
+      Forwarder forwarder, ReadPool pool, NodeMetrics metrics, NodeConfig.Limits limits) {
+    this.forwarder = forwarder;
+    slots = new OpenScans(limits.maxScans(), System::nanoTime);
+    shared =
+        new HoldCall.Shared(
+            forwarder.around(),
+            new Checks(limits),
+            new PauseTurns(System::nanoTime),
+            pool.heldCursors(),
+            metrics.timer(
+                "cairn.moment.pause",
+                "Time for which a scan of one moment has asked this node to hold writes back"));
+    metrics.gauge(
+        "cairn.moment.cursors",
+        "",
+        "Snapshots of shards that wait for a scan of one moment",
+        pool.heldCursors(),
+        HeldCursors::count);
+    forwarder.around().shards().onTick(shared.turns()::advance);
+    forwarder.around().shards().onTick(() -> slots.endIdle(MAX_UNREAD_NANOS));
+  }
+
+  @Override
+  public StreamObserver<OpenMomentRequest> open(StreamObserver<OpenMomentResponse> observer) {
+    return new MomentCall(
+        random.nextLong() | 1,
+        forwarder,
+        shared.checks(),
+        slots,
+        (ServerCallStreamObserver<OpenMomentResponse>) observer);
+  }
+
+  @Override
+  public StreamObserver<HoldRequest> hold(StreamObserver<HoldResponse> observer) {
+    return new HoldCall(
+        shared, cuts.decrementAndGet(), (ServerCallStreamObserver<HoldResponse>) observer);
+  }
+}

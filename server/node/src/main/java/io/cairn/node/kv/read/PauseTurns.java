@@ -1,0 +1,87 @@
+package io.cairn.node.kv.read;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how much scans hold up the writers of this node. One scan at a time may pause them, in the
+ * order of arrival, and all together for a tenth of the time. Any thread; callbacks run without the
+ * lock.
+ */
+final class PauseTurns {
+  /** A scan that wants to pause writes. */
+  interface Waiter {
+    void onTurn();
+
+    /** The turn has lasted too long. The waiter must {@link #leave}. */
+    void onOverdue();
+  }
+
+  private static final int TIME_PER_PAUSE = 10;
+
+  /** Unused time is saved for this long, so that a few scans in a row need not wait. */
+  private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A replica ends its pause by itself after this time. */
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** A turn includes the wait for other nodes, which may have to make up for the longest pause. */
+  private static final long MAX_TURN_NANOS = TIME_PER_PAUSE * MAX_PAUSE_NANOS;
+
+  private final LongSupplier nanoTime;
+
+  // All guarded by this
+  private final Deque<Waiter> waiting = new ArrayDeque<>();
+  private @Nullable Waiter current;
+  private long turnBeganNanos;
+  private long nextTurnNanos;
+
+  PauseTurns(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    nextTurnNanos = nanoTime.getAsLong() - SAVED_NANOS;
+  }
+
+  void enter(Waiter waiter) {
+    synchronized (this) {
+      waiting.add(waiter);
+    }
+    advance();
+  }
+
+  /** Ends the waiter's turn or its wait, if it has one. Call {@link #advance} afterwards. */
+  synchronized void leave(Waiter waiter, long pausedNanos) {
+    if (!waiter.equals(current)) {
+      waiting.remove(waiter);
+      return;
+    }
+    current = null;
+    long pauseBeganNanos = nanoTime.getAsLong() - pausedNanos;
+    long savedNanos = Math.min(pauseBeganNanos - nextTurnNanos, SAVED_NANOS);
+    nextTurnNanos =
+        pauseBeganNanos - savedNanos + TIME_PER_PAUSE * Math.min(pausedNanos, MAX_PAUSE_NANOS);
+  }
+
+  /** Begins the next turn if it is due, or ends one that is overdue. Also called at each tick. */
+  void advance() {
+    Runnable callback = dueOrNull();
+    if (callback != null) {
+      callback.run();
+    }
+  }
+
+  private synchronized @Nullable Runnable dueOrNull() {
+    long nowNanos = nanoTime.getAsLong();
+    if (current != null) {
+      return nowNanos - turnBeganNanos > MAX_TURN_NANOS ? current::onOverdue : null;
+    }
+    if (waiting.isEmpty() || nowNanos - nextTurnNanos < 0) {
+      return null;
+    }
+    current = waiting.remove();
+    turnBeganNanos = nowNanos;
+    return current::onTurn;
+  }
+}
