@@ -65,6 +65,16 @@ class ResumingScanTest {
   }
 
   @Test
+  void aScanOfOneMomentBeginsAgainOnlyBeforeItsFirstChunk() {
+    node.scanFaults.add(new FakeNode.ScanFault(0, Status.UNAVAILABLE));
+    node.scanFaults.add(new FakeNode.ScanFault(3, Status.UNAVAILABLE));
+
+    assertThatThrownBy(() -> scan(ScanOptions.all().atOneMoment()))
+        .hasMessageContainingAll("lost its moment", "Cannot reach node0");
+    assertThat(node.requests).hasSize(2);
+  }
+
+  @Test
   void aBrokenReverseScanOfKeysGoesOnToo() {
     node.scanFaults.add(new FakeNode.ScanFault(4, Status.UNAVAILABLE));
 

@@ -150,6 +150,17 @@ class OneMomentTest {
   }
 
   @Test
+  void aClientBehindALoadBalancerLetsTheNodeTakeTheMoment() {
+    try (CairnClient behind =
+        CairnClient.builder()
+            .endpoints("127.0.0.1:" + node.ports().client())
+            .onlyEndpoints(true)
+            .build()) {
+      assertThat(behind.keys(ALL).stream().map(OneMomentTest::text)).isEqualTo(KEYS);
+    }
+  }
+
+  @Test
   void badRequestsAreRefused() {
     assertThatThrownBy(() -> ALL.at(ConsistencyLevel.EVENTUAL))
         .isInstanceOf(IllegalArgumentException.class);

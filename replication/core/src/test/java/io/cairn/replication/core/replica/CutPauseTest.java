@@ -1,0 +1,59 @@
+package io.cairn.replication.core.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.record.Operation;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class CutPauseTest {
+  private static final ProcessId ONE = TestMetadata.process(1);
+
+  private final Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+  private final List<Long> recordEnds = new ArrayList<>();
+  private final List<Long> bounds = new ArrayList<>();
+
+  /** A store applies whole records, so a scan could not read it at a bound within one. */
+  @Test
+  void aRecordEndsAtEachBoundAlsoWhileTheLogIsBusy() {
+    step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, List.of(ONE), List.of(ONE)), 0, 0));
+    sync();
+    step(new Input.Applied(replica.status().logEndOffset()));
+    for (int i = 0; i <= ReplicaOptions.defaults().maxUnsyncedRecords(); i++) {
+      write();
+    }
+    for (int cut = 1; cut <= 2; cut++) {
+      step(new Input.Read(List.of(ReadBarrier.pause(cut, "p"), ReadBarrier.resume(cut, "r"))));
+      write();
+    }
+    assertThat(bounds).hasSize(2).allMatch(bound -> bound > replica.status().logEndOffset());
+
+    sync();
+    sync();
+    assertThat(recordEnds).containsAll(bounds);
+  }
+
+  private void write() {
+    Proposal write =
+        new Proposal(Operation.noOp(), Consistency.EVENTUAL, Operation.NO_CLIENT, 0, 0, true, "w");
+    step(new Input.Propose(List.of(write), 0, 0));
+  }
+
+  private void sync() {
+    step(new Input.LogDurable(0, replica.status().logEndOffset(), 0));
+  }
+
+  private void step(Input input) {
+    replica.step(
+        input,
+        effect -> {
+          if (effect instanceof Effect.Append append) {
+            recordEnds.add(append.record().endOffset());
+          } else if (effect instanceof Effect.Paused paused) {
+            bounds.add(paused.bound().bound().offset());
+          }
+        });
+  }
+}
