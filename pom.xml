@@ -356,6 +356,15 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
 
   <profiles>
     <profile>
+      <!-- Generated classes that are compiled against protobuf 4 do not load with 3; the other way round they do. This
+           holds only while such a module is built, so programs and the distribution still get the newest version. -->
+      <id>generated-classes</id>
+      <activation><file><exists>${basedir}/src/main/protobuf</exists></file></activation>
+      <properties>
+        <protobuf.version>${protoc.version}</protobuf.version>
+      </properties>
+    </profile>
+    <profile>
       <!-- All tests, and Error Prone. Needs root and the programs that .ci/run installs. -->
       <id>full</id>
       <properties>

@@ -243,9 +243,15 @@ public final class CairnClientBuilder {
    *
    * @throws IllegalArgumentException if there is no endpoint, an endpoint is malformed, or the
    *     credentials or the token cannot be used
+   * @throws IllegalStateException if the program's versions of gRPC or protobuf do not fit
    */
   public CairnClient build() {
-    return new CairnClient(buildState());
+    try {
+      LibraryVersions.probe();
+      return new CairnClient(buildState());
+    } catch (LinkageError mismatch) {
+      throw new IllegalStateException(LibraryVersions.explain(mismatch), mismatch);
+    }
   }
 
   ClientState buildState() {
@@ -290,7 +296,7 @@ public final class CairnClientBuilder {
               : List.of(new Node(here, timer));
       seeds.forEach(Node::channel); // credentials that cannot be used are refused here
       return new Nodes(seeds, address -> nodeOrNull(address, timer, network), network);
-    } catch (RuntimeException refused) {
+    } catch (RuntimeException | LinkageError refused) {
       network.close();
       throw refused;
     }

@@ -20,6 +20,9 @@ final class Failures {
     if (status.getCause() instanceof Handshake.OlderNodeException older) {
       return FailureStatus.ofRead(Failure.UNIMPLEMENTED, String.valueOf(older.getMessage()));
     }
+    if (status.getCause() instanceof LinkageError mismatch) {
+      return FailureStatus.ofRead(Failure.UNRECOGNISED, LibraryVersions.explain(mismatch));
+    }
     FailureStatus failure = FailureStatus.read(status, trailers);
     return switch (failure.failure()) {
       case UNREACHABLE -> unreachable(node, status);

@@ -93,6 +93,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       long silenceMillis) {
     this.directory = directory;
     room = new DiskRoom(directory.path());
+    var unused = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
     this.channels = channels;
     this.quorum = quorum;
     this.reopener = reopener;
