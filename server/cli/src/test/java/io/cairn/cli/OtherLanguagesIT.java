@@ -44,8 +44,8 @@ class OtherLanguagesIT {
             .set("limits.max-message", "6MiB")
             .set("log.max-record", "6MiB")
             .set("log.segment-size", "32MiB")
-            .set("log.disk-reserve", "64MiB")
-            .set("limits.max-unapplied", "32MiB")
+            .set("log.disk-reserve", "128MiB")
+            .set("limits.max-unapplied", "16MiB")
             .start();
     store = node.store();
   }

@@ -163,11 +163,11 @@ public final class LocalCluster implements AutoCloseable {
 
   private static String viewLine(LocalNode node) {
     DescribeResponse view = node.describeOrNull();
-    TextFormat.Printer printer = TextFormat.printer().emittingSingleLine(true);
+    TextFormat.Printer printer = TextFormat.printer();
     return "\n  node "
         + node.id()
         + ": "
-        + (view == null ? "no answer" : printer.printToString(view));
+        + (view == null ? "no answer" : printer.printToString(view).replaceAll("\n *", " "));
   }
 
   public synchronized boolean isClosed() {

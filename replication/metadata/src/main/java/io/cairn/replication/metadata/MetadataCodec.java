@@ -87,7 +87,7 @@ public final class MetadataCodec {
   }
 
   private static void checkKnown(Message message) {
-    if (!message.getUnknownFields().isEmpty()) {
+    if (!message.getUnknownFields().asMap().isEmpty()) {
       throw unknown("has a field " + message.getUnknownFields().asMap().keySet());
     }
     for (Object value : message.getAllFields().values()) {

@@ -118,7 +118,7 @@ final class CallLog {
     if (bare instanceof ChangeRequest change) {
       deed =
           "change the cluster, "
-              + TextFormat.printer().emittingSingleLine(true).printToString(change).strip();
+              + TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip();
     } else if (bare instanceof BackupsRequest note) {
       deed =
           switch (note.getChangeCase()) {
