@@ -237,7 +237,8 @@ final class RocksDbBatch implements StoreBatch {
    */
   byte[] seal(long appliedOffset) {
     byte[] bytes = arrayFor(Math.addExact(position, OFFSET_BYTES + PADDING_HEAD_BYTES));
-    System.arraycopy(buffer, 0, bytes, 0, position);
+    boolean isSorted = metaRecords == 0 && KeyOrder.tryCopy(this, count, bytes);
+    System.arraycopy(buffer, 0, bytes, 0, isSorted ? HEADER_BYTES : position);
     writeInt(bytes, COUNT_POSITION, count + metaRecords + 1);
     int at = position;
     bytes[at++] = TAG_PUT_IN_FAMILY;

@@ -22,6 +22,12 @@ final class Appliers implements AutoCloseable {
   private final Listener listener;
   private final AtomicLong freeBatchBytes;
 
+  /** The records that all streams may hold back. Most memory stays free for a burst of writes. */
+  private final long streamBytes;
+
+  private final AtomicInteger streams = new AtomicInteger();
+  private volatile int lastStreams;
+
   /** Hears of each batch before its replica does. */
   interface Listener {
     void onApplied(int shard, CommitMark mark, long memoryBytes);
@@ -30,6 +36,7 @@ final class Appliers implements AutoCloseable {
   Appliers(FailStop failStop, HeapBudget heap, Listener listener) {
     this.listener = listener;
     freeBatchBytes = new AtomicLong(heap.batchBytes());
+    streamBytes = heap.replicas().pendingBytes() / 8;
     threads =
         new ScheduledThreadPoolExecutor( // its queue has one task for each shard at most
             Math.min(heap.storeWriters(), Math.max(2, Runtime.getRuntime().availableProcessors())),
@@ -54,6 +61,12 @@ final class Appliers implements AutoCloseable {
 
   void onTick() {
     smallBatches.set(SMALL_BATCHES_PER_TICK);
+    lastStreams = streams.getAndSet(0);
+  }
+
+  /** Counts a shard that has a stream of writes in this tick. Returns what it may hold back. */
+  long takeStreamBytes() {
+    return streamBytes / Math.max(lastStreams, streams.incrementAndGet());
   }
 
   /** True if the caller gets one of this tick's small batches. */

@@ -7,10 +7,21 @@ import io.cairn.replication.core.record.OperationCursor;
 /**
  * Decides when a shard's committed records go to its store, if no call waits for that. Until then
  * readers find them in the pending tail. A batch costs a wake-up and a call of RocksDB, so with
- * many busy shards small ones wait for up to a second. Used by the thread that runs the replica.
+ * many busy shards small ones wait for up to a second. A stream of writes gets large batches, which
+ * the store sorts, unless scans would pay for them. Used by the thread that runs the replica.
  */
 final class ApplyRule {
   static final int BATCH_BYTES = 64 << 10;
+
+  /** Twice as much gains little more. With its last record, such a batch fits a buffer of 1 MiB. */
+  static final int STREAM_BATCH_BYTES = 768 << 10;
+
+  /** Writes are a stream while each tick brings this much. */
+  static final int STREAM_TICK_BYTES = 8 << 10;
+
+  /** Batches stay small for this long after a call has needed the store or the whole tail. */
+  static final int READ_TICKS = 100;
+
   static final int MOST_TICKS = 20;
 
   /** Covers the steps of a split or a merge, some of which wait for the store. */
@@ -25,6 +36,9 @@ final class ApplyRule {
   private long bytes;
   private int waitedTicks;
   private int hurryTicks;
+  private long tickBytes;
+  private int readTicks;
+  private long batchBytes = BATCH_BYTES;
   private boolean isDue;
 
   /**
@@ -37,6 +51,7 @@ final class ApplyRule {
 
   void onCommitted(LogRecord record) {
     bytes += record.lengthBytes();
+    tickBytes += record.lengthBytes();
     cursor.wrap(record);
     while (!expires && cursor.next()) {
       expires = cursor.expiryMillis() != 0 && !cursor.hasClock();
@@ -52,17 +67,34 @@ final class ApplyRule {
     isDue = true;
   }
 
+  void onRead() {
+    readTicks = READ_TICKS;
+    batchBytes = BATCH_BYTES;
+  }
+
   void onTick() {
+    boolean isStream =
+        tickBytes >= STREAM_TICK_BYTES && readTicks == 0 && hurryTicks == 0 && !expires;
+    long streamBytes = isStream ? Math.min(STREAM_BATCH_BYTES, appliers.takeStreamBytes()) : 0;
+    batchBytes = Math.max(BATCH_BYTES, streamBytes);
+    tickBytes = 0;
+    readTicks = Math.max(0, readTicks - 1);
     if (bytes > 0) {
       isDue |=
-          expires || hurryTicks > 0 || ++waitedTicks >= MOST_TICKS || appliers.takeSmallBatch();
+          expires
+              || hurryTicks > 0
+              || ++waitedTicks >= MOST_TICKS
+              || (!isStream && appliers.takeSmallBatch());
     }
     hurryTicks = Math.max(0, hurryTicks - 1);
   }
 
   /** Returns true if the records are to be applied now, and then starts the next batch. */
   boolean takeBatch(boolean isAwaited) {
-    boolean takes = isAwaited || isDue || bytes >= BATCH_BYTES;
+    if (isAwaited) {
+      onRead();
+    }
+    boolean takes = isAwaited || isDue || bytes >= batchBytes;
     if (takes) {
       bytes = 0;
       waitedTicks = 0;

@@ -172,6 +172,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private void onTick() {
     tickIsDue.set(false);
     replica.step(new Input.Tick(System.nanoTime()), effects);
+    if (replica.pendingTail().takeWasCopied()) {
+      applyRule.onRead();
+    }
     applyRule.onTick();
     applier.onTick();
     if (pacing.isSlowed()) {

@@ -74,6 +74,42 @@ class ApplyRuleTest {
     assertThat(ticksOnABusyNode(new ApplyRule(appliers, false), clear)).isOne();
   }
 
+  @Test
+  void aStreamOfWritesGetsLargeBatchesUnlessItIsScanned() {
+    assertThat(batchesOfAStream()).isBetween(5, 10);
+    rule.onRead();
+    assertThat(batchesOfAStream()).isEqualTo(ApplyRule.READ_TICKS);
+    assertThat(batchesOfAStream()).isBetween(5, 10);
+    assertThat(rule.takeBatch(true)).isTrue();
+    assertThat(batchesOfAStream()).isEqualTo(ApplyRule.READ_TICKS);
+  }
+
+  @Test
+  void manyStreamsShareTheMemory() {
+    List<ApplyRule> rules =
+        Stream.generate(() -> new ApplyRule(appliers, false)).limit(200).toList();
+    for (int tick = 0; tick < 2; tick++) {
+      appliers.onTick();
+      for (ApplyRule each : rules) {
+        each.onCommitted(ApplierTest.record(0, ApplyRule.BATCH_BYTES / 2));
+        each.onTick();
+      }
+    }
+    assertThat(rules).allMatch(each -> each.takeBatch(false));
+  }
+
+  private int batchesOfAStream() {
+    LogRecord record = ApplierTest.record(0, ApplyRule.BATCH_BYTES);
+    int batches = 0;
+    for (int tick = 0; tick < ApplyRule.READ_TICKS; tick++) {
+      appliers.onTick();
+      rule.onCommitted(record);
+      rule.onTick();
+      batches += rule.takeBatch(false) ? 1 : 0;
+    }
+    return batches;
+  }
+
   private int ticksOnABusyNode(ApplyRule of, LogRecord record) {
     while (appliers.takeSmallBatch()) {}
     of.onCommitted(record);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,8 @@ public final class PendingTail {
 
   /** Everything below is in the store. */
   private volatile long storedEndOffset;
+
+  private final AtomicBoolean wasCopied = new AtomicBoolean();
 
   private long heapBytes;
   private long peakBytes;
@@ -250,7 +253,13 @@ public final class PendingTail {
    * the store's snapshot last. Then ignore what is below the snapshot's applied offset. Any thread.
    */
   public ConcurrentNavigableMap<Key, Entry> entries() {
+    wasCopied.set(true);
     return new ConcurrentSkipListMap<>(entries);
+  }
+
+  /** True if {@link #entries} was called since the last call. A long tail makes that slow. */
+  public boolean takeWasCopied() {
+    return wasCopied.getAndSet(false);
   }
 
   /**

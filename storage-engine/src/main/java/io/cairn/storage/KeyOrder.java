@@ -1,0 +1,70 @@
+package io.cairn.storage;
+
+import java.util.Arrays;
+
+/**
+ * Sorts the writes of a large batch by key. RocksDB then finds each place in its write buffer near
+ * the last one. The order only saves time, so it may be rough. Writes of one key keep their order.
+ */
+final class KeyOrder {
+  /** Fewer keys lie too far apart in a write buffer to gain anything. */
+  static final int LEAST_WRITES = 512;
+
+  // A write is sorted as one long: the key's bytes after the prefix of all keys, then its index.
+  private static final int KEY_BYTES = 6;
+  private static final int INDEX_BITS = Long.SIZE - Byte.SIZE * KEY_BYTES;
+
+  private KeyOrder() {}
+
+  /**
+   * Copies the batch's records to the same part of the target, in key order. Returns false, and
+   * copies nothing, unless they are a suitable number of puts and deletes of single keys.
+   *
+   * @param records the number of records of all kinds
+   */
+  static boolean tryCopy(RocksDbBatch batch, int records, byte[] target) {
+    if (records < LEAST_WRITES || records > 1 << INDEX_BITS) {
+      return false;
+    }
+    BatchWrites writes = new BatchWrites();
+    int prefix = commonPrefix(writes.start(batch));
+    long[] order = new long[records];
+    int[] starts = new int[records + 1];
+    starts[0] = RocksDbBatch.HEADER_BYTES;
+    int count = 0;
+    for (writes.start(batch); writes.next(); count++) {
+      long bits = 0;
+      for (int at = prefix; at < prefix + KEY_BYTES; at++) {
+        int next = at < writes.keyLength ? writes.bytes[writes.keyPosition + at] & 0xff : 0;
+        bits = (bits << Byte.SIZE) | next;
+      }
+      order[count] = ((bits << INDEX_BITS) | count) ^ Long.MIN_VALUE;
+      starts[count + 1] = writes.valuePosition + writes.valueLength;
+    }
+    if (count < records) {
+      return false;
+    }
+    Arrays.sort(order);
+    int position = starts[0];
+    for (long write : order) {
+      int index = (int) write & ((1 << INDEX_BITS) - 1);
+      int length = starts[index + 1] - starts[index];
+      System.arraycopy(writes.bytes, starts[index], target, position, length);
+      position += length;
+    }
+    return true;
+  }
+
+  private static int commonPrefix(BatchWrites writes) {
+    int length = writes.next() ? writes.keyLength : 0;
+    int first = writes.keyPosition;
+    while (length > 0 && writes.next()) {
+      int key = writes.keyPosition;
+      int differs =
+          Arrays.mismatch(
+              writes.bytes, first, first + length, writes.bytes, key, key + writes.keyLength);
+      length = differs < 0 ? length : differs;
+    }
+    return length;
+  }
+}
