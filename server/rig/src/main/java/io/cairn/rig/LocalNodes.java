@@ -1,13 +1,12 @@
 package io.cairn.rig;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -132,9 +131,14 @@ public final class LocalNodes {
   /** Deletes a folder with all that is in it, as far as it can. Returns true if it is gone. */
   public static boolean delete(Path folder) {
     try {
-      MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
+      if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+        try (Stream<Path> entries = Files.list(folder)) {
+          entries.forEach(LocalNodes::delete);
+        }
+      }
+      Files.delete(folder);
       return true;
-    } catch (IOException left) { // another process may write or delete there at the same time
+    } catch (IOException | UncheckedIOException left) { // another process may be at work there
       return Files.notExists(folder);
     }
   }
