@@ -9,13 +9,13 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The keys, values or entries of a {@link PrefixMap}. */
@@ -24,13 +24,14 @@ abstract class MapView<T> extends AbstractCollection<T> {
   /**
    * An element as it was read.
    *
+   * @param value decodes the element, which may fail
    * @param removal returns false, and removes nothing, if the map no longer has the element
    */
-  record Element<T>(T value, BooleanSupplier removal) {}
+  record Element<T>(byte[] key, Supplier<T> value, BooleanSupplier removal) {}
 
-  private final Map<?, ?> map;
+  private final PrefixMap<?, ?> map;
 
-  MapView(Map<?, ?> map) {
+  MapView(PrefixMap<?, ?> map) {
     this.map = map;
   }
 
@@ -58,7 +59,7 @@ abstract class MapView<T> extends AbstractCollection<T> {
   public Iterator<T> iterator() {
     Iterator<Element<T>> elements = elements();
     return new Iterator<>() {
-      private @Nullable Element<T> last;
+      private @Nullable BooleanSupplier removal;
 
       @Override
       public boolean hasNext() {
@@ -70,18 +71,18 @@ abstract class MapView<T> extends AbstractCollection<T> {
         if (!hasNext()) {
           throw new NoSuchElementException();
         }
-        last = null; // the next one may fail to decode
-        last = elements.next();
-        return last.value;
+        Element<T> next = elements.next();
+        removal = map.removalByIterator(next); // also if it fails to decode
+        return next.value.get();
       }
 
       @Override
       public void remove() {
-        if (last == null) {
+        if (removal == null) {
           throw new IllegalStateException("call next() before each remove()");
         }
-        var unused = last.removal.getAsBoolean();
-        last = null;
+        var unused = removal.getAsBoolean();
+        removal = null;
       }
     };
   }
@@ -126,7 +127,7 @@ abstract class MapView<T> extends AbstractCollection<T> {
     }
     Predicate<T> matches = isIn(List.of(other));
     return Iterators.any(
-        elements(), each -> matches.test(each.value) && each.removal.getAsBoolean());
+        elements(), each -> matches.test(each.value.get()) && each.removal.getAsBoolean());
   }
 
   @Override
@@ -135,7 +136,7 @@ abstract class MapView<T> extends AbstractCollection<T> {
     boolean removed = false;
     for (Iterator<Element<T>> elements = elements(); elements.hasNext(); ) {
       Element<T> each = elements.next();
-      removed |= filter.test(each.value) && each.removal.getAsBoolean();
+      removed |= filter.test(each.value.get()) && each.removal.getAsBoolean();
     }
     return removed;
   }
@@ -161,7 +162,7 @@ abstract class MapView<T> extends AbstractCollection<T> {
   /** A view whose elements are found by their keys, without a scan. */
   abstract static class Keyed<T> extends MapView<T> implements Set<T> {
 
-    Keyed(Map<?, ?> map) {
+    Keyed(PrefixMap<?, ?> map) {
       super(map);
     }
 

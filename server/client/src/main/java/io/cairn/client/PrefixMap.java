@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -31,6 +32,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   private final Codec<K> keys;
   private final Codec<V> values;
   private final WriteOption[] options;
+  private final OwnWrites ownWrites = new OwnWrites();
   private final Set<K> keyView = new Keys();
   private final Collection<V> valueView = new Values();
   private final Set<Entry<K, V>> entryView = new Entries();
@@ -156,7 +158,12 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     call(
         () -> {
           try (PutWindow puts = client.putWindow()) {
-            entries.forEach((key, value) -> puts.put(stored(key), bytes(value), options));
+            entries.forEach(
+                (key, value) -> {
+                  byte[] stored = stored(key);
+                  puts.put(stored, bytes(value), options);
+                  ownWrites.onWrite(stored);
+                });
           }
           return true;
         });
@@ -285,7 +292,11 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   }
 
   private @Nullable V update(byte[] stored, Function<@Nullable V, Outcome<V>> decide) {
-    return call(() -> client.transactOn(stored, work(stored, decide))).result;
+    Outcome<V> outcome = call(() -> client.transactOn(stored, work(stored, decide)));
+    if (outcome.writes) {
+      ownWrites.onWrite(stored);
+    }
+    return outcome.result;
   }
 
   private Function<Transaction, Outcome<V>> work(
@@ -322,6 +333,14 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     return entryView;
   }
 
+  BooleanSupplier removalByIterator(MapView.Element<?> element) {
+    BooleanSupplier isRewritten = ownWrites.watch(element.key());
+    return () ->
+        isRewritten.getAsBoolean()
+            ? deleteIf(element.key(), Condition.present())
+            : element.removal().getAsBoolean();
+  }
+
   /** Reads no values, so it can remove those that the codec no longer understands. */
   private final class Keys extends MapView.Keyed<K> {
 
@@ -333,7 +352,9 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     Iterator<Element<K>> elements() {
       return Iterators.transform(
           Pages.ofKeys(client, all),
-          stored -> new Element<>(keyOf(stored), () -> deleteIf(stored, Condition.present())));
+          stored ->
+              new Element<>(
+                  stored, () -> keyOf(stored), () -> deleteIf(stored, Condition.present())));
     }
 
     @Override
@@ -362,7 +383,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     @Override
     Iterator<Element<V>> elements() {
       return Iterators.transform(
-          entries(), entry -> new Element<>(entry.getValue(), entry::remove));
+          entries(), entry -> new Element<>(entry.storedKey, entry::value, entry::remove));
     }
 
     @Override
@@ -379,7 +400,8 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
 
     @Override
     Iterator<Element<Entry<K, V>>> elements() {
-      return Iterators.transform(entries(), entry -> new Element<>(entry, entry::remove));
+      return Iterators.transform(
+          entries(), entry -> new Element<>(entry.storedKey, entry::decoded, entry::remove));
     }
 
     @Override
@@ -412,24 +434,31 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     return Iterators.transform(Pages.ofEntries(client, all), StoredEntry::new);
   }
 
-  /** An entry that writes through, and remembers its bytes because its value may be mutable. */
-  private final class StoredEntry extends SimpleEntry<K, V> {
+  /** The bytes of an entry. A removal compares them, because the decoded value may be mutable. */
+  private final class StoredEntry {
 
     private final byte[] storedKey;
     private byte[] storedValue;
 
     StoredEntry(KeyValue found) {
-      super(keyOf(found.key()), values.decode(found.value().value().clone()));
       storedKey = found.key();
       storedValue = found.value().value();
     }
 
-    @Override
-    public V setValue(V value) {
-      byte[] bytes = bytes(value);
-      call(() -> client.put(storedKey, bytes, options));
-      storedValue = bytes;
-      return super.setValue(value);
+    V value() {
+      return values.decode(storedValue.clone());
+    }
+
+    Entry<K, V> decoded() {
+      return new SimpleEntry<>(keyOf(storedKey), value()) {
+        @Override
+        public V setValue(V value) {
+          byte[] bytes = bytes(value);
+          call(() -> client.put(storedKey, bytes, options));
+          storedValue = bytes;
+          return super.setValue(value);
+        }
+      };
     }
 
     boolean remove() {

@@ -226,6 +226,33 @@ class MapProperties {
   }
 
   @Example
+  void anIteratorRemovesWhatItsOwnLoopHasRewritten() {
+    Map<String, String> jobs = store.map("jobs/", Codec.TEXT, Codec.TEXT);
+    jobs.putAll(Map.of("a", "new", "b", "new"));
+    Iterator<Map.Entry<String, String>> each = jobs.entrySet().iterator();
+    jobs.replace(each.next().getKey(), "new", "taken");
+    each.remove();
+    String second = each.next().getKey();
+    CompletableFuture.runAsync(() -> jobs.put(second, "again"), task -> new Thread(task).start())
+        .join();
+    jobs.replace(second, "new", "taken");
+    each.remove();
+    assertThat(jobs).isEqualTo(Map.of("b", "again"));
+  }
+
+  @Example
+  void anIteratorRemovesWhatItCannotDecode() {
+    Map<Long, Long> map = store.map("mixed/", Codec.LONG, Codec.LONG);
+    store.map("mixed/", Codec.TEXT, Codec.TEXT).putAll(Map.of("1", "1", "2", "two", "three", "3"));
+    for (Iterator<?> each = map.entrySet().iterator(); each.hasNext(); ) {
+      if (catchThrowable(each::next) != null) {
+        each.remove();
+      }
+    }
+    assertThat(map).isEqualTo(Map.of(1L, 1L));
+  }
+
+  @Example
   void aRepeatedMergeGetsItsValueUnchanged() {
     Map<String, StringBuilder> map = store.map("merge/", Codec.TEXT, BUILDERS);
     store.put("merge/k", "a");
