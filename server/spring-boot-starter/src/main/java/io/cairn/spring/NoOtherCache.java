@@ -6,6 +6,7 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
@@ -27,6 +28,20 @@ final class NoOtherCache implements Condition {
           "org.springframework.cache.Cache",
           "org.springframework.data.redis.cache.RedisCacheConfiguration");
 
+  /** The packages of the customizers in Spring Boot 3 and 4. */
+  private static final List<String> BOOT_PACKAGES =
+      List.of(
+          "org.springframework.boot.autoconfigure.cache.",
+          "org.springframework.boot.cache.autoconfigure.");
+
+  /** Spring Boot applies these only to a cache manager that it makes itself. */
+  private static final List<String> CUSTOMIZERS =
+      List.of(
+          "Cache2kBuilderCustomizer",
+          "CouchbaseCacheManagerBuilderCustomizer",
+          "JCacheManagerCustomizer",
+          "RedisCacheManagerBuilderCustomizer");
+
   @Override
   public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
     String chosen = context.getEnvironment().getProperty("spring.cache.type");
@@ -34,7 +49,8 @@ final class NoOtherCache implements Condition {
       return chosen.equalsIgnoreCase("cairn");
     }
     return KINDS.stream().noneMatch(kind -> hasProperties(context, "spring.cache." + kind))
-        && BEANS.stream().noneMatch(type -> hasBean(context, type));
+        && BEANS.stream().noneMatch(type -> hasBean(context, type))
+        && BOOT_PACKAGES.stream().noneMatch(name -> hasCustomizer(context, name));
   }
 
   private static boolean hasProperties(ConditionContext context, String prefix) {
@@ -43,12 +59,27 @@ final class NoOtherCache implements Condition {
         .isBound();
   }
 
-  private static boolean hasBean(ConditionContext context, String typeName) {
-    ClassLoader loader = context.getClassLoader();
-    if (!ClassUtils.isPresent(typeName, loader)) {
+  private static boolean hasCustomizer(ConditionContext context, String bootPackage) {
+    String caffeine = "org.springframework.cache.caffeine.CaffeineCacheManager";
+    return hasBean(context, bootPackage + "CacheManagerCustomizer", caffeine)
+        || CUSTOMIZERS.stream().anyMatch(name -> hasBean(context, bootPackage + name));
+  }
+
+  private static boolean hasBean(ConditionContext context, String typeName, String... generics) {
+    ResolvableType type;
+    try {
+      Class<?> raw = ClassUtils.forName(typeName, context.getClassLoader());
+      Class<?>[] arguments = new Class<?>[generics.length];
+      for (int i = 0; i < generics.length; i++) {
+        arguments[i] = ClassUtils.forName(generics[i], context.getClassLoader());
+      }
+      type =
+          generics.length == 0
+              ? ResolvableType.forRawClass(raw)
+              : ResolvableType.forClassWithGenerics(raw, arguments);
+    } catch (ClassNotFoundException | LinkageError absent) {
       return false;
     }
-    Class<?> type = ClassUtils.resolveClassName(typeName, loader);
     return Objects.requireNonNull(context.getBeanFactory())
             .getBeanNamesForType(type, true, false)
             .length

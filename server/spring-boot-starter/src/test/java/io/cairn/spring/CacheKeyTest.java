@@ -14,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,15 @@ class CacheKeyTest {
   void textAndNumbersAreStoredAsTheyPrint() {
     for (Object key : List.of("tea, 1/ü😀", "", "7", 7, -7L, 1e30, new BigDecimal("1E+3"))) {
       assertThat(CacheKey.of("c/", key).entry()).isEqualTo("c/" + key);
+    }
+  }
+
+  @Test
+  void commonSingleValuesStayWhereEarlierReleasesEvictThem() {
+    for (Object key : List.of(new UUID(-1, 7), DayOfWeek.MONDAY, LocalDate.EPOCH, true)) {
+      CacheKey stored = CacheKey.of("c/", key);
+      assertThat(stored.entry()).isEqualTo("c/" + key);
+      assertThat(CacheKey.of("c/", key.toString()).type()).isNotEmpty().isNotEqualTo(stored.type());
     }
   }
 

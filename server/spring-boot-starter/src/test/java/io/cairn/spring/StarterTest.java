@@ -35,6 +35,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.CacheManagerCustomizer;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -44,6 +45,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Conditional;
@@ -309,23 +311,32 @@ class StarterTest {
   @Test
   void aConfiguredCaffeineStays() {
     String spec = "spring.cache.caffeine.spec";
-    assertThat(choosesCairn(Map.of(spec, "maximumSize=1"), false)).isFalse();
-    assertThat(choosesCairn(Map.of(), true)).isFalse();
-    assertThat(choosesCairn(Map.of(spec, "maximumSize=1", "spring.cache.type", "cairn"), true))
+    assertThat(choosesCairn(Map.of(spec, "maximumSize=1"))).isFalse();
+    assertThat(choosesCairn(Map.of(), Caffeine.newBuilder())).isFalse();
+    assertThat(choosesCairn(Map.of(), new Customizer<CaffeineCacheManager>() {})).isFalse();
+    assertThat(choosesCairn(Map.of(), new Customizer<CairnCacheManager>() {})).isTrue();
+    assertThat(
+            choosesCairn(
+                Map.of(spec, "maximumSize=1", "spring.cache.type", "cairn"), Caffeine.newBuilder()))
         .isTrue();
+  }
+
+  abstract static class Customizer<T extends CacheManager> implements CacheManagerCustomizer<T> {
+    @Override
+    public void customize(T caches) {}
   }
 
   @Conditional(NoOtherCache.class)
   static class Chosen {}
 
-  private static boolean choosesCairn(Map<String, Object> properties, boolean hasCaffeineBean) {
+  private static boolean choosesCairn(Map<String, Object> properties, Object... beans) {
     try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
       context
           .getEnvironment()
           .getPropertySources()
           .addFirst(new MapPropertySource("test", properties));
-      if (hasCaffeineBean) {
-        context.registerBean(Caffeine.class, Caffeine::newBuilder);
+      for (Object bean : beans) {
+        context.getBeanFactory().registerSingleton(bean.getClass().getName(), bean);
       }
       context.registerBean("chosen", Chosen.class);
       return context.containsBeanDefinition("chosen");
