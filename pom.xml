@@ -35,7 +35,8 @@
 
     <rocksdb.version>11.8.1</rocksdb.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
-    <jna.version>5.17.0</jna.version>
+    <!-- From 5.12 on, a thread of JNA keeps a closed program loaded (PackedProgramTest). -->
+    <jna.version>5.11.0</jna.version>
     <ratis.version>3.3.0</ratis.version>
     <grpc.version>1.85.1</grpc.version>
     <grpc.codegen.version>1.83.1</grpc.codegen.version>

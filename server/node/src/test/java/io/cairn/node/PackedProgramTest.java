@@ -103,6 +103,9 @@ class PackedProgramTest {
     public void accept(Path folder) {
       for (int i = 1; i <= 2; i++) {
         try (DistributedKVStore store = DistributedKVStore.open(folder)) {
+          for (int n = 0; n < 100; n++) { // a busy log, and then a bulk load, make system calls
+            store.put("key" + i, "x".repeat(n < 70 ? 2_000 : 200_000));
+          }
           store.put("key" + i, "value");
           assertThat(store.get("key1")).isEqualTo("value");
           assertThat(store.keys()).hasSize(i);
