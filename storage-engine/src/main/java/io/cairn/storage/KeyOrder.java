@@ -14,7 +14,8 @@ final class KeyOrder {
   private static final int KEY_BYTES = 6;
   private static final int INDEX_BITS = Long.SIZE - Byte.SIZE * KEY_BYTES;
 
-  private KeyOrder() {}
+  private long[] order = new long[0];
+  private int[] starts = new int[1];
 
   /**
    * Copies the batch's records to the same part of the target, in key order. Returns false, and
@@ -22,14 +23,16 @@ final class KeyOrder {
    *
    * @param records the number of records of all kinds
    */
-  static boolean tryCopy(RocksDbBatch batch, int records, byte[] target) {
+  boolean tryCopy(RocksDbBatch batch, int records, byte[] target) {
     if (records < LEAST_WRITES || records > 1 << INDEX_BITS) {
       return false;
     }
     BatchWrites writes = new BatchWrites();
     int prefix = commonPrefix(writes.start(batch));
-    long[] order = new long[records];
-    int[] starts = new int[records + 1];
+    if (order.length < records) {
+      order = new long[records + records / 8];
+      starts = new int[order.length + 1];
+    }
     starts[0] = RocksDbBatch.HEADER_BYTES;
     int count = 0;
     for (writes.start(batch); writes.next(); count++) {
@@ -44,10 +47,10 @@ final class KeyOrder {
     if (count < records) {
       return false;
     }
-    Arrays.sort(order);
+    Arrays.sort(order, 0, records);
     int position = starts[0];
-    for (long write : order) {
-      int index = (int) write & ((1 << INDEX_BITS) - 1);
+    for (int i = 0; i < records; i++) {
+      int index = (int) order[i] & ((1 << INDEX_BITS) - 1);
       int length = starts[index + 1] - starts[index];
       System.arraycopy(writes.bytes, starts[index], target, position, length);
       position += length;

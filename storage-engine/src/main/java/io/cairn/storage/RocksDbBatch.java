@@ -49,6 +49,7 @@ final class RocksDbBatch implements StoreBatch {
 
   private final List<ScanRange> deletedRanges = new ArrayList<>();
   private BatchWrites ownWrites = new BatchWrites();
+  private KeyOrder keyOrder = new KeyOrder();
 
   /** Reused arrays for passing the batch to RocksDB; the one at index n has 2^n bytes. */
   private final byte[][] sealed = new byte[Integer.SIZE][];
@@ -221,6 +222,7 @@ final class RocksDbBatch implements StoreBatch {
     if (buffer.length > KEPT_BYTES) {
       buffer = new byte[KEPT_BYTES];
       Arrays.fill(sealed, null);
+      keyOrder = new KeyOrder();
       ownWrites = new BatchWrites();
     }
   }
@@ -237,7 +239,7 @@ final class RocksDbBatch implements StoreBatch {
    */
   byte[] seal(long appliedOffset) {
     byte[] bytes = arrayFor(Math.addExact(position, OFFSET_BYTES + PADDING_HEAD_BYTES));
-    boolean isSorted = metaRecords == 0 && KeyOrder.tryCopy(this, count, bytes);
+    boolean isSorted = metaRecords == 0 && keyOrder.tryCopy(this, count, bytes);
     System.arraycopy(buffer, 0, bytes, 0, isSorted ? HEADER_BYTES : position);
     writeInt(bytes, COUNT_POSITION, count + metaRecords + 1);
     int at = position;
