@@ -57,6 +57,9 @@ class PackedProgramTest {
     private Host() {}
 
     public static void main(String[] args) throws Exception {
+      // Java's thread that waits for processes keeps the classes of its first user for a minute.
+      String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+      new ProcessBuilder(java, "-version").inheritIO().start().waitFor();
       WeakReference<ClassLoader> loader = run(Embedded.class, Path.of(args[0], "embedded"));
       await()
           .atMost(Duration.ofSeconds(60))
