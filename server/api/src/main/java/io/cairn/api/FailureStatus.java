@@ -199,11 +199,12 @@ public record FailureStatus(
         failure,
         status.getMessage(),
         write == null ? WriteOutcome.WRITE_OUTCOME_UNSPECIFIED : write.getOutcome(),
-        retry == null
-            ? failure.retryDelay()
-            : Duration.ofSeconds(
-                retry.getRetryDelay().getSeconds(), retry.getRetryDelay().getNanos()),
+        retry == null ? failure.retryDelay() : durationOf(retry.getRetryDelay()),
         info.getMetadataMap());
+  }
+
+  private static Duration durationOf(com.google.protobuf.Duration wire) {
+    return Duration.ofSeconds(wire.getSeconds(), wire.getNanos());
   }
 
   private static FailureStatus withoutReason(com.google.rpc.Status status) {
