@@ -13,8 +13,12 @@ import org.junit.jupiter.api.Timeout;
 class RoundTest {
 
   private final List<String> events = new ArrayList<>();
-  private final Runnable wakeLog = () -> events.add("log");
-  private final Runnable wakeLink = () -> events.add("link");
+  private final Runnable wakeLog = noting("log");
+  private final Runnable wakeLink = noting("link");
+
+  private Runnable noting(String event) {
+    return () -> events.add(event);
+  }
 
   private void step() {
     Round.atEnd(wakeLog);
