@@ -5,14 +5,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most that one operation may cost: a multiple of a baseline's time or a number of allocated
- * bytes.
+ * The most that one operation may cost: a multiple of a baseline's time, or a count.
  *
  * @param subject benchmark that is guarded
- * @param baseline benchmark that it is compared with; null when the limit is in bytes
- * @param isNodeTime true if it limits the time of whole nodes, which need a long warm-up
+ * @param baseline benchmark that it is compared with; null when the limit is a count
+ * @param kind the first word of its line in budgets.txt
  */
-record Budget(String subject, @Nullable String baseline, double limit, boolean isNodeTime) {
+record Budget(String subject, @Nullable String baseline, double limit, String kind) {
 
   /**
    * If subject time / baseline time is below this, the baseline's time is probably too high. A
@@ -43,14 +42,10 @@ record Budget(String subject, @Nullable String baseline, double limit, boolean i
   private static Budget parse(String line) {
     List<String> words = List.of(line.strip().split("\\s+"));
     if (words.size() == 4 && words.get(0).matches("(node-)?time")) {
-      return new Budget(
-          words.get(1),
-          words.get(2),
-          Double.parseDouble(words.get(3)),
-          words.get(0).equals("node-time"));
+      return new Budget(words.get(1), words.get(2), Double.parseDouble(words.get(3)), words.get(0));
     }
-    if (words.size() == 3 && words.get(0).equals("bytes")) {
-      return new Budget(words.get(1), null, Double.parseDouble(words.get(2)), false);
+    if (words.size() == 3 && words.get(0).matches("bytes|calls|disk")) {
+      return new Budget(words.get(1), null, Double.parseDouble(words.get(2)), words.get(0));
     }
     throw new IllegalArgumentException(
         "budgets.txt: neither 'time BENCHMARK BASELINE LIMIT' nor 'bytes BENCHMARK LIMIT': "
@@ -63,7 +58,7 @@ record Budget(String subject, @Nullable String baseline, double limit, boolean i
   Verdict judge(Measurement measurement, @Nullable Measurement baselineMeasurement) {
     double actual =
         baselineMeasurement == null
-            ? measurement.bytes()
+            ? countOf(measurement)
             : measurement.nanos() / baselineMeasurement.nanos();
     // Written so that a NaN breaks the budget.
     return new Verdict(
@@ -72,13 +67,31 @@ record Budget(String subject, @Nullable String baseline, double limit, boolean i
         baselineMeasurement != null && actual < IMPLAUSIBLE_RATIO && limit >= 1);
   }
 
+  private double countOf(Measurement measurement) {
+    return switch (kind) {
+      case "calls" -> measurement.calls();
+      case "disk" -> measurement.diskBytes();
+      default -> measurement.bytes();
+    };
+  }
+
+  /** True if it limits the time of whole nodes, which need a long warm-up. */
+  boolean isNodeTime() {
+    return kind.equals("node-time");
+  }
+
   /** The number of measurements whose median decides. Bytes vary far less than times. */
   int rounds() {
     return baseline == null ? 3 : 5;
   }
 
   String unit() {
-    return baseline == null ? "B/op" : "x";
+    return switch (kind) {
+      case "bytes" -> "B/op";
+      case "calls" -> "calls";
+      case "disk" -> "B disk";
+      default -> "x";
+    };
   }
 
   String limitText() {

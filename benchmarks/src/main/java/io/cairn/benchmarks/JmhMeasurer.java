@@ -77,6 +77,7 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
             .include("^" + Pattern.quote(PACKAGE + "." + name.group("method")) + "$")
             .mode(Mode.AverageTime)
             .timeUnit(TimeUnit.NANOSECONDS)
+            .addProfiler(IoProfiler.class)
             .addProfiler(GCProfiler.class)
             .verbosity(VerboseMode.SILENT)
             .shouldFailOnError(true);
@@ -127,16 +128,18 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
             .toList();
     return new Measurement(
         median(iterations, iteration -> iteration.getPrimaryResult().getScore()),
-        median(iterations, JmhMeasurer::allocatedBytes));
+        median(iterations, iteration -> count(iteration, "gc.alloc.rate.norm")),
+        median(iterations, iteration -> count(iteration, IoProfiler.CALLS)),
+        median(iterations, iteration -> count(iteration, IoProfiler.DISK)));
   }
 
-  private static double allocatedBytes(IterationResult iteration) {
-    Result<?> bytes = iteration.getSecondaryResults().get("gc.alloc.rate.norm");
-    if (bytes == null) {
+  private static double count(IterationResult iteration, String name) {
+    Result<?> count = iteration.getSecondaryResults().get(name);
+    if (count == null) {
       throw new IllegalStateException(
-          "JMH measured no allocation: " + iteration.getSecondaryResults().keySet());
+          "JMH has not measured " + name + ": " + iteration.getSecondaryResults().keySet());
     }
-    return bytes.getScore();
+    return count.getScore();
   }
 
   private static double median(

@@ -5,5 +5,11 @@ package io.cairn.benchmarks;
  *
  * @param nanos time of one operation
  * @param bytes allocated by one operation, by all threads
+ * @param calls system calls that write; see {@link IoProfiler}
+ * @param diskBytes written for the disk
  */
-record Measurement(double nanos, double bytes) {}
+record Measurement(double nanos, double bytes, double calls, double diskBytes) {
+  Measurement(double nanos, double bytes) {
+    this(nanos, bytes, Double.NaN, Double.NaN);
+  }
+}

@@ -26,9 +26,9 @@ class BudgetCheckTest {
   void readsTimesAndBytesAndLeavesCommentsOut() {
     assertThat(Budget.parseAll("# a comment\n\ntime A.put  B.put 1.5\nbytes A.put 0.5\n"))
         .containsExactly(
-            new Budget("A.put", "B.put", 1.5, false), new Budget("A.put", null, 0.5, false));
+            new Budget("A.put", "B.put", 1.5, "time"), new Budget("A.put", null, 0.5, "bytes"));
     assertThat(Budget.parseAll("node-time A.put B.put 2"))
-        .containsExactly(new Budget("A.put", "B.put", 2, true));
+        .containsExactly(new Budget("A.put", "B.put", 2, "node-time"));
   }
 
   @Test
