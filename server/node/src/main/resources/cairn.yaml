@@ -39,6 +39,9 @@
 # Nodes of a cluster show each other their tls.certificate. One of these must have signed it, PEM. Needed with cluster.members and TLS.
 #tls.peer-ca: ""
 
+# A node's certificate must have one of these as its common or alternative name, with commas between them. *.example.org stands for each host there. Empty: any name.
+#tls.peer-names: ""
+
 # The file of users and their rights, the same on all nodes. Empty: every caller may do everything.
 #access.file: ""
 

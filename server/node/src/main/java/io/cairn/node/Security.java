@@ -50,6 +50,7 @@ final class Security implements AutoCloseable {
         Security::secondsLeft);
     thread = new NodeThread("cairn-security", failStop);
     if (tls != null) {
+      tls.setUsers(access::hasCertificate);
       thread.every(LOOK_MILLIS, tls::look);
     }
     if (hasUsers) {
@@ -73,6 +74,10 @@ final class Security implements AutoCloseable {
   List<String> problems() {
     return Stream.of(
             access.problemOrNull(),
+            tls != null && tls.namesUser()
+                ? "The access file gives the name in this node's certificate to a user, so other nodes"
+                    + " may refuse this one: give the user another name."
+                : null,
             tls == null ? null : tls.problemOrNull(),
             secondsLeft() < 0 ? endingOrNull() : null)
         .filter(Objects::nonNull)

@@ -145,6 +145,11 @@ public final class Access {
     return file == null ? null : file.value();
   }
 
+  /** True if the access file has a user with this common name. */
+  public boolean hasCertificate(String commonName) {
+    return file != null && file.value().byCertificate().containsKey(commonName);
+  }
+
   CallLog log() {
     return log;
   }

@@ -1,18 +1,14 @@
 package io.cairn.node.access;
 
 import io.cairn.node.config.Address;
+import io.cairn.node.tls.NodeRule;
 import io.cairn.node.tls.TlsFiles;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -41,28 +37,13 @@ record Connection(String address, boolean isNode, @Nullable String commonName) {
         return tls.isOfNode(chain)
             ? new Connection(address, true, null)
             : new Connection(
-                address, false, tls.isOfClient(chain) ? commonNameOrNull(chain.get(0)) : null);
+                address,
+                false,
+                tls.isOfClient(chain) ? NodeRule.commonNameOrNull(chain.get(0)) : null);
       } catch (SSLPeerUnverifiedException noCertificate) {
         // it may still send a token
       }
     }
     return new Connection(address, false, null);
-  }
-
-  /** Returns null unless the certificate has exactly one common name. */
-  @SuppressWarnings("BanJNDI") // only parses text
-  private static @Nullable String commonNameOrNull(X509Certificate certificate) {
-    List<Object> names = new ArrayList<>();
-    try {
-      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        Attribute found = part.toAttributes().get("CN");
-        for (int i = 0; found != null && i < found.size(); i++) {
-          names.add(found.get(i));
-        }
-      }
-    } catch (NamingException malformed) {
-      return null;
-    }
-    return names.size() == 1 && names.get(0) instanceof String name ? name : null;
   }
 }

@@ -128,8 +128,18 @@ final class ConfigReader {
     Path key = pathOrNull(Settings.TLS_KEY);
     Path clientCa = pathOrNull(Settings.TLS_CLIENT_CA);
     Path peerCa = pathOrNull(Settings.TLS_PEER_CA);
+    String names = text(Settings.TLS_PEER_NAMES);
+    List<String> peerNames =
+        names.isEmpty() ? List.of() : List.of(names.strip().split(" *, *", -1));
+    if (!peerNames.stream().allMatch(name -> name.matches("(\\*\\.)?[^*=]+"))) {
+      problem(
+          Settings.TLS_PEER_NAMES,
+          "must be names such as node1 or *.example.org, with commas between them");
+    } else if (peerCa == null && !peerNames.isEmpty()) {
+      problem(Settings.TLS_PEER_NAMES, "needs tls.peer-ca");
+    }
     if (certificate != null && key != null) {
-      return new NodeConfig.Tls(certificate, key, clientCa, peerCa);
+      return new NodeConfig.Tls(certificate, key, clientCa, peerCa, peerNames);
     }
     if (certificate != null || key != null || clientCa != null || peerCa != null) {
       problems.add(

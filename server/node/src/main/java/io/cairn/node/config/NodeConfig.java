@@ -52,8 +52,14 @@ public record NodeConfig(
   /**
    * @param clientCa null when any client may call
    * @param peerCa null when there are no other nodes
+   * @param peerNames the names of which a node's certificate must have one; empty for any
    */
-  public record Tls(Path certificate, Path key, @Nullable Path clientCa, @Nullable Path peerCa) {}
+  public record Tls(
+      Path certificate,
+      Path key,
+      @Nullable Path clientCa,
+      @Nullable Path peerCa,
+      List<String> peerNames) {}
 
   /**
    * The cluster that the node belongs to.

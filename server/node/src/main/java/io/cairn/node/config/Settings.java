@@ -87,6 +87,14 @@ public final class Settings {
           "Nodes of a cluster show each other their tls.certificate. One of these must have"
               + " signed it, PEM. Needed with cluster.members and TLS.");
 
+  public static final Setting TLS_PEER_NAMES =
+      text(
+          "tls.peer-names",
+          Kind.TEXT,
+          "",
+          "A node's certificate must have one of these as its common or alternative name,"
+              + " with commas between them. *.example.org stands for each host there. Empty: any name.");
+
   public static final Setting ACCESS_FILE =
       text(
           "access.file",

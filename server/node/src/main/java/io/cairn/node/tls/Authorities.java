@@ -55,7 +55,7 @@ record Authorities(List<X509Certificate> certificates, X509ExtendedTrustManager 
     return certificates.stream().filter(authority -> isAbove(authority, certificate)).toList();
   }
 
-  private static boolean isAbove(X509Certificate authority, X509Certificate certificate) {
+  static boolean isAbove(X509Certificate authority, X509Certificate certificate) {
     try {
       certificate.verify(authority.getPublicKey());
       return true;

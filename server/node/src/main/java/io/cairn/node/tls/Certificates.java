@@ -34,6 +34,7 @@ final class Certificates {
   final PrivateKey key;
   final @Nullable Authorities clients;
   final @Nullable Authorities peers;
+  final NodeRule rule;
   final SslContext clientPort;
   final SslContext peerPort;
 
@@ -51,15 +52,20 @@ final class Certificates {
       Map<Setting, Path> files,
       Map<Setting, byte[]> contents,
       boolean hasUsers,
+      NodeRule rule,
       @Nullable Certificates former) {
     this.files = files;
+    this.rule = rule;
     number = former == null ? 0 : former.number + 1;
     chain = read(Settings.TLS_CERTIFICATE, contents, Pem::certificates);
     X509Certificate own = chain.get(0);
     key = read(Settings.TLS_KEY, contents, file -> Pem.key(file, own));
     clients = authoritiesOrNull(Settings.TLS_CLIENT_CA, contents);
     peers = authoritiesOrNull(Settings.TLS_PEER_CA, contents);
-    if (hasUsers) {
+    if (!rule.hasAllowedName(own)) {
+      throw refusal(Settings.TLS_CERTIFICATE, "has none of the names in tls.peer-names");
+    }
+    if (hasUsers && rule.allowsAnyName()) {
       checkClientsAreNoNodes();
     }
     if (former != null) {
@@ -67,8 +73,8 @@ final class Certificates {
     }
     // Nodes also call each other's client port. With users, they must show there who they are.
     ClientAuth asked = hasUsers && peers != null ? ClientAuth.OPTIONAL : ClientAuth.NONE;
-    clientPort = context(clients != null ? ClientAuth.REQUIRE : asked, clients, peers);
-    peerPort = peers == null ? clientPort : context(ClientAuth.REQUIRE, peers);
+    clientPort = context(clients != null ? ClientAuth.REQUIRE : asked, false);
+    peerPort = peers == null ? clientPort : context(ClientAuth.REQUIRE, true);
     firstToEnd = needed().stream().min(BY_END).orElseThrow();
   }
 
@@ -98,7 +104,13 @@ final class Certificates {
       throw refusal(
           Settings.TLS_CLIENT_CA,
           "has only authorities of tls.peer-ca, so every client would be a node and have all"
-              + " rights; with access.file, clients need an authority of their own");
+              + " rights; with access.file, clients need an authority of their own, or set tls.peer-names");
+    }
+    if (NodeRule.isBelowClientAuthority(chain, this)) {
+      throw refusal(
+          Settings.TLS_CLIENT_CA,
+          "has the authority of this node's certificate, so its clients would be nodes; with"
+              + " access.file, clients need an authority of their own, or set tls.peer-names");
     }
   }
 
@@ -122,10 +134,12 @@ final class Certificates {
     return peers != null && peers.acceptNode(chain);
   }
 
-  private SslContext context(ClientAuth asked, @Nullable Authorities... trusted) {
+  private SslContext context(ClientAuth asked, boolean onlyNodes) {
     SslContextBuilder builder = SslContextBuilder.forServer(key, chain);
-    if (asked != ClientAuth.NONE) {
-      builder.trustManager(all(trusted));
+    if (onlyNodes) {
+      builder.trustManager(new CurrentTrust(() -> this));
+    } else if (asked != ClientAuth.NONE) {
+      builder.trustManager(all(clients, peers));
     }
     try {
       return GrpcSslContexts.configure(builder).clientAuth(asked).build();

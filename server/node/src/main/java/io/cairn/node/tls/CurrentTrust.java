@@ -3,15 +3,17 @@ package io.cairn.node.tls;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Checks each handshake against the newest authorities. */
+/** Checks each handshake between nodes against the newest authorities and the {@link NodeRule}. */
 final class CurrentTrust extends X509ExtendedTrustManager {
-  private final Supplier<Authorities> current;
+  private final Supplier<Certificates> current;
 
-  CurrentTrust(Supplier<Authorities> current) {
+  CurrentTrust(Supplier<Certificates> current) {
     this.current = current;
   }
 
@@ -23,35 +25,49 @@ final class CurrentTrust extends X509ExtendedTrustManager {
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    current.get().trust().checkClientTrusted(chain, type);
+    check(chain, trust -> trust.checkClientTrusted(chain, type));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    current.get().trust().checkClientTrusted(chain, type, socket);
+    check(chain, trust -> trust.checkClientTrusted(chain, type, socket));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    current.get().trust().checkClientTrusted(chain, type, engine);
+    check(chain, trust -> trust.checkClientTrusted(chain, type, engine));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    current.get().trust().checkServerTrusted(chain, type);
+    check(chain, trust -> trust.checkServerTrusted(chain, type));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
       throws CertificateException {
-    current.get().trust().checkServerTrusted(chain, type, socket);
+    check(chain, trust -> trust.checkServerTrusted(chain, type, socket));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    current.get().trust().checkServerTrusted(chain, type, engine);
+    check(chain, trust -> trust.checkServerTrusted(chain, type, engine));
+  }
+
+  private interface Check {
+    void by(X509ExtendedTrustManager trust) throws CertificateException;
+  }
+
+  private void check(X509Certificate[] chain, Check signatures) throws CertificateException {
+    Certificates own = current.get();
+    signatures.by(Objects.requireNonNull(own.peers).trust());
+    String objection = own.rule.objectionOrNull(List.of(chain), own);
+    if (objection != null) {
+      throw new CertificateException(
+          "the certificate " + Certificates.name(chain[0]) + " is not a node's: it " + objection);
+    }
   }
 }

@@ -20,7 +20,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.function.Predicate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -52,11 +52,12 @@ public final class TlsFiles {
     if (tls.peerCa() != null) {
       paths.put(Settings.TLS_PEER_CA, tls.peerCa());
     }
+    NodeRule rule = new NodeRule(tls.peerNames());
     files =
         new WatchedFiles<>(
             "The TLS files",
             paths,
-            (contents, former) -> new Certificates(paths, contents, hasUsers, former));
+            (contents, former) -> new Certificates(paths, contents, hasUsers, rule, former));
   }
 
   /** Takes files that have changed, and logs once a day if a certificate ends soon. */
@@ -110,13 +111,24 @@ public final class TlsFiles {
 
   /** Only for a node of a cluster. */
   public TrustManager trustInNodes() {
-    return new CurrentTrust(() -> Objects.requireNonNull(files.value().peers));
+    return new CurrentTrust(files::value);
   }
 
-  /** True if an authority of {@code tls.peer-ca} has signed the chain. */
+  /** Sets the test for the common names of users, whose certificates are not those of nodes. */
+  public void setUsers(Predicate<String> isUser) {
+    files.value().rule.exclude(isUser);
+  }
+
+  /** True if other nodes may take this node's certificate for that of a user. */
+  public boolean namesUser() {
+    Certificates now = files.value();
+    return now.peers != null && now.rule.namesUser(now.chain.get(0));
+  }
+
+  /** True if the chain meets the {@link NodeRule}. */
   public boolean isOfNode(List<X509Certificate> chain) {
-    Authorities peers = files.value().peers;
-    return peers != null && peers.acceptCaller(chain);
+    Certificates now = files.value();
+    return now.rule.objectionOrNull(chain, now) == null;
   }
 
   /** True if an authority of {@code tls.client-ca} has signed the chain. */

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +35,8 @@ class TlsFilesTest {
             folder.resolve("chain"),
             folder.resolve("key"),
             folder.resolve("clients"),
-            folder.resolve("peers")),
+            folder.resolve("peers"),
+            List.of()),
         hasUsers);
   }
 
