@@ -90,6 +90,7 @@ final class Security implements AutoCloseable {
 
   SecurityStatus status() {
     SecurityStatus.Builder status = SecurityStatus.newBuilder().setAccessDigest(access.digest());
+    status.addAllAdvice(access.advice());
     String ending = endingOrNull();
     if (ending != null && secondsLeft() >= 0) {
       status.addAdvice(ending);

@@ -19,6 +19,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -57,6 +58,9 @@ public final class Access {
     file = path == null ? null : watch(path, hasClientAuthority);
     this.tls = path == null ? null : tls;
     log = new CallLog(path != null, network.slowCallMillis(), shardOf, onRefusal);
+    if (file != null) {
+      log.uses(file.value());
+    }
   }
 
   private static WatchedFiles<Users> watch(Path path, boolean hasClientAuthority) {
@@ -64,16 +68,18 @@ public final class Access {
         "The access file",
         Map.of(Settings.ACCESS_FILE, path),
         (contents, former) ->
-            AccessFile.parse(
-                path,
-                Objects.requireNonNull(contents.get(Settings.ACCESS_FILE)),
-                hasClientAuthority));
+            AccessFile.replace(
+                former,
+                AccessFile.parse(
+                    path,
+                    Objects.requireNonNull(contents.get(Settings.ACCESS_FILE)),
+                    hasClientAuthority)));
   }
 
   /** Takes a file that has changed, and ends the streams that it no longer allows. */
   public void look() {
     if (file != null && file.look()) {
-      log.reloaded(file.value());
+      log.uses(file.value());
       streams.forEach(GuardedStream::check);
     }
   }
@@ -128,7 +134,7 @@ public final class Access {
     if (file == null) {
       return service.startCall(call, headers);
     }
-    GuardedStream<Q, R> guarded = new GuardedStream<>(call, origin, rule);
+    GuardedStream<Q, R> guarded = new GuardedStream<>(call, origin, rule, log);
     return guarded.guard(service.startCall(guarded, headers), streams);
   }
 
@@ -157,6 +163,11 @@ public final class Access {
   /** Returns the start of the SHA-256 of the access file in use; empty if there is none. */
   public String digest() {
     return file == null ? "" : file.value().digest();
+  }
+
+  /** Returns a sentence for each doubtful value of the file in use. */
+  public List<String> advice() {
+    return file == null ? List.of() : file.value().advice();
   }
 
   /** Returns why the file on disk is not in use, or null. */

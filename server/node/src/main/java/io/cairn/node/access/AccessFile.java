@@ -8,11 +8,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.Tag;
@@ -20,15 +22,26 @@ import org.yaml.snakeyaml.nodes.Tag;
 /**
  * Reads the access file. It refuses whatever is in doubt, because a guess could grant a right. Its
  * messages quote no value, which might be a token in the wrong place.
+ *
+ * <p>Some doubtful values have always started a node, so they are only noted in {@link
+ * Users#doubts}. A running node takes no file that adds one.
  */
 final class AccessFile {
   private static final Pattern HASH = Pattern.compile(Tokens.HASH + "[0-9a-f]{64}");
+
+  /**
+   * A list that YAML reads as one text: a block of lines, or an item with no space after its dash.
+   */
+  private static final Pattern LIKE_A_LIST = Pattern.compile("[,;\\s]|^[\\p{Pd}\u2022]");
+
+  private static final Pattern INVISIBLE = Pattern.compile("\\R|^[\\p{Cf}\\p{Z}]|[\\p{Cf}\\p{Z}]$");
 
   private final YamlText yaml;
   private final boolean hasClientAuthority;
   private final Map<String, Role> roles = new HashMap<>(Role.BUILT_IN);
   private final Map<String, User> byToken = new HashMap<>();
   private final Map<String, User> byCertificate = new HashMap<>();
+  private final Map<String, String> doubts = new LinkedHashMap<>();
   private User anonymous = User.of(User.ANONYMOUS, List.of());
 
   private AccessFile(YamlText yaml, boolean hasClientAuthority) {
@@ -51,19 +64,52 @@ final class AccessFile {
     }
     users.forEach(file::addUser);
     String digest = Hashing.sha256().hashBytes(contents).toString().substring(0, 12);
-    return new Users(file.byToken, file.byCertificate, file.anonymous, digest);
+    return new Users(file.byToken, file.byCertificate, file.anonymous, digest, file.doubts);
+  }
+
+  /**
+   * Returns the new users. A doubt that the former file had too must not delay the removal of a
+   * right.
+   *
+   * @param former null at the start
+   * @throws ConfigException if the new file adds a doubt
+   */
+  static Users replace(@Nullable Users former, Users users) {
+    users
+        .doubts()
+        .forEach(
+            (value, message) -> {
+              if (former != null && !former.doubts().containsKey(value)) {
+                throw new ConfigException(List.of(message));
+              }
+            });
+    return users;
   }
 
   private void addRole(String name, Node node) {
     Map<String, Node> fields = yaml.fields(node, "read", "write");
     Role role =
         new Role(
-            yaml.list(fields.get("read")).stream().map(this::prefix).toList(),
-            yaml.list(fields.get("write")).stream().map(this::prefix).toList(),
+            prefixes(name + " read", fields.get("read")),
+            prefixes(name + " write", fields.get("write")),
             Set.of());
     if (roles.put(name, role) != null) {
       throw yaml.problem(node, "the role " + name + " is built in; choose another name");
     }
+  }
+
+  private List<ByteString> prefixes(String place, @Nullable Node list) {
+    List<ByteString> prefixes = new ArrayList<>();
+    for (ScalarNode item : items(place, list)) {
+      if (isBareWith(LIKE_A_LIST, item)) {
+        doubt(
+            place,
+            item,
+            "YAML reads this as one prefix, with its dashes, spaces and line breaks; write a list as [a, b], or one prefix in quotes");
+      }
+      prefixes.add(prefix(item));
+    }
+    return prefixes;
   }
 
   private ByteString prefix(ScalarNode node) {
@@ -87,7 +133,7 @@ final class AccessFile {
   private void addUser(String name, Node node) {
     Map<String, Node> fields = yaml.fields(node, "roles", "tokens", "certificate");
     List<Role> own = new ArrayList<>();
-    for (ScalarNode named : yaml.list(fields.get("roles"))) {
+    for (ScalarNode named : items(name + " roles", fields.get("roles"))) {
       Role role = roles.get(named.getValue());
       if (role == null) {
         throw yaml.problem(named, name + " has a role that is neither under roles nor built in");
@@ -96,7 +142,7 @@ final class AccessFile {
     }
     User user = User.of(name, own);
     List<ScalarNode> tokens = yaml.list(fields.get("tokens"));
-    List<ScalarNode> certificates = yaml.list(fields.get("certificate"));
+    List<ScalarNode> certificates = items(name + " certificate", fields.get("certificate"));
     if (user.isAnonymous()) {
       if (!tokens.isEmpty() || !certificates.isEmpty()) {
         throw yaml.problem(node, "anonymous stands for callers without a token or certificate");
@@ -121,6 +167,35 @@ final class AccessFile {
       }
       add(byCertificate, certificate.getValue(), user, certificate);
     }
+  }
+
+  /** Returns prefixes or names. The first part of one can grant more than the whole. */
+  private List<ScalarNode> items(String place, @Nullable Node list) {
+    List<ScalarNode> items = yaml.list(list);
+    for (ScalarNode item : items) {
+      if (yaml.mayBeCutShort(item)) {
+        doubt(
+            place,
+            item,
+            "the file may be cut short in this value; if it is whole, end it with a line break");
+      } else if (isBareWith(INVISIBLE, item)) {
+        doubt(
+            place,
+            item,
+            "the text has a line break or an invisible character; write a list as [a, b]");
+      }
+    }
+    return items;
+  }
+
+  private static boolean isBareWith(Pattern pattern, ScalarNode item) {
+    return !YamlText.isQuoted(item)
+        && !item.getTag().equals(Tag.BINARY)
+        && pattern.matcher(item.getValue()).find();
+  }
+
+  private void doubt(String place, ScalarNode item, String why) {
+    doubts.put(place + " " + item.getValue(), String.valueOf(yaml.problem(item, why).getMessage()));
   }
 
   private void add(Map<String, User> users, String credential, User user, Node node) {

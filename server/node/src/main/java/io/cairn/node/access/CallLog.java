@@ -1,6 +1,9 @@
 package io.cairn.node.access;
 
+import com.google.common.base.Splitter;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -10,17 +13,21 @@ import io.cairn.api.TxnKeys;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
+import io.cairn.v1.KeyRange;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.cairn.v1.TxnWrite;
+import io.cairn.v1.WatchRequest;
 import io.grpc.Status;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +36,12 @@ import org.slf4j.LoggerFactory;
 final class CallLog {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.cairn.audit");
   private static final Logger SLOW = LoggerFactory.getLogger("io.cairn.slow");
-  private static final int MAX_CHARS = 1_000;
+
+  /** Collectors of logs cut long lines, so a long text continues on further lines. */
+  private static final Splitter LINES = Splitter.fixedLength(1_000);
+
+  /** Limits the lines of a request that has not succeeded, and so may exceed the node's limits. */
+  private static final int MAX_UNCHECKED_LINES = 1_000;
 
   private final boolean audits;
   private final long slowNanos;
@@ -39,6 +51,7 @@ final class CallLog {
   private final Map<String, Throttle> anonymousHosts =
       CacheBuilder.newBuilder().maximumSize(1_000).<String, Throttle>build().asMap();
   private final Map<String, Throttle> refusals = new ConcurrentHashMap<>();
+  private @Nullable Set<String> names; // of the access file in use; guarded by this
 
   /**
    * @param slowMillis 0 to log no slow calls
@@ -50,8 +63,19 @@ final class CallLog {
     this.onRefusal = onRefusal;
   }
 
-  void reloaded(Users users) {
-    AUDIT.info("The node uses a new access file, SHA-256 {}", users.digest());
+  /** Names the users who have gone, because a file that is cut between two lines looks whole. */
+  synchronized void uses(Users users) {
+    Set<String> now = users.names();
+    if (names == null) {
+      AUDIT.info("The node starts with the access file of SHA-256 {}", users.digest());
+    } else {
+      AUDIT.info("The node uses a new access file, SHA-256 {}", users.digest());
+      Sets.difference(now, names).forEach(name -> AUDIT.info("The user {} may now call", name));
+      Sets.difference(names, now)
+          .forEach(name -> AUDIT.info("The user {} may no longer call", name));
+    }
+    names = now;
+    users.advice().forEach(advice -> AUDIT.warn("{}", advice));
   }
 
   /** Shows an operator which hosts still lack a token. */
@@ -77,9 +101,9 @@ final class CallLog {
 
   /** Logs a grave request before it has any effect, because its caller may not wait for the end. */
   void began(Origin origin, Object request) {
-    String deed = deedOrNull(request);
-    if (deed != null) {
-      AUDIT.info("{} asks to {}", origin, deed);
+    List<String> deeds = deeds(request, MAX_UNCHECKED_LINES);
+    for (int i = 0; i < deeds.size(); i++) { // no iterator for the many calls that have none
+      AUDIT.info("{} asks to {}", origin, deeds.get(i));
     }
   }
 
@@ -89,11 +113,14 @@ final class CallLog {
 
   void ended(
       Origin origin, Object request, @Nullable Object response, Status.Code code, long nanos) {
-    String deed = deedOrNull(request);
-    if (deed != null) {
+    List<String> deeds =
+        deeds(request, code == Status.Code.OK ? Integer.MAX_VALUE : MAX_UNCHECKED_LINES);
+    if (!deeds.isEmpty()) {
       Object answer = response instanceof PipelineAnswer piped ? piped.getTxn() : response;
       boolean isNotMet = answer instanceof TxnResponse txn && txn.getNotMet();
-      AUDIT.info("{} asked to {}: {}", origin, deed, isNotMet ? "NOT_MET" : code);
+      for (String deed : deeds) {
+        AUDIT.info("{} asked to {}: {}", origin, deed, isNotMet ? "NOT_MET" : code);
+      }
     }
     String more = isSlow(nanos) ? slow.passOrNull(System.nanoTime()) : null;
     if (more != null) {
@@ -108,39 +135,60 @@ final class CallLog {
     }
   }
 
-  /** Describes a request that changes the cluster or deletes a range; null for any other. */
-  private @Nullable String deedOrNull(Object request) {
+  /**
+   * Returns the lines for a request that changes the cluster, deletes ranges or belongs to a
+   * backup.
+   */
+  private List<String> deeds(Object request, int maxLines) {
     if (!audits) {
-      return null;
+      return List.of();
     }
     Object bare = unwrapped(request);
-    String deed = null;
     if (bare instanceof ChangeRequest change) {
-      deed =
-          "change the cluster, "
-              + TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip();
+      String text = TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip();
+      return numbered("change the cluster, ", LINES.splitToList(Printable.line(text)), maxLines);
     } else if (bare instanceof BackupsRequest note) {
-      deed =
-          switch (note.getChangeCase()) {
-            case DISMISS_CUT -> "forget the last backup";
-            case BEGIN_RESTORE -> "restore " + KeyRights.describe(note.getBeginRestore().getKeys());
-            case END_RESTORE -> "end the restore of " + KeyRights.describe(note.getEndRestore());
-            case STORED_CUT, CHANGE_NOT_SET -> null;
-          };
+      return switch (note.getChangeCase()) {
+        case STORED_CUT ->
+            List.of(
+                "record cut "
+                    + note.getStoredCut().getCut()
+                    + " of the backup "
+                    + KeyRights.quoted(note.getStoredCut().getRunBytes()));
+        case DISMISS_CUT -> List.of("forget the last backup");
+        case BEGIN_RESTORE ->
+            List.of("restore " + KeyRights.describe(note.getBeginRestore().getKeys()));
+        case END_RESTORE ->
+            List.of("end the restore of " + KeyRights.describe(note.getEndRestore()));
+        case CHANGE_NOT_SET -> List.of();
+      };
+    } else if (bare instanceof WatchRequest watch
+        && (watch.getRangesCount() == 0
+            || watch.getRangesList().contains(KeyRange.getDefaultInstance()))) {
+      return List.of(watch.getSnapshot() ? "copy and watch all keys" : "watch all keys");
     } else if (bare instanceof ClearRequest clear) {
-      deed = "clear " + KeyRights.describe(clear.getRange());
+      return List.of("clear " + KeyRights.describe(clear.getRange()));
     } else if (bare instanceof TxnRequest txn
         && txn.getWritesCount() > 0
         && txn.getWrites(0).hasClear()) { // a valid transaction lists its ranges first
-      deed =
+      List<KeyRange> ranges =
           txn.getWritesList().stream()
               .filter(TxnWrite::hasClear)
-              .map(write -> KeyRights.describe(write.getClear()))
-              .collect(Collectors.joining(" and ", "clear in a transaction ", ""));
+              .map(TxnWrite::getClear)
+              .distinct()
+              .toList();
+      return numbered(
+          "clear in a transaction ", Lists.transform(ranges, KeyRights::describe), maxLines);
     }
-    return deed == null
-        ? null
-        : Printable.line(deed.length() > MAX_CHARS ? deed.substring(0, MAX_CHARS) + "..." : deed);
+    return List.of();
+  }
+
+  private static List<String> numbered(String deed, List<String> parts, int maxLines) {
+    int count = parts.size();
+    return IntStream.range(0, Math.min(count, maxLines))
+        .mapToObj(
+            i -> deed + parts.get(i) + (count == 1 ? "" : " (" + (i + 1) + " of " + count + ")"))
+        .toList();
   }
 
   private static Object unwrapped(Object request) {

@@ -1,6 +1,7 @@
 package io.cairn.node.access;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.v1.DescribeResponse;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -64,9 +65,13 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   @Override
+  @SuppressWarnings("unchecked") // R is DescribeResponse
   public void sendMessage(R message) {
     response = message;
-    super.sendMessage(message);
+    super.sendMessage(
+        message instanceof DescribeResponse cluster
+            ? (R) KeyRights.withReadable(origin.user(), cluster)
+            : message);
   }
 
   @Override

@@ -18,15 +18,17 @@ import org.jspecify.annotations.Nullable;
 final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final Origin origin;
   private final Rules.Rule<Q> rule;
+  private final CallLog log;
   private volatile @Nullable Q request;
   private volatile boolean isRefused;
   private boolean isClosed; // guarded by this
   private @Nullable User admitted; // guarded by this
 
-  GuardedStream(ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule) {
+  GuardedStream(ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule, CallLog log) {
     super(call);
     this.origin = origin;
     this.rule = rule;
+    this.log = log;
   }
 
   /**
@@ -41,6 +43,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
         request = message;
         check();
         if (!isRefused) {
+          log.began(origin, message);
           super.onMessage(message);
         }
       }

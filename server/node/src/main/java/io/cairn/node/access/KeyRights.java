@@ -6,9 +6,11 @@ import io.cairn.api.Printable;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeType;
+import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PipelineOperation;
+import io.cairn.v1.ReadableKeys;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnWrite;
 import io.cairn.v1.WatchRequest;
@@ -127,6 +129,15 @@ final class KeyRights {
     return clipped == null ? response : clipped.build();
   }
 
+  /** Adds the keys that the user may read, unless these are all keys. */
+  static DescribeResponse withReadable(User user, DescribeResponse cluster) {
+    return user.read().has(KeyRange.getDefaultInstance())
+        ? cluster
+        : cluster.toBuilder()
+            .setReadable(ReadableKeys.newBuilder().addAllRanges(user.read().ranges()))
+            .build();
+  }
+
   static String describe(KeyRange range) {
     if (!range.getPrefix().isEmpty()) {
       return "all keys with the prefix " + quoted(range.getPrefix());
@@ -136,7 +147,7 @@ final class KeyRights {
         + (range.getEnd().isEmpty() ? "" : " before " + quoted(range.getEnd()));
   }
 
-  private static String quoted(ByteString key) {
+  static String quoted(ByteString key) {
     ByteString shown = key.substring(0, Math.min(key.size(), QUOTED_BYTES));
     String text =
         shown.isValidUtf8()

@@ -36,6 +36,18 @@ final class KeySet {
     return new KeySet(starts, ends);
   }
 
+  List<KeyRange> ranges() {
+    List<KeyRange> ranges = new ArrayList<>();
+    for (int i = 0; i < starts.length; i++) {
+      ranges.add(
+          KeyRange.newBuilder()
+              .setStart(ByteString.copyFrom(starts[i]))
+              .setEnd(ByteString.copyFrom(ends[i]))
+              .build());
+    }
+    return ranges;
+  }
+
   boolean has(ByteString key) {
     int index = indexAtOrBefore(key);
     return index >= 0 && compareToEnd(key, ends[index]) < 0;

@@ -40,11 +40,13 @@ final class YamlText {
 
   private final Path path;
   private final Node root;
+  private final int codePoints;
 
   YamlText(Path path, byte[] bytes) {
     this.path = path;
     boolean marked = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
     String text = new String(bytes, marked ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+    codePoints = text.codePointCount(0, text.length());
     Node document;
     try {
       document = new Yaml(new SafeConstructor(new LoaderOptions())).compose(new StringReader(text));
@@ -126,10 +128,20 @@ final class YamlText {
     return text;
   }
 
+  /** True if the file ends with this text, and neither a quote nor a line break closes it. */
+  boolean mayBeCutShort(ScalarNode node) {
+    return node.getEndMark().getIndex() == codePoints
+        && !isQuoted(node)
+        && node.getEndMark().getColumn() > 0;
+  }
+
+  static boolean isQuoted(ScalarNode node) {
+    return QUOTED.contains(node.getScalarStyle());
+  }
+
   /** An empty value without quotes must not become the prefix of every key. */
   private static boolean isAbsent(ScalarNode node) {
-    return node.getTag().equals(Tag.NULL)
-        || (node.getValue().isEmpty() && !QUOTED.contains(node.getScalarStyle()));
+    return node.getTag().equals(Tag.NULL) || (node.getValue().isEmpty() && !isQuoted(node));
   }
 
   ConfigException problem(Node node, String what) {

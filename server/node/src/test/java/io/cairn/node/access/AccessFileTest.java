@@ -14,6 +14,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AccessFileTest {
   private static final String HASH = Tokens.hash("secret");
@@ -79,6 +80,64 @@ class AccessFileTest {
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("access.yaml, " + message)
         .hasMessageNotContaining("cairn_plain");
+  }
+
+  @Test
+  void noFirstPartOfAFileWidensARight() {
+    String whole =
+        """
+        # 🔑
+        users:
+          ann:
+            certificate: ann
+            roles:
+              - admin-of-shop
+        roles:
+          admin-of-shop:
+            read: |-
+              shop/prices/
+            write:
+              - !!binary c2hvcC9sb2Nrcy8=
+              - shop/orders/
+        """;
+    for (String file : List.of(whole, "\ufeff" + whole.replace("\n", "\r\n"))) {
+      Users former = parse(file.getBytes(UTF_8));
+      assertThat(former.advice()).isEmpty();
+      for (int end = 0; end < file.length(); end++) {
+        Users taken;
+        try {
+          taken = AccessFile.replace(former, parse(file.substring(0, end).getBytes(UTF_8)));
+        } catch (ConfigException refused) {
+          continue;
+        }
+        assertThat(taken.byCertificate().keySet()).isSubsetOf("ann");
+        assertThat(taken.byCertificate().values())
+            .flatMap(user -> user.read().ranges())
+            .isSubsetOf(Objects.requireNonNull(former.byCertificate().get("ann")).read().ranges());
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a/",
+        "|\n   a/\n   b/\n",
+        "|\n   a/\n",
+        ">-\n   a/\n   b/\n",
+        "-a/\n",
+        "a/\u200b\n"
+      })
+  void aDoubtfulPrefixStartsANodeButDoesNotEnterARunningOne(String read) {
+    String head = "users: {ann: {roles: r, certificate: ann}}\nroles:\n r:\n  read: ";
+    Users sound = parse((head + "'-a/ b/'").getBytes(UTF_8));
+    Users started = AccessFile.replace(null, parse((head + read).getBytes(UTF_8)));
+    Users withoutAnn = parse(("\n" + head.replace("ann", "bob") + read).getBytes(UTF_8));
+
+    assertThat(sound.advice()).isEmpty();
+    assertThat(started.advice()).singleElement().asString().contains("access.yaml, line 4");
+    assertThatThrownBy(() -> AccessFile.replace(sound, started)).hasMessageContaining("line 4");
+    assertThat(AccessFile.replace(started, withoutAnn).names()).containsExactly("bob");
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
+import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ChangeRequest;
@@ -28,6 +29,7 @@ import io.cairn.v1.KvGrpc;
 import io.cairn.v1.RemoveNode;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
+import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.ChannelCredentials;
@@ -278,6 +280,29 @@ class RightsTest {
   }
 
   @Test
+  void theStartABackupAndEachRangeOfATransactionAreLogged() throws Exception {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 10; i < 40; i++) {
+      txn.addWritesBuilder().setClear(prefix("orders/of-customer-" + i + "/"));
+    }
+    assertThat(RawCall.code(channel("orders"), KvGrpc.getTxnMethod(), txn.build()))
+        .isEqualTo(Code.OK);
+    watch(channel("backup"), WatchRequest.newBuilder().setSnapshot(true)).next();
+    BackupsRequest.Builder note = BackupsRequest.newBuilder();
+    note.getStoredCutBuilder().setRun("first").setCut(7);
+    assertThat(RawCall.code(channel("backup"), ClusterGrpc.getBackupsMethod(), note.build()))
+        .isEqualTo(Code.OK);
+
+    assertThat(log.get(0)).matches("The node starts with the access file of SHA-256 \\w{12}");
+    assertThat(log)
+        .filteredOn(line -> line.matches("orders .*of-customer.* of 30\\): OK"))
+        .hasSize(30);
+    assertThat(log)
+        .anyMatch(line -> line.matches("backup at \\S+ asks to copy and watch all keys"))
+        .anyMatch(line -> line.endsWith("record cut 7 of the backup \"first\": OK"));
+  }
+
+  @Test
   void aChangeOfTheClusterIsLoggedWithItsOutcome() {
     ChangeRequest forget =
         ChangeRequest.newBuilder().setRemoveNode(RemoveNode.newBuilder().setNodeId(1)).build();
@@ -336,6 +361,8 @@ class RightsTest {
 
     Files.writeString(file, "users: [");
     await().atMost(PATIENCE).until(() -> node.problems().toString().contains("not valid YAML"));
+    Files.writeString(file, "users:\n  anonymous:\n    roles: admin");
+    await().atMost(PATIENCE).until(() -> node.problems().toString().contains("may be cut short"));
     assertThat(temp.exists(bytes("lost/small"))).isTrue();
 
     writeUsers("[kept/]");
