@@ -1,6 +1,7 @@
 package io.cairn.cli.ui;
 
 import com.google.gson.stream.JsonWriter;
+import io.cairn.api.KeyRanges;
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.Json;
@@ -10,10 +11,13 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.VersionedValue;
+import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -33,32 +37,63 @@ final class KeyBrowser {
   }
 
   /**
-   * Returns one page of keys.
+   * Returns one page of the keys that the user may read.
    *
-   * @param query may have an escaped {@code prefix} or else a first key {@code from}, and the id
-   *     {@code after} which the page begins
+   * @param query may have an escaped {@code prefix} or else the keys {@code from} and {@code
+   *     before}, and the id {@code after} which the page begins
    */
   String list(Map<String, String> query) {
     byte[] prefix = unescape(query.getOrDefault("prefix", ""));
-    KeyRange range =
+    byte[] start = prefix.length > 0 ? prefix : unescape(query.getOrDefault("from", ""));
+    byte[] end =
         prefix.length > 0
-            ? KeyRange.prefix(prefix)
-            : KeyRange.from(unescape(query.getOrDefault("from", "")));
-    ScanOptions scan = ScanOptions.in(range).after(key(query, "after")).limit(PAGE_KEYS + 1);
-    try (CloseableIterator<KeyValue> entries = client.scan(scan)) {
-      return Json.object(
-          json -> {
-            json.name("entries").beginArray();
-            for (int i = 0; i < PAGE_KEYS && entries.hasNext(); i++) {
-              KeyValue entry = entries.next();
-              json.beginObject();
-              write(json, entry.key(), entry.value(), LISTED_BYTES);
-              json.endObject();
-            }
-            json.endArray();
-            json.name("more").value(entries.hasNext());
-          });
+            ? KeyRanges.endOfPrefix(prefix)
+            : unescape(query.getOrDefault("before", ""));
+    byte[] after = key(query, "after");
+    List<KeyRange> parts = readableParts(start, end);
+    List<KeyValue> entries = new ArrayList<>();
+    for (int i = 0; i < parts.size() && entries.size() <= PAGE_KEYS; i++) {
+      ScanOptions scan =
+          ScanOptions.in(parts.get(i)).after(after).limit(PAGE_KEYS + 1 - entries.size());
+      try (CloseableIterator<KeyValue> found = client.scan(scan)) {
+        found.forEachRemaining(entries::add);
+      }
     }
+    return Json.object(
+        json -> {
+          json.name("entries").beginArray();
+          for (KeyValue entry : entries.subList(0, Math.min(PAGE_KEYS, entries.size()))) {
+            json.beginObject();
+            write(json, entry.key(), entry.value(), LISTED_BYTES);
+            json.endObject();
+          }
+          json.endArray();
+          json.name("more").value(entries.size() > PAGE_KEYS);
+          json.name("isNarrowed").value(!parts.equals(List.of(KeyRange.between(start, end))));
+        });
+  }
+
+  /** A node refuses a range that reaches beyond the user's rights. */
+  private List<KeyRange> readableParts(byte[] start, byte[] end) {
+    DescribeResponse cluster = client.describe();
+    if (!cluster.hasReadable()) {
+      return List.of(KeyRange.between(start, end));
+    }
+    List<KeyRange> parts = new ArrayList<>();
+    for (var right : cluster.getReadable().getRangesList()) {
+      byte[] from = right.getStart().toByteArray();
+      byte[] before = right.getEnd().toByteArray();
+      from = Arrays.compareUnsigned(from, start) > 0 ? from : start;
+      before = before.length > 0 && isBefore(before, end) ? before : end;
+      if (isBefore(from, before)) {
+        parts.add(KeyRange.between(from, before));
+      }
+    }
+    return parts;
+  }
+
+  private static boolean isBefore(byte[] key, byte[] end) {
+    return end.length == 0 || Arrays.compareUnsigned(key, end) < 0;
   }
 
   /** Returns the entry with the {@code id} of the query; an empty object if there is none. */

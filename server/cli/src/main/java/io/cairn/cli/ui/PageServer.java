@@ -4,6 +4,7 @@ import com.google.common.net.InetAddresses;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.cairn.api.Failure;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
@@ -139,7 +140,13 @@ public final class PageServer implements AutoCloseable {
         default -> file(name.isEmpty() ? "index.html" : name);
       };
     } catch (CairnException failed) {
-      return Answer.error(502, failed.getMessage());
+      boolean isDenied = failed.reason() == Failure.PERMISSION_DENIED;
+      return new Answer(
+          502,
+          "application/json",
+          Json.object(
+              json ->
+                  json.name("error").value(failed.getMessage()).name("isDenied").value(isDenied)));
     } catch (IllegalArgumentException malformed) {
       return Answer.error(400, malformed.getMessage());
     }

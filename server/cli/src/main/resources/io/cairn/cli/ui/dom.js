@@ -36,6 +36,6 @@ export async function ask(path, query = {}) {
     throw new Error('The command that serves this page has ended. Run `cairn ui`, and open its new address.');
   });
   const answer = await response.json();
-  if (!response.ok) throw new Error(answer.error);
+  if (!response.ok) throw Object.assign(new Error(answer.error), {isDenied: answer.isDenied});
   return answer;
 }

@@ -16,9 +16,9 @@ function browse(newRange) {
   showKeys();
 }
 
-export function browseFrom(from) {
+export function browseBetween(from, before) {
   $('#prefix').value = '';
-  browse({from});
+  browse({from, before});
   $('#browser').scrollIntoView({behavior: 'smooth'});
 }
 
@@ -33,7 +33,7 @@ export async function showKeys() {
   $('#next').disabled = $('#previous').disabled = true;
   $('#keys-note').className = '';
   $('#keys-note').textContent = $('#keys').hidden ? 'Reading…' : '';
-  const {entries = [], more, error} = await ask('keys', {...range, after: pages.at(-1)})
+  const {entries = [], more, isNarrowed, error} = await ask('keys', {...range, after: pages.at(-1)})
     .catch(failure => ({error: failure.message}));
   if (request !== newestRequest) return;
   lastId = entries.at(-1)?.id;
@@ -42,7 +42,10 @@ export async function showKeys() {
   $('#next').disabled = !more;
   $('#previous').disabled = pages.length === 1;
   $('#keys-note').className = error ? 'bad' : '';
-  $('#keys-note').textContent = error ?? (entries.length > 0 ? '' : 'There are no keys here.');
+  const [some, none] = isNarrowed
+    ? ['Only the keys that you may read are shown.', 'There are no keys here that you may read.']
+    : ['', 'There are no keys here.'];
+  $('#keys-note').textContent = error ?? (entries.length > 0 ? some : none);
 }
 
 function row(entry) {

@@ -7,6 +7,8 @@ import {showShards} from './shards.js';
 import {about, bytes, clock, count, duration, short, sum} from './units.js';
 
 const PAUSE_MILLIS = 1000;
+/** Each refusal is a line in the audit log of every node. */
+const DENIED_PAUSE_MILLIS = 60_000;
 const TONES = {WELL: 'good', DEGRADED: 'warn', UNAVAILABLE: 'bad'};
 const FEW = 3;
 const MOST_EVENTS = 200;
@@ -21,14 +23,18 @@ $('#theme').onclick = () => {
 };
 
 async function poll() {
+  let isDenied = false;
   try {
     show(await ask('cluster'));
   } catch (failure) {
+    isDenied = failure.isDenied === true;
     document.body.classList.add('stale');
-    showVerdict('bad', 'No answer.', failure.message);
+    if (isDenied) showVerdict('', 'Your keys.', 'To see the nodes and shards too, you need the role monitor.');
+    else showVerdict('bad', 'No answer.', failure.message);
     fill($('#problems'), []);
   }
-  setTimeout(poll, PAUSE_MILLIS);
+  document.body.classList.toggle('denied', isDenied);
+  setTimeout(poll, isDenied ? DENIED_PAUSE_MILLIS : PAUSE_MILLIS);
 }
 
 function show(newer) {

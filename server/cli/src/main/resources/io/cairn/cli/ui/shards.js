@@ -1,6 +1,6 @@
 // Shows the shards: the map of the key space, the chosen shard and the table.
 import {$, dot, el, fill, nodeHue, styled} from './dom.js';
-import {browseFrom} from './keys.js';
+import {browseBetween} from './keys.js';
 import {about, bytes, count, several, sum} from './units.js';
 
 const LISTED = 8;
@@ -104,7 +104,7 @@ function drawChosen() {
   if (!shard) return fill($('#chosen'), [el('span.soft', 'Point at a shard to see more. Click it to reach its keys.')]);
   const browse = el('button', 'Browse its keys');
   browse.dataset.shard = shard.id;
-  browse.onclick = () => browseFrom(shard.start);
+  browse.onclick = () => browseBetween(shard.start, shards[at + 1]?.start ?? '');
   fill($('#chosen'), [
     el('b', `Shard ${shard.id}`), el('code', start(shard), el('span.soft', ' to '), shards[at + 1]?.start ?? '(last key)'),
     leader(shard), el('span', ...replicas(shard)),

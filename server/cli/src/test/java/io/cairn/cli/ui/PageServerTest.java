@@ -15,9 +15,11 @@ import io.cairn.node.CairnNode;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -106,6 +108,38 @@ class PageServerTest {
     assertThat(listed).isEqualTo(written);
     assertThat(first(json("keys?from=paged/25"), "entries").get("key").getAsString())
         .isEqualTo("paged/25");
+  }
+
+  @Test
+  void aUserBrowsesTheKeysThatItMayRead(@TempDir Path folder) throws IOException {
+    Path users =
+        Files.writeString(
+            folder.resolve("access.yaml"),
+            "{roles: {r: {write: [b/, d/, f/]}}, users: {anonymous: {roles: r}}}");
+    try (CairnNode guarded =
+            TestNode.start(
+                folder.resolve("data"),
+                Map.of("access.file", users.toString(), "split-keys", "c"));
+        CairnClient user = CairnClient.connect(TestNode.address(guarded))) {
+      for (int i = 10; i < 25; i++) {
+        user.put(("b/" + i).getBytes(UTF_8), new byte[0]);
+        user.put(("d/" + i).getBytes(UTF_8), new byte[0]);
+      }
+      KeyBrowser keys = new KeyBrowser(user);
+      String last = Base64.getUrlEncoder().encodeToString("d/14".getBytes(UTF_8));
+
+      assertThat(keys.list(Map.of()))
+          .contains("b/10", "d/14", "\"more\":true", "\"isNarrowed\":true")
+          .doesNotContain("d/15");
+      assertThat(keys.list(Map.of("after", last)))
+          .contains("d/15", "d/24", "\"more\":false")
+          .doesNotContain("b/", "d/14");
+      assertThat(keys.list(Map.of("from", "b/20", "before", "c")))
+          .contains("b/20", "b/24")
+          .doesNotContain("b/19", "d/");
+      assertThat(keys.list(Map.of("prefix", "d/"))).contains("d/10", "\"isNarrowed\":false");
+      assertThat(keys.list(Map.of("prefix", "c"))).contains("[]", "\"isNarrowed\":true");
+    }
   }
 
   @Test
