@@ -3,16 +3,34 @@
 #   pip install grpcio grpcio-tools
 #   python -m grpc_tools.protoc -I proto --python_out=. --grpc_python_out=. proto/cairn/v1/*.proto
 #   python example.py localhost:7400
+#
+# With TLS and a token:
+#
+#   CAIRN_CLIENT_TLS_CA=ca.crt CAIRN_CLIENT_TOKEN_FILE=my.token python example.py localhost:7400
 import contextlib
+import os
 import sys
 import threading
 import time
 import uuid
+from pathlib import Path
 
 import grpc
 from cairn.v1 import feed_pb2, feed_pb2_grpc, kv_pb2, kv_pb2_grpc
 
-channel = grpc.insecure_channel(sys.argv[1], options=[
+
+def connect(address, options):
+    authority, token_file = os.getenv("CAIRN_CLIENT_TLS_CA"), os.getenv("CAIRN_CLIENT_TOKEN_FILE")
+    if not authority and not token_file:
+        return grpc.insecure_channel(address, options)
+    credentials = grpc.ssl_channel_credentials(Path(authority).read_bytes() if authority else None)
+    if token_file:  # becomes the header "authorization: Bearer TOKEN"
+        token = grpc.access_token_call_credentials(Path(token_file).read_text("utf-8-sig").strip())
+        credentials = grpc.composite_channel_credentials(credentials, token)
+    return grpc.secure_channel(address, credentials, options)
+
+
+channel = connect(sys.argv[1], options=[
     ("grpc.max_reconnect_backoff_ms", 1000),
     ("grpc.keepalive_time_ms", 10000),
     ("grpc.keepalive_timeout_ms", 3000),

@@ -3,6 +3,7 @@ package io.cairn.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.api.Tokens;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.Lock;
 import io.cairn.node.CairnMember;
@@ -79,6 +80,7 @@ class OtherLanguagesIT {
     Files.createSymbolicLink(folder.resolve("proto"), PROTOS);
     assertSharesLockAndCounterWithJava("node", client + "/example.js", address());
     assertWatchesALargeValue("node", client + "/example.js", address());
+    assertWorksWithTlsAndAToken("node", client + "/example.js");
   }
 
   @Test
@@ -98,6 +100,7 @@ class OtherLanguagesIT {
     Files.copy(DOCS.resolve("example.py"), folder.resolve("example.py"));
     assertSharesLockAndCounterWithJava(python, "example.py", address());
     assertWatchesALargeValue(python, "example.py", address());
+    assertWorksWithTlsAndAToken(python, "example.py");
   }
 
   @Test
@@ -152,6 +155,35 @@ class OtherLanguagesIT {
     store.delete("visits/large");
   }
 
+  private void assertWorksWithTlsAndAToken(String interpreter, String example) throws Exception {
+    String openssl =
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout tls.key -out tls.crt";
+    require(succeeds("sh", "-c", openssl), "there is no OpenSSL");
+    Files.writeString(folder.resolve("my.token"), "secret\n");
+    Files.writeString(
+        folder.resolve("access.yaml"),
+        """
+        roles: {visits: {write: [visits/, locks/visits]}}
+        users: {site: {roles: visits, tokens: "%s"}}
+        """
+            .formatted(Tokens.hash("secret")));
+    try (CairnMember closed =
+        CairnMember.builder()
+            .dataDir(folder.resolve("data"))
+            .listen("127.0.0.1:0")
+            .set("tls.certificate", folder + "/tls.crt")
+            .set("tls.key", folder + "/tls.key")
+            .set("access.file", folder + "/access.yaml")
+            .start()) {
+      String authority = "CAIRN_CLIENT_TLS_CA=tls.crt";
+      String token = "CAIRN_CLIENT_TOKEN_FILE=my.token";
+      assertThat(
+              succeeds("env", authority, token, interpreter, example, "localhost:" + closed.port()))
+          .isTrue();
+      assertThat(printed()).contains("visits/home = 1\n");
+    }
+  }
+
   private String address() {
     return "127.0.0.1:" + node.port();
   }
@@ -176,7 +208,7 @@ class OtherLanguagesIT {
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("printed").toFile());
-    builder.environment().put("no_grpc_proxy", "127.0.0.1");
+    builder.environment().put("no_grpc_proxy", "127.0.0.1,localhost");
     return builder.start();
   }
 
