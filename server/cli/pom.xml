@@ -32,6 +32,7 @@
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId><scope>test</scope><type>test-jar</type></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-backup</artifactId><scope>test</scope><type>test-jar</type><version>${project.version}</version></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><scope>test</scope><type>test-jar</type><version>${project.version}</version></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-test-defaults</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>

@@ -12,7 +12,7 @@ stopped: false
 # run server/deploy/restart-pods.
 rollingUpdate: true
 
-# A Secret with tls.crt, tls.key (PKCS#8) and ca.crt. Every node uses it.
+# A Secret with tls.crt, tls.key and ca.crt. Every node uses it.
 tlsSecret: ""
 # A Secret with access.yaml, the file of users and roles. Without it every caller may do everything.
 accessSecret: ""

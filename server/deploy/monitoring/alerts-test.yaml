@@ -144,15 +144,17 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
-  # Node b has no TLS.
+  # Node b has no TLS, and node c a fresh certificate of one day.
   - interval: 1m
     input_series:
-      - {series: 'cairn_certificate_expiry_seconds{job="cairn", instance="a"}', values: 1209900-60x10}
+      - {series: 'cairn_certificate_expiry_seconds{job="cairn", instance="a"}', values: 1209900-60x15}
+      - {series: 'cairn_certificate_expiry_seconds{job="cairn", instance="c"}', values: 86400-60x15}
+      - {series: 'cairn_certificate_ending{job="cairn", instance="c"}', values: 0+0x15}
       - {series: 'cairn_certificate_expiry_seconds{job="cairn", instance="b"}', values: NaN NaN NaN NaN NaN NaN NaN NaN NaN}
     alert_rule_test: [{alertname: CairnCertificateExpires, eval_time: 4m, exp_alerts: []}]
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CairnCertificateExpires", alertstate="firing"})
-        eval_time: 8m
+        eval_time: 12m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
   # Node b is cut off, and node c has no note.

@@ -107,7 +107,9 @@ groups:
           description: Send less at once, or add nodes.
 
       - alert: CairnCertificateExpires
-        expr: cairn_certificate_expiry_seconds < 14 * 86400
+        expr: cairn_certificate_expiry_seconds < 14 * 86400 unless cairn_certificate_ending == 0
+        # cert-manager renews when the last third begins, and the new files take a while to arrive.
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: A certificate of {{ $labels.instance }} has less than 14 days left.

@@ -30,11 +30,14 @@
 # The node's certificate chain, PEM. Empty: no TLS.
 #tls.certificate: ""
 
-# The certificate's private key, PEM (PKCS#8).
+# The certificate's private key, PEM (PKCS#8, PKCS#1 or SEC1).
 #tls.key: ""
 
 # Clients must show a certificate signed by one of these, PEM. Empty: any client may call.
 #tls.client-ca: ""
+
+# With tls.client-ca, also lets in clients without a certificate, such as users with a token. Needs access.file.
+#tls.client-certificate-optional: false
 
 # Nodes of a cluster show each other their tls.certificate. One of these must have signed it, PEM. Needed with cluster.members and TLS.
 #tls.peer-ca: ""

@@ -3,12 +3,12 @@ package io.cairn.benchmarks.ycsb;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
+import io.cairn.client.tls.FileCredentials;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.TlsChannelCredentials;
-import java.io.File;
-import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Properties;
@@ -82,21 +82,18 @@ record Settings(
           .deadline(deadline)
           .credentials(credentials())
           .build();
-    } catch (IllegalArgumentException | IOException e) {
+    } catch (IllegalArgumentException | UncheckedIOException e) {
       throw new DBException("No client for " + endpoints + ": " + e.getMessage(), e);
     }
   }
 
-  private ChannelCredentials credentials() throws IOException {
+  private ChannelCredentials credentials() {
     if (tlsCa.isEmpty()) {
       return InsecureChannelCredentials.create();
     }
-    TlsChannelCredentials.Builder tls =
-        TlsChannelCredentials.newBuilder().trustManager(new File(tlsCa));
-    if (!tlsKey.isEmpty()) {
-      tls.keyManager(new File(tlsCertificate), new File(tlsKey));
-    }
-    return tls.build();
+    return tlsKey.isEmpty()
+        ? FileCredentials.tls(Path.of(tlsCa), null, null)
+        : FileCredentials.tls(Path.of(tlsCa), Path.of(tlsCertificate), Path.of(tlsKey));
   }
 
   byte[] key(String table, String key) {

@@ -2,6 +2,7 @@ package io.cairn.api;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.grpc.Attributes;
 import io.grpc.CallCredentials;
 import io.grpc.ChannelCredentials;
 import io.grpc.CompositeChannelCredentials;
@@ -12,6 +13,7 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** The tokens by which nodes know their users. Internal: for Cairn's own modules only. */
@@ -54,6 +56,12 @@ public final class Tokens {
    * @throws IllegalArgumentException if this is no token; the message does not quote it
    */
   public static ChannelCredentials add(ChannelCredentials credentials, String token) {
+    String value = header(token);
+    return addHeader(credentials, connection -> value);
+  }
+
+  /** Returns the value of {@link #HEADER} for a token. Checks it as {@link #add} does. */
+  public static String header(String token) {
     String bare = token.replace("\ufeff", "").strip();
     if (!TOKEN.matcher(bare).matches()) {
       throw new IllegalArgumentException(
@@ -61,7 +69,12 @@ public final class Tokens {
               ? "This is the hash of a token, which belongs in the access file. Give the token."
               : "A token is one word of letters, digits, - and _, as `cairn token new` makes it.");
     }
-    String value = SCHEME + bare;
+    return SCHEME + bare;
+  }
+
+  /** Returns credentials that ask for the header of each call, given the call's connection. */
+  public static ChannelCredentials addHeader(
+      ChannelCredentials credentials, Function<Attributes, String> header) {
     return CompositeChannelCredentials.create(
         credentials,
         new CallCredentials() {
@@ -69,7 +82,7 @@ public final class Tokens {
           public void applyRequestMetadata(
               RequestInfo call, Executor executor, MetadataApplier applier) {
             Metadata headers = new Metadata();
-            headers.put(HEADER, value);
+            headers.put(HEADER, header.apply(call.getTransportAttrs()));
             applier.apply(headers);
           }
         });

@@ -3,15 +3,18 @@ package io.cairn.client;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Tokens;
 import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.client.tls.FileCredentials;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of a {@link CairnClient}. All but the endpoints have a default. */
@@ -21,7 +24,10 @@ public final class CairnClientBuilder {
   private @Nullable Supplier<ManagedChannel> channel;
   private @Nullable EmbeddedNode embedded;
   private ChannelCredentials credentials = InsecureChannelCredentials.create();
-  private @Nullable String token;
+
+  /** Adds the token to credentials; null without a token. */
+  private @Nullable UnaryOperator<ChannelCredentials> token;
+
   private ClientOptions options = ClientOptions.DEFAULTS;
   private boolean onlyEndpoints;
   private boolean ownThread;
@@ -71,6 +77,26 @@ public final class CairnClientBuilder {
     return this;
   }
 
+  /** TLS without a certificate of the client. See {@link #tls(Path, Path, Path)}. */
+  public CairnClientBuilder tls(Path authorities) {
+    return tls(authorities, null, null);
+  }
+
+  /**
+   * TLS from PEM files, instead of {@link #credentials}. Each new connection reads them again. If
+   * they cannot be used then, the client logs a warning and keeps what it read before.
+   *
+   * @param authorities one of them must have signed a node's certificate; null for those of the JDK
+   * @param certificate the client's, followed by its intermediate certificates; null for none
+   * @param key of that certificate: RSA or EC, as PKCS#8, PKCS#1 or SEC1, without a password
+   * @throws java.io.UncheckedIOException if a file cannot be read
+   * @throws IllegalArgumentException if the files cannot be used
+   */
+  public CairnClientBuilder tls(
+      @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) {
+    return credentials(FileCredentials.tls(authorities, certificate, key));
+  }
+
   /** TLS or other credentials of gRPC. Default: none, plain text. */
   public CairnClientBuilder credentials(ChannelCredentials newCredentials) {
     credentials = newCredentials;
@@ -82,7 +108,13 @@ public final class CairnClientBuilder {
    * unless the node is on this machine. White space around it is ignored. Default: none.
    */
   public CairnClientBuilder token(String newToken) {
-    token = newToken;
+    token = newToken == null ? null : plain -> Tokens.add(plain, newToken);
+    return this;
+  }
+
+  /** The file with the {@link #token}. {@link #build} reads it, and each new connection again. */
+  public CairnClientBuilder tokenFile(Path file) {
+    token = plain -> FileCredentials.withToken(plain, file);
     return this;
   }
 
@@ -243,6 +275,7 @@ public final class CairnClientBuilder {
    *
    * @throws IllegalArgumentException if there is no endpoint, an endpoint is malformed, or the
    *     credentials or the token cannot be used
+   * @throws java.io.UncheckedIOException if the token file cannot be read
    * @throws IllegalStateException if the program's versions of gRPC or protobuf do not fit
    */
   public CairnClient build() {
@@ -288,31 +321,33 @@ public final class CairnClientBuilder {
     }
     EmbeddedNode here = embedded;
     List<Endpoints.Endpoint> parsed = here == null ? Endpoints.parse(endpoints) : List.of();
+    ChannelCredentials shown = token == null ? credentials : token.apply(credentials);
     Network network = ownThread ? Network.withOwnThread() : Network.shared();
     try {
       List<Node> seeds =
           here == null
-              ? parsed.stream().map(endpoint -> node(endpoint, timer, network)).toList()
+              ? parsed.stream().map(endpoint -> node(endpoint, timer, network, shown)).toList()
               : List.of(new Node(here, timer));
       seeds.forEach(Node::channel); // credentials that cannot be used are refused here
-      return new Nodes(seeds, address -> nodeOrNull(address, timer, network), network);
+      return new Nodes(seeds, address -> nodeOrNull(address, timer, network, shown), network);
     } catch (RuntimeException | LinkageError refused) {
       network.close();
       throw refused;
     }
   }
 
-  private Node node(Endpoints.Endpoint endpoint, Timer timer, Network network) {
-    ChannelCredentials asSetNow = token == null ? credentials : Tokens.add(credentials, token);
+  private Node node(
+      Endpoints.Endpoint endpoint, Timer timer, Network network, ChannelCredentials shown) {
     return new Node(
-        new NodeAddress(endpoint, spelt -> network.open(spelt, asSetNow)),
+        new NodeAddress(endpoint, spelt -> network.open(spelt, shown)),
         onlyEndpoints && embedded == null,
         timer);
   }
 
-  private @Nullable Node nodeOrNull(String address, Timer timer, Network network) {
+  private @Nullable Node nodeOrNull(
+      String address, Timer timer, Network network, ChannelCredentials shown) {
     Endpoints.Endpoint endpoint = Endpoints.usableOrNull(address);
-    return endpoint == null ? null : node(endpoint, timer, network);
+    return endpoint == null ? null : node(endpoint, timer, network, shown);
   }
 
   private static long newClientId() {

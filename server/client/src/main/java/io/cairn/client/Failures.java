@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.tls.Handshakes;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -83,7 +84,9 @@ final class Failures {
    * with a cause; a status that came over the wire has no cause.
    */
   private static boolean isOfConnection(Status status) {
-    return status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof IOException;
+    return status.getCode() == Status.Code.UNKNOWN
+        && (status.getCause() instanceof IOException
+            || Handshakes.failureOrNull(status.getCause()) != null);
   }
 
   /** True if the failure concerns the node, so the request may succeed at another node. */
@@ -120,6 +123,10 @@ final class Failures {
     Throwable cause = status.getCause();
     if (cause == null) {
       return status.getDescription();
+    }
+    String handshake = Handshakes.failureOrNull(cause);
+    if (handshake != null) {
+      return handshake;
     }
     while (cause.getCause() != null) {
       cause = cause.getCause();

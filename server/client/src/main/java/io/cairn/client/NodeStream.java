@@ -178,6 +178,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
                 ? Failures.worded(FailureStatus.read(answer.getFailure()), node.name())
                 : FailureStatus.ofRead(
                     Failure.UNRECOGNISED, node.name() + " sent the wrong kind of answer.");
+        if (failure.failure() == Failure.UNAUTHENTICATED) {
+          retire(); // the next stream sends the newest token
+        }
         caller.onFailure(node, failure, null, true);
       }
     }

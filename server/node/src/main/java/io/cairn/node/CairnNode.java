@@ -153,10 +153,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private void open(BiFunction<DataDirectory, NodeConfig, Engines> engines) throws IOException {
     Security secured =
         new Security(
-            config.network(),
-            key -> Objects.requireNonNull(shards).of(key).number(),
-            metrics,
-            failStop);
+            config, key -> Objects.requireNonNull(shards).of(key).number(), metrics, failStop);
     security = secured;
     parts.add(secured::close);
     DataDirectory opened = DataDirectory.open(config);
@@ -262,7 +259,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   /** Returns the credentials with which this node calls others. They follow each renewal. */
   ChannelCredentials credentials() {
-    return TlsFiles.ofCalls(Objects.requireNonNull(security, "not started").tlsOrNull());
+    return TlsFiles.ofCalls(tlsOrNull());
+  }
+
+  @Nullable TlsFiles tlsOrNull() {
+    return Objects.requireNonNull(security, "not started").tlsOrNull();
   }
 
   @Override

@@ -46,7 +46,7 @@ final class NettyTransport implements Transport {
             .addTransportFilter(access.connections())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelType(EventLoops.serverChannel())
+            .channelFactory(TlsFiles.listening(security.tlsOrNull(), "client"))
             .directExecutor()
             .maxInboundMessageSize(config.limits().maxMessageBytes())
             .maxConcurrentCallsPerConnection(config.limits().maxCallsPerConnection())

@@ -30,14 +30,12 @@ final class Security implements AutoCloseable {
    * @throws NodeStartException if a file cannot be used
    */
   Security(
-      NodeConfig.Network network,
-      ToIntFunction<byte[]> shardOf,
-      NodeMetrics metrics,
-      FailStop failStop) {
+      NodeConfig config, ToIntFunction<byte[]> shardOf, NodeMetrics metrics, FailStop failStop) {
+    NodeConfig.Network network = config.network();
     boolean hasUsers = network.accessFile() != null;
     Counter denied = metrics.counter("cairn.denied", "Calls that were refused for lack of rights");
     try {
-      tls = network.tls() == null ? null : new TlsFiles(network.tls(), hasUsers);
+      tls = network.tls() == null ? null : new TlsFiles(config);
       access = new Access(network, tls, shardOf, denied::increment);
     } catch (ConfigException unusable) {
       throw new NodeStartException(String.valueOf(unusable.getMessage()), unusable);
@@ -48,6 +46,17 @@ final class Security implements AutoCloseable {
         "Time until the node's certificate or an authority that it needs ends; NaN without TLS",
         this,
         Security::secondsLeft);
+    metrics.gauge(
+        "cairn.certificate.ending",
+        "",
+        "1 if a certificate that the node needs is in its last third and its last 14 days, or has ended",
+        this,
+        it -> it.endingOrNull() == null ? 0 : 1);
+    metrics.counter(
+        "cairn.tls.handshakes.failed",
+        "TLS handshakes that failed at the node's ports",
+        this,
+        it -> it.tls == null ? 0 : it.tls.failedHandshakes());
     thread = new NodeThread("cairn-security", failStop);
     if (tls != null) {
       tls.setUsers(access::hasCertificate);

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.tls.TlsFiles;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
@@ -21,6 +22,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
@@ -28,6 +30,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 public final class TestNodes {
 
   private TestNodes() {}
+
+  public static TlsFiles tls(CairnNode node) {
+    return Objects.requireNonNull(node.tlsOrNull());
+  }
 
   /** Settings that keep files small; {@code others} override them. */
   static NodeConfig config(Path directory, Map<String, String> others) {

@@ -5,11 +5,6 @@ import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.node.CairnMember;
-import io.grpc.ChannelCredentials;
-import io.grpc.TlsChannelCredentials;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -51,8 +46,7 @@ public class CairnAutoConfiguration {
   CairnClient cairnClient(
       CairnProperties properties,
       ObjectProvider<EmbeddedNode> members,
-      ObjectProvider<CairnClientCustomizer> customizers)
-      throws IOException {
+      ObjectProvider<CairnClientCustomizer> customizers) {
     CairnClientBuilder builder = CairnClient.builder();
     EmbeddedNode member = members.getIfAvailable();
     if (member != null && !properties.endpoints().isEmpty()) {
@@ -65,32 +59,20 @@ public class CairnAutoConfiguration {
       String endpoints = String.join(",", properties.endpoints());
       builder.endpoints(endpoints.isEmpty() ? "127.0.0.1:7400" : endpoints);
     }
-    if (properties.tls() != null) {
-      builder.credentials(credentials(properties.tls()));
+    CairnProperties.Tls tls = properties.tls();
+    if (tls != null) {
+      if ((tls.certificate() == null) != (tls.key() == null)) {
+        throw new IllegalStateException(
+            "Set both cairn.tls.certificate and cairn.tls.key, or none.");
+      }
+      builder.tls(tls.ca(), tls.certificate(), tls.key());
     }
-    if (properties.tokenFile() != null) {
-      builder.token(Files.readString(properties.tokenFile()));
-    }
+    Optional.ofNullable(properties.tokenFile()).ifPresent(builder::tokenFile);
     Optional.ofNullable(properties.consistency()).ifPresent(builder::defaultConsistency);
     Optional.ofNullable(properties.deadline()).ifPresent(builder::deadline);
     Optional.ofNullable(properties.requestTimeout()).ifPresent(builder::requestTimeout);
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
     return builder.build();
-  }
-
-  private static ChannelCredentials credentials(CairnProperties.Tls tls) throws IOException {
-    TlsChannelCredentials.Builder credentials = TlsChannelCredentials.newBuilder();
-    Path certificate = tls.certificate();
-    Path key = tls.key();
-    if (tls.ca() != null) {
-      credentials.trustManager(tls.ca().toFile());
-    }
-    if (certificate != null && key != null) {
-      credentials.keyManager(certificate.toFile(), key.toFile());
-    } else if (certificate != null || key != null) {
-      throw new IllegalStateException("Set both cairn.tls.certificate and cairn.tls.key, or none.");
-    }
-    return credentials.build();
   }
 
   /** The client's own bean closes the client, after all beans that use it. */

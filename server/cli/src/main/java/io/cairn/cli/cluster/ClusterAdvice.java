@@ -3,6 +3,7 @@ package io.cairn.cli.cluster;
 import io.cairn.v1.SecurityStatus;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.StatusResponse;
+import io.cairn.v1.TlsStatus;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +53,14 @@ final class ClusterAdvice {
             });
     compare(view, advice, "use different access files", ClusterAdvice::accessFile);
     if (view.statuses().values().stream().allMatch(status -> status.getSecurity().hasTls())) {
-      compare(view, advice, "trust different authorities", ClusterAdvice::authorities);
+      boolean byFingerprint =
+          view.statuses().values().stream()
+              .allMatch(status -> Fingerprints.areIn(status.getSecurity().getTls()));
+      compare(
+          view,
+          advice,
+          "trust different authorities",
+          status -> authorities(status.getTls(), byFingerprint));
     }
     if (ClusterUpgradeCommand.isUnderWay(view.agreed())) {
       advice.add(ClusterUpgradeCommand.state(view.agreed()));
@@ -95,8 +103,9 @@ final class ClusterAdvice {
     return status.getAccessDigest().isEmpty() ? "none (open to all)" : status.getAccessDigest();
   }
 
-  private static String authorities(SecurityStatus status) {
-    return status.getTls().getAuthoritiesList().stream().sorted().toList().toString();
+  private static String authorities(TlsStatus tls, boolean byFingerprint) {
+    List<String> names = byFingerprint ? Fingerprints.authorities(tls) : tls.getAuthoritiesList();
+    return names.stream().sorted().toList().toString();
   }
 
   private static List<String> changes(ShardDescription shard) {

@@ -127,10 +127,12 @@ public final class StatusCommand extends ClientCommand {
       out.println(
           "  tls      %s, signed by %s, until %s"
               .formatted(
-                  tls.getSubject(), tls.getIssuer(), Instant.ofEpochMilli(tls.getEndMillis())));
+                  Fingerprints.name(tls.getSubject(), tls.getFingerprint()),
+                  Fingerprints.name(tls.getIssuer(), tls.getIssuerFingerprint()),
+                  Instant.ofEpochMilli(tls.getEndMillis())));
     }
     if (tls.getAuthoritiesCount() > 0) {
-      out.println("  trusts   " + String.join("; ", tls.getAuthoritiesList()));
+      out.println("  trusts   " + String.join("; ", Fingerprints.authorities(tls)));
     }
     security.getAdviceList().forEach(advice -> out.println("  advice   " + advice));
     if (!security.getAccessDigest().isEmpty()) {

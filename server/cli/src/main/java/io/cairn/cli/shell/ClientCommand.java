@@ -5,6 +5,7 @@ import io.cairn.api.Failure;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.CallListener;
+import io.cairn.client.tls.Handshakes;
 import io.cairn.v1.ShardStatus;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -159,6 +160,9 @@ public abstract class ClientCommand extends BaseCommand {
     String sentence = String.valueOf(e.getMessage());
     if (e.reason() == Failure.UNAUTHENTICATED) {
       return sentence + " --token-file or CAIRN_CLIENT_TOKEN_FILE names the file with your token.";
+    }
+    if (sentence.contains(Handshakes.FAILED)) {
+      return sentence + " Check --tls-ca, --tls-certificate and --tls-key.";
     }
     return e.reason() == Failure.UNREACHABLE || e.reason() == Failure.DEADLINE_EXCEEDED
         ? sentence

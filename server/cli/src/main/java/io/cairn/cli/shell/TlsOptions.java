@@ -1,14 +1,11 @@
 package io.cairn.cli.shell;
 
-import io.cairn.api.Tokens;
+import io.cairn.client.tls.FileCredentials;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.TlsChannelCredentials;
-import java.io.File;
-import java.io.FileInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -40,7 +37,7 @@ final class TlsOptions {
       names = "--tls-key",
       order = 94,
       paramLabel = "FILE",
-      description = "Its private key, PEM (PKCS#8). Default: $CAIRN_CLIENT_TLS_KEY, else none.")
+      description = "Its private key, PEM. Default: $CAIRN_CLIENT_TLS_KEY, else none.")
   @Nullable String key;
 
   @Option(
@@ -52,8 +49,8 @@ final class TlsOptions {
               + " $CAIRN_CLIENT_TOKEN_FILE, else none.")
   @Nullable String tokenFile;
 
-  /** The token as it was read, because the file may be a pipe. */
-  private @Nullable String token;
+  /** Made only once, because a file may be a pipe. */
+  private @Nullable ChannelCredentials credentials;
 
   /**
    * Returns the credentials given by the options and the environment.
@@ -61,29 +58,22 @@ final class TlsOptions {
    * @throws CliException if they do not fit together or a file cannot be read
    */
   synchronized ChannelCredentials credentials(Map<String, String> environment) {
-    String file = given(tokenFile, environment, "CAIRN_CLIENT_TOKEN_FILE");
-    if (file.isEmpty()) {
-      return tls(environment);
+    if (credentials == null) {
+      String file = given(tokenFile, environment, "CAIRN_CLIENT_TOKEN_FILE");
+      credentials = file.isEmpty() ? tls(environment) : withToken(tls(environment), file);
     }
-    if (token == null) {
-      token = readToken(file);
-    }
-    try {
-      return Tokens.add(tls(environment), token);
-    } catch (IllegalArgumentException e) {
-      throw CliException.usage("The token file holds no token. " + e.getMessage());
-    }
+    return credentials;
   }
 
   /** A failure does not name the file: its name may be the token, given by mistake. */
-  private static String readToken(String file) {
-    try (InputStream in = new FileInputStream(file)) {
-      byte[] bytes = in.readNBytes(4_096);
-      boolean isUtf16 = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
-      return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-    } catch (IOException e) {
+  private static ChannelCredentials withToken(ChannelCredentials tls, String file) {
+    try {
+      return FileCredentials.withToken(tls, Path.of(file));
+    } catch (UncheckedIOException | InvalidPathException e) {
       throw CliException.usage(
           "The file of --token-file or CAIRN_CLIENT_TOKEN_FILE does not exist or cannot be read.");
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage("The token file holds no token. " + e.getMessage());
     }
   }
 
@@ -101,14 +91,13 @@ final class TlsOptions {
       return InsecureChannelCredentials.create();
     }
     try {
-      TlsChannelCredentials.Builder tls =
-          TlsChannelCredentials.newBuilder().trustManager(new File(trusted));
-      if (!shown.isEmpty()) {
-        tls.keyManager(new File(shown), new File(secret));
-      }
-      return tls.build();
-    } catch (IOException e) {
-      throw CliException.failed("A TLS file cannot be read: " + e.getMessage() + ".", e);
+      return shown.isEmpty()
+          ? FileCredentials.tls(Path.of(trusted), null, null)
+          : FileCredentials.tls(Path.of(trusted), Path.of(shown), Path.of(secret));
+    } catch (UncheckedIOException e) {
+      throw CliException.failed(String.valueOf(e.getMessage()), e);
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage(String.valueOf(e.getMessage()));
     }
   }
 

@@ -139,7 +139,8 @@ final class ConfigReader {
       problem(Settings.TLS_PEER_NAMES, "needs tls.peer-ca");
     }
     if (certificate != null && key != null) {
-      return new NodeConfig.Tls(certificate, key, clientCa, peerCa, peerNames);
+      return new NodeConfig.Tls(
+          certificate, key, clientCa, peerCa, peerNames, flag(Settings.TLS_CLIENT_OPTIONAL));
     }
     if (certificate != null || key != null || clientCa != null || peerCa != null) {
       problems.add(

@@ -53,13 +53,15 @@ public record NodeConfig(
    * @param clientCa null when any client may call
    * @param peerCa null when there are no other nodes
    * @param peerNames the names of which a node's certificate must have one; empty for any
+   * @param isClientOptional true if a client may also call without a certificate
    */
   public record Tls(
       Path certificate,
       Path key,
       @Nullable Path clientCa,
       @Nullable Path peerCa,
-      List<String> peerNames) {}
+      List<String> peerNames,
+      boolean isClientOptional) {}
 
   /**
    * The cluster that the node belongs to.
@@ -74,7 +76,7 @@ public record NodeConfig(
     }
 
     /** The host by which other nodes call this one. */
-    String hostOf(int nodeId) {
+    public String hostOf(int nodeId) {
       Member own = memberOrNull(nodeId);
       return own == null ? peerListen.host() : own.peer().host();
     }
@@ -225,6 +227,11 @@ public record NodeConfig(
   }
 
   private static void checkOpenToOthers(List<String> problems, Network network) {
+    if (network.tls() != null && network.tls().isClientOptional() && network.accessFile() == null) {
+      problems.add(
+          "tls.client-certificate-optional needs access.file: without it, callers with no"
+              + " certificate would have all rights.");
+    }
     if (!network.listen().isLoopback() && network.tls() == null && !network.insecure()) {
       problems.add(
           "listen ("

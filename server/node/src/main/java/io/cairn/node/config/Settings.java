@@ -70,7 +70,8 @@ public final class Settings {
   public static final Setting TLS_CERTIFICATE =
       text("tls.certificate", Kind.PATH, "", "The node's certificate chain, PEM. Empty: no TLS.");
   public static final Setting TLS_KEY =
-      text("tls.key", Kind.PATH, "", "The certificate's private key, PEM (PKCS#8).");
+      text(
+          "tls.key", Kind.PATH, "", "The certificate's private key, PEM (PKCS#8, PKCS#1 or SEC1).");
   public static final Setting TLS_CLIENT_CA =
       text(
           "tls.client-ca",
@@ -78,6 +79,14 @@ public final class Settings {
           "",
           "Clients must show a certificate signed by one of these, PEM. Empty: any client may"
               + " call.");
+
+  public static final Setting TLS_CLIENT_OPTIONAL =
+      text(
+          "tls.client-certificate-optional",
+          Kind.SWITCH,
+          "false",
+          "With tls.client-ca, also lets in clients without a certificate, such as users with a"
+              + " token. Needs access.file.");
 
   public static final Setting TLS_PEER_CA =
       text(

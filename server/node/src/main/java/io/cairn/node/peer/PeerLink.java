@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import io.cairn.client.tls.Handshakes;
 import io.cairn.node.thread.Round;
 import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
@@ -349,8 +350,10 @@ final class PeerLink implements AutoCloseable {
         nobodyThere = isNobodyThere(failed);
         stranger = StrangerCheck.isRefusal(failed) ? status.getDescription() : null;
       }
+      String handshake = Handshakes.failureOrNull(failed);
       ended(
-          String.valueOf(failed.getMessage()), status.getCode() == Status.Code.FAILED_PRECONDITION);
+          handshake == null ? String.valueOf(failed.getMessage()) : handshake,
+          handshake != null || status.getCode() == Status.Code.FAILED_PRECONDITION);
     }
 
     @Override

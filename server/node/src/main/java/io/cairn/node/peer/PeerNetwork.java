@@ -2,7 +2,6 @@ package io.cairn.node.peer;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
@@ -101,7 +100,7 @@ public final class PeerNetwork implements AutoCloseable {
           NettyServerBuilder.forAddress(address.resolve(), TlsFiles.ofPeerPort(tls))
               .bossEventLoopGroup(channels.loops())
               .workerEventLoopGroup(channels.loops())
-              .channelType(EventLoops.serverChannel())
+              .channelFactory(TlsFiles.listening(tls, "peer"))
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES)
               .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

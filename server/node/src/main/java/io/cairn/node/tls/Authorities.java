@@ -52,6 +52,11 @@ record Authorities(List<X509Certificate> certificates, X509ExtendedTrustManager 
 
   /** Returns those that have signed the certificate, or have its key. */
   List<X509Certificate> above(X509Certificate certificate) {
+    return above(certificates, certificate);
+  }
+
+  static List<X509Certificate> above(
+      List<X509Certificate> certificates, X509Certificate certificate) {
     return certificates.stream().filter(authority -> isAbove(authority, certificate)).toList();
   }
 

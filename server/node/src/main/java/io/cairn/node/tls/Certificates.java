@@ -1,6 +1,7 @@
 package io.cairn.node.tls;
 
 import io.cairn.api.Printable;
+import io.cairn.client.tls.Pem;
 import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.Setting;
 import io.cairn.node.config.Settings;
@@ -10,11 +11,13 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,8 +41,8 @@ final class Certificates {
   final SslContext clientPort;
   final SslContext peerPort;
 
-  /** The first to end of the certificates that the node cannot do without. */
-  final X509Certificate firstToEnd;
+  /** The certificates that the node cannot do without, in the order of their ends. */
+  final List<X509Certificate> needed;
 
   private final Map<Setting, Path> files;
 
@@ -52,6 +55,7 @@ final class Certificates {
       Map<Setting, Path> files,
       Map<Setting, byte[]> contents,
       boolean hasUsers,
+      boolean isClientOptional,
       NodeRule rule,
       @Nullable Certificates former) {
     this.files = files;
@@ -59,7 +63,7 @@ final class Certificates {
     number = former == null ? 0 : former.number + 1;
     chain = read(Settings.TLS_CERTIFICATE, contents, Pem::certificates);
     X509Certificate own = chain.get(0);
-    key = read(Settings.TLS_KEY, contents, file -> Pem.key(file, own));
+    key = read(Settings.TLS_KEY, contents, file -> Pem.key(file, own, "tls.certificate"));
     clients = authoritiesOrNull(Settings.TLS_CLIENT_CA, contents);
     peers = authoritiesOrNull(Settings.TLS_PEER_CA, contents);
     if (!rule.hasAllowedName(own)) {
@@ -68,14 +72,12 @@ final class Certificates {
     if (hasUsers && rule.allowsAnyName()) {
       checkClientsAreNoNodes();
     }
-    if (former != null) {
-      checkRenewal(former);
-    }
     // Nodes also call each other's client port. With users, they must show there who they are.
     ClientAuth asked = hasUsers && peers != null ? ClientAuth.OPTIONAL : ClientAuth.NONE;
-    clientPort = context(clients != null ? ClientAuth.REQUIRE : asked, false);
+    ClientAuth ofClients = isClientOptional ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE;
+    clientPort = context(clients != null ? ofClients : asked, false);
     peerPort = peers == null ? clientPort : context(ClientAuth.REQUIRE, true);
-    firstToEnd = needed().stream().min(BY_END).orElseThrow();
+    needed = needed().stream().sorted(BY_END).toList();
   }
 
   private interface Reader<T> {
@@ -114,30 +116,10 @@ final class Certificates {
     }
   }
 
-  /** Refuses files with which the node would cut itself off. A start takes them, as it must. */
-  private void checkRenewal(Certificates former) {
-    X509Certificate own = chain.get(0);
-    Instant from = own.getNotBefore().toInstant();
-    Instant now = Instant.now();
-    if (!own.equals(former.chain.get(0)) && (now.isBefore(from) || now.isAfter(end(own)))) {
-      throw refusal(Settings.TLS_CERTIFICATE, "is valid only from " + from + " to " + end(own));
-    }
-    if (former.isNode() && !isNode()) {
-      throw refusal(
-          Settings.TLS_CERTIFICATE,
-          "is not signed for servers and clients by an authority of tls.peer-ca; add a new"
-              + " authority on all nodes first, and remove the old one last");
-    }
-  }
-
-  private boolean isNode() {
-    return peers != null && peers.acceptNode(chain);
-  }
-
   private SslContext context(ClientAuth asked, boolean onlyNodes) {
     SslContextBuilder builder = SslContextBuilder.forServer(key, chain);
     if (onlyNodes) {
-      builder.trustManager(new CurrentTrust(() -> this));
+      builder.trustManager(new CurrentTrust(() -> this, portReportsIt -> {}));
     } else if (asked != ClientAuth.NONE) {
       builder.trustManager(all(clients, peers));
     }
@@ -160,10 +142,23 @@ final class Certificates {
   private List<X509Certificate> needed() {
     List<X509Certificate> needed = new ArrayList<>(chain);
     if (peers != null) {
-      peers.above(chain.get(chain.size() - 1)).stream().max(BY_END).ifPresent(needed::add);
+      peers.above(top()).stream().max(BY_END).ifPresent(needed::add);
     }
     all(clients).stream().max(BY_END).ifPresent(needed::add);
     return needed;
+  }
+
+  X509Certificate top() {
+    return chain.get(chain.size() - 1);
+  }
+
+  static String fingerprint(X509Certificate certificate) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
+      return HexFormat.ofDelimiter(":").withUpperCase().formatHex(hash);
+    } catch (GeneralSecurityException wasParsedFromBytes) {
+      throw new IllegalStateException(wasParsedFromBytes);
+    }
   }
 
   static Instant end(X509Certificate certificate) {
@@ -174,7 +169,7 @@ final class Certificates {
     return Printable.line(certificate.getSubjectX500Principal().getName());
   }
 
-  private ConfigException refusal(Setting setting, String why) {
+  ConfigException refusal(Setting setting, String why) {
     return new ConfigException(List.of(setting.key() + " " + files.get(setting) + " " + why));
   }
 }

@@ -5,6 +5,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -12,8 +13,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /** Checks each handshake between nodes against the newest authorities and the {@link NodeRule}. */
 final class CurrentTrust extends X509ExtendedTrustManager {
   private final Supplier<Certificates> current;
+  private final Consumer<CertificateException> onRefusedCaller;
 
-  CurrentTrust(Supplier<Certificates> current) {
+  CurrentTrust(Supplier<Certificates> current, Consumer<CertificateException> onRefusedCaller) {
+    this.onRefusedCaller = onRefusedCaller;
     this.current = current;
   }
 
@@ -37,7 +40,12 @@ final class CurrentTrust extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    check(chain, trust -> trust.checkClientTrusted(chain, type, engine));
+    try {
+      check(chain, trust -> trust.checkClientTrusted(chain, type, engine));
+    } catch (CertificateException refusal) {
+      onRefusedCaller.accept(refusal);
+      throw refusal;
+    }
   }
 
   @Override

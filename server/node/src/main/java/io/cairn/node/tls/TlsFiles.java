@@ -1,11 +1,13 @@
 package io.cairn.node.tls;
 
 import io.cairn.api.Printable;
+import io.cairn.client.tls.CurrentContext;
 import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.Setting;
 import io.cairn.node.config.Settings;
 import io.cairn.node.config.WatchedFiles;
+import io.cairn.node.thread.EventLoops;
 import io.cairn.v1.TlsStatus;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -13,6 +15,9 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettySslContextServerCredentials;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -20,6 +25,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
@@ -29,20 +35,29 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TLS files of a node, for all of its ports and calls. New connections use the newest usable
- * files; open ones continue. One thread calls {@link #look}; any thread may call the rest.
+ * files; open ones continue. Thread-safe.
  */
 public final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
   private static final Duration WARNING = Duration.ofDays(14);
 
   private final WatchedFiles<Certificates> files;
+  private final Flaws flaws;
+  private final FailedHandshakes failures = new FailedHandshakes();
+
+  /** Why callers refuse the files in use, which have been so since the start; else null. */
+  private volatile @Nullable String flaw;
+
   private Instant nextWarning = Instant.MIN;
 
   /**
-   * @param hasUsers true if the node has an access file
+   * @param config of a node with TLS
    * @throws ConfigException if the files cannot be used
    */
-  public TlsFiles(NodeConfig.Tls tls, boolean hasUsers) {
+  public TlsFiles(NodeConfig config) {
+    NodeConfig.Tls tls = Objects.requireNonNull(config.network().tls());
+    boolean hasUsers = config.network().accessFile() != null;
+    flaws = new Flaws(config);
     Map<Setting, Path> paths = new LinkedHashMap<>();
     paths.put(Settings.TLS_CERTIFICATE, tls.certificate());
     paths.put(Settings.TLS_KEY, tls.key());
@@ -57,11 +72,36 @@ public final class TlsFiles {
         new WatchedFiles<>(
             "The TLS files",
             paths,
-            (contents, former) -> new Certificates(paths, contents, hasUsers, rule, former));
+            (contents, former) ->
+                checked(
+                    new Certificates(
+                        paths, contents, hasUsers, tls.isClientOptional(), rule, former),
+                    former));
+    findFlaw();
+  }
+
+  private Certificates checked(Certificates next, @Nullable Certificates former) {
+    String added = former == null ? null : flaws.addedOrNull(former, next);
+    if (added != null) {
+      throw next.refusal(Settings.TLS_CERTIFICATE, added);
+    }
+    return next;
+  }
+
+  private void findFlaw() {
+    String before = flaw;
+    List<String> found = flaws.of(files.value());
+    flaw =
+        found.isEmpty()
+            ? null
+            : "Callers may refuse this node: tls.certificate " + found.get(0) + ".";
+    if (flaw != null && !Objects.equals(flaw, before)) {
+      LOG.warn("{}", flaw);
+    }
   }
 
   /** Takes files that have changed, and logs once a day if a certificate ends soon. */
-  public void look() {
+  public synchronized void look() {
     if (files.look()) {
       TlsStatus status = status();
       LOG.info(
@@ -70,6 +110,9 @@ public final class TlsFiles {
           status.getIssuer(),
           Instant.ofEpochMilli(status.getEndMillis()),
           status.getAuthoritiesList());
+    }
+    if (flaw != null) {
+      findFlaw();
     }
     Instant now = Instant.now();
     String ending = endingOrNull(now);
@@ -95,6 +138,13 @@ public final class TlsFiles {
             new CurrentContext(() -> tls.files.value().peerPort));
   }
 
+  /** Returns the channels for the "client" or "peer" port, which report failed handshakes. */
+  public static ChannelFactory<ServerChannel> listening(@Nullable TlsFiles tls, String port) {
+    ChannelFactory<ServerChannel> plain =
+        new ReflectiveChannelFactory<>(EventLoops.serverChannel());
+    return tls == null ? plain : () -> tls.failures.watch(plain.newChannel(), port);
+  }
+
   /** Returns the credentials with which a node calls other nodes, on any of their ports. */
   public static ChannelCredentials ofCalls(@Nullable TlsFiles tls) {
     return tls == null || tls.files.value().peers == null
@@ -109,9 +159,10 @@ public final class TlsFiles {
     return new CurrentKey(files::value);
   }
 
-  /** Only for a node of a cluster. */
+  /** Only for a node of a cluster: for its calls, and for its metadata port. */
   public TrustManager trustInNodes() {
-    return new CurrentTrust(files::value);
+    return new CurrentTrust(
+        files::value, refusal -> failures.onFailure("a caller", "metadata", refusal));
   }
 
   /** Sets the test for the common names of users, whose certificates are not those of nodes. */
@@ -139,35 +190,48 @@ public final class TlsFiles {
 
   // Reports
 
-  /** Returns why the files on disk are not in use, or null. */
+  public long failedHandshakes() {
+    return failures.count();
+  }
+
+  /** Returns why the files on disk are not in use, or why callers refuse them, or null. */
   public @Nullable String problemOrNull() {
-    return files.problemOrNull();
+    String refused = files.problemOrNull();
+    return refused == null ? flaw : refused;
   }
 
   /** Returns the time until the first needed certificate ends; negative after that. */
   public Duration timeLeft(Instant now) {
-    return Duration.between(now, Certificates.end(files.value().firstToEnd));
+    return Duration.between(now, Certificates.end(files.value().needed.get(0)));
   }
 
-  /** Returns a sentence if a needed certificate ends within 14 days or has ended, else null. */
+  /** Returns a sentence if a needed certificate ends soon or has ended, else null. */
   public @Nullable String endingOrNull(Instant now) {
-    X509Certificate first = files.value().firstToEnd;
-    Instant end = Certificates.end(first);
-    return now.plus(WARNING).isBefore(end)
-        ? null
-        : "The certificate %s %s at %s: replace its file, which needs no restart."
-            .formatted(Certificates.name(first), now.isAfter(end) ? "ended" : "ends", end);
+    for (X509Certificate needed : files.value().needed) {
+      Instant end = Certificates.end(needed);
+      Duration third = Duration.between(needed.getNotBefore().toInstant(), end).dividedBy(3);
+      if (now.plus(WARNING).isAfter(end) && now.plus(third).isAfter(end)) {
+        return "The certificate %s %s at %s: replace its file, which needs no restart."
+            .formatted(Certificates.name(needed), now.isAfter(end) ? "ended" : "ends", end);
+      }
+    }
+    return null;
   }
 
   public TlsStatus status() {
     Certificates now = files.value();
     X509Certificate own = now.chain.get(0);
+    List<X509Certificate> trusted = Certificates.all(now.peers, now.clients);
+    List<X509Certificate> issuers =
+        now.chain.size() > 1 ? now.chain.subList(1, 2) : Authorities.above(trusted, own);
     return TlsStatus.newBuilder()
+        .setFingerprint(Certificates.fingerprint(own))
+        .setIssuerFingerprint(issuers.isEmpty() ? "" : Certificates.fingerprint(issuers.get(0)))
+        .addAllAuthorityFingerprints(trusted.stream().map(Certificates::fingerprint).toList())
         .setSubject(Certificates.name(own))
         .setIssuer(Printable.line(own.getIssuerX500Principal().getName()))
         .setEndMillis(Certificates.end(own).toEpochMilli())
-        .addAllAuthorities(
-            Certificates.all(now.peers, now.clients).stream().map(Certificates::name).toList())
+        .addAllAuthorities(trusted.stream().map(Certificates::name).toList())
         .build();
   }
 }

@@ -120,7 +120,7 @@ class SecuredClusterTest {
     write("peers.pem", next.pem());
     awaitAll(status -> !status.getTls().getAuthoritiesList().contains("CN=old"));
     for (int nodeId : NODES) {
-      for (int port : ports(nodeId)) {
+      for (int port : cluster.ports(nodeId)) {
         assertThat(nextNode.issuerAt(port, next)).isEqualTo("CN=next");
         assertThatThrownBy(() -> oldNode.issuerAt(port, next)).isInstanceOf(IOException.class);
       }
@@ -225,18 +225,9 @@ class SecuredClusterTest {
     cluster.awaitInSync(3);
   }
 
-  /** Returns the client, peer and metadata port. */
-  private List<Integer> ports(int nodeId) {
-    String[] parts = cluster.place(nodeId).split("[:/]", -1);
-    return List.of(
-        cluster.node(nodeId).ports().client(),
-        Integer.parseInt(parts[1]),
-        Integer.parseInt(parts[2]));
-  }
-
   private CairnClientBuilder builder(ChannelCredentials credentials) {
     return CairnClient.builder()
-        .endpoints("127.0.0.1:" + ports(3).get(0))
+        .endpoints("127.0.0.1:" + cluster.ports(3).get(0))
         .deadline(PATIENCE)
         .credentials(credentials);
   }

@@ -130,6 +130,12 @@ public final class TestCluster implements AutoCloseable {
     return "127.0.0.1:" + ports.get(ports.size() - 1);
   }
 
+  /** Returns the client, peer and metadata port of a member of the quorum. */
+  public List<Integer> ports(int nodeId) {
+    return List.of(
+        ports.get(2 * size + nodeId - 1), ports.get(2 * nodeId - 2), ports.get(2 * nodeId - 1));
+  }
+
   Path dataDirectory(int nodeId) {
     return directory.resolve("node-" + nodeId);
   }
@@ -236,7 +242,7 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
-  void stop(int nodeId) {
+  public void stop(int nodeId) {
     CairnNode node = nodes.remove(nodeId);
     if (node != null) {
       node.close();

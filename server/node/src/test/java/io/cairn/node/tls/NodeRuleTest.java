@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +12,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,14 +68,19 @@ class NodeRuleTest {
   private TlsFiles open(
       TestCertificate peers, TestCertificate clients, TestCertificate own, String... names)
       throws Exception {
-    return new TlsFiles(
-        new NodeConfig.Tls(
-            Files.writeString(folder.resolve("chain"), own.pem()),
-            Files.writeString(folder.resolve("key"), own.keyPem()),
-            Files.writeString(folder.resolve("clients"), clients.pem()),
-            Files.writeString(folder.resolve("peers"), peers.pem()),
-            List.of(names)),
-        true);
+    Map<String, String> settings =
+        Map.of(
+            "tls.certificate", write("chain", own.pem()),
+            "tls.key", write("key", own.keyPem()),
+            "tls.client-ca", write("clients", clients.pem()),
+            "tls.peer-ca", write("peers", peers.pem()),
+            "tls.peer-names", String.join(",", names),
+            "access.file", "users");
+    return new TlsFiles(NodeConfigLoader.load(settings, Map.of(), null).config());
+  }
+
+  private String write(String name, String text) throws Exception {
+    return Files.writeString(folder.resolve(name), text).toString();
   }
 
   private static void assertRefused(TlsFiles files, String why, TestCertificate... shown)

@@ -3,12 +3,15 @@ package io.cairn.node.tls;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.common.primitives.Bytes;
+import io.cairn.client.tls.Pem;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -20,11 +23,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -37,35 +43,62 @@ import org.jspecify.annotations.Nullable;
  * A certificate for 127.0.0.1 with its key. The JDK has no API that makes one, and its keytool
  * takes a second for each, so this class writes the DER itself.
  */
-public record TestCertificate(String name, KeyPair keys, String pem) {
+public record TestCertificate(String name, KeyPair keys, String pem, String keyPem) {
   private static final Duration YEAR = Duration.ofDays(365);
   private static final AtomicLong SERIALS = new AtomicLong();
   private static final byte[] VERSION_3 = hex("a003020102");
   private static final byte[] SHA256_WITH_ECDSA = hex("300a06082a8648ce3d040302");
-  private static final byte[] IS_AUTHORITY = hex("300f0603551d130101ff040530030101ff");
   private static final byte[] IS_FOR_LOOPBACK = hex("300f0603551d110408300687047f000001");
 
+  /** A difference from a P-256 key in PKCS#8, for 127.0.0.1 and any use. */
+  public enum Trait {
+    AUTHORITY("300f0603551d130101ff040530030101ff"),
+    SERVER_ONLY("30130603551d25040c300a06082b06010505070301"),
+    CLIENT_ONLY("30130603551d25040c300a06082b06010505070302"),
+    BOTH_USES("301d0603551d250416301406082b0601050507030106082b06010505070302"),
+    OTHER_HOST("300f0603551d110408300687047f000002"),
+    NO_HOST("30090603551d1304023000"),
+    RSA(""),
+    P384(""),
+    /** PKCS#1 or SEC1. */
+    BARE_KEY(""),
+    ONE_DAY(""),
+    NOT_YET_VALID("");
+
+    private final String extension;
+
+    Trait(String extension) {
+      this.extension = extension;
+    }
+  }
+
   public static TestCertificate authority(String name) throws GeneralSecurityException {
-    return make(name, null, YEAR, IS_AUTHORITY);
+    return make(name, null, YEAR, Trait.AUTHORITY);
   }
 
   public TestCertificate signAuthority(String newName) throws GeneralSecurityException {
-    return make(newName, this, YEAR, IS_AUTHORITY);
+    return make(newName, this, YEAR, Trait.AUTHORITY);
   }
 
-  public TestCertificate sign(String newName) throws GeneralSecurityException {
-    return sign(newName, YEAR);
+  public TestCertificate sign(String newName, Trait... traits) throws GeneralSecurityException {
+    return make(newName, this, YEAR, traits);
   }
 
   /**
    * @param left negative for a certificate that has ended
    */
   public TestCertificate sign(String newName, Duration left) throws GeneralSecurityException {
-    return make(newName, this, left, IS_FOR_LOOPBACK);
+    return make(newName, this, left);
   }
 
-  public String keyPem() {
-    return pem("PRIVATE KEY", keys.getPrivate().getEncoded());
+  /** Appends a certificate to the chain. */
+  public TestCertificate with(TestCertificate issuer) {
+    return new TestCertificate(name, keys, pem + issuer.pem, keyPem);
+  }
+
+  public void writeTo(Path chain, Path key) throws IOException {
+    Files.writeString(chain, pem);
+    Files.writeString(key, keyPem);
   }
 
   /**
@@ -88,11 +121,11 @@ public record TestCertificate(String name, KeyPair keys, String pem) {
       throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
-    store.setKeyEntry("own", keys.getPrivate(), new char[0], new Certificate[] {parsed()});
+    store.setKeyEntry("own", keys.getPrivate(), new char[0], chain().toArray(Certificate[]::new));
     KeyManagerFactory own = KeyManagerFactory.getInstance("SunX509");
     own.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");
-    TrustManager[] trust = {Authorities.of(List.of(trusted.parsed())).trust()};
+    TrustManager[] trust = {Authorities.of(trusted.chain().subList(0, 1)).trust()};
     context.init(own.getKeyManagers(), trust, null);
     try (SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
@@ -108,8 +141,8 @@ public record TestCertificate(String name, KeyPair keys, String pem) {
     }
   }
 
-  private X509Certificate parsed() throws GeneralSecurityException {
-    return Pem.certificates(pem.getBytes(US_ASCII)).get(0);
+  private List<X509Certificate> chain() throws GeneralSecurityException {
+    return Pem.certificates(pem.getBytes(US_ASCII));
   }
 
   private static ByteArrayInputStream stream(String text) {
@@ -117,10 +150,22 @@ public record TestCertificate(String name, KeyPair keys, String pem) {
   }
 
   private static TestCertificate make(
-      String name, @Nullable TestCertificate issuer, Duration left, byte[] extension)
+      String name, @Nullable TestCertificate issuer, Duration left, Trait... traits)
       throws GeneralSecurityException {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-    generator.initialize(256);
+    List<Trait> has = List.of(traits);
+    String type = has.contains(Trait.RSA) ? "RSA" : "EC";
+    byte[] extension =
+        hex(has.stream().map(trait -> trait.extension).collect(Collectors.joining()));
+    if (Collections.disjoint(has, List.of(Trait.AUTHORITY, Trait.OTHER_HOST, Trait.NO_HOST))) {
+      extension = Bytes.concat(extension, IS_FOR_LOOPBACK);
+    }
+    Duration day = Duration.ofDays(1);
+    byte[] dates =
+        has.contains(Trait.ONE_DAY)
+            ? der(0x30, time(Duration.ZERO), time(day))
+            : der(0x30, time(has.contains(Trait.NOT_YET_VALID) ? day : YEAR.negated()), time(left));
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(type);
+    generator.initialize(has.contains(Trait.RSA) ? 2048 : has.contains(Trait.P384) ? 384 : 256);
     KeyPair keys = generator.generateKeyPair();
     byte[] signed =
         der(
@@ -129,7 +174,7 @@ public record TestCertificate(String name, KeyPair keys, String pem) {
             der(0x02, BigInteger.valueOf(SERIALS.incrementAndGet()).toByteArray()),
             SHA256_WITH_ECDSA,
             new X500Principal("CN=" + (issuer == null ? name : issuer.name)).getEncoded(),
-            der(0x30, time(YEAR.negated()), time(left)),
+            dates,
             new X500Principal("CN=" + name).getEncoded(),
             keys.getPublic().getEncoded(),
             der(0xa3, der(0x30, extension)));
@@ -137,7 +182,15 @@ public record TestCertificate(String name, KeyPair keys, String pem) {
     signature.initSign((issuer == null ? keys : issuer.keys).getPrivate());
     signature.update(signed);
     byte[] whole = der(0x30, signed, SHA256_WITH_ECDSA, der(0x03, new byte[1], signature.sign()));
-    return new TestCertificate(name, keys, pem("CERTIFICATE", whole));
+    byte[] key = keys.getPrivate().getEncoded();
+    int headBytes = has.contains(Trait.RSA) ? 26 : has.contains(Trait.P384) ? 25 : 28;
+    return new TestCertificate(
+        name,
+        keys,
+        pem("CERTIFICATE", whole),
+        has.contains(Trait.BARE_KEY)
+            ? pem(type + " PRIVATE KEY", Arrays.copyOfRange(key, headBytes, key.length))
+            : pem("PRIVATE KEY", key));
   }
 
   private static byte[] time(Duration fromNow) {

@@ -3,22 +3,27 @@ package io.cairn.node.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.tls.TestCertificate.Trait;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @SuppressWarnings("NullAway.Init")
 class TlsFilesTest {
   @TempDir Path folder;
   private TestCertificate authority;
   private TlsFiles files;
+  private final Map<String, String> settings = new HashMap<>();
 
   @BeforeEach
   void start() throws Exception {
@@ -26,18 +31,14 @@ class TlsFilesTest {
     write("peers", authority.pem());
     write("clients", TestCertificate.authority("clients").pem());
     install(authority.sign("first"));
+    Map.of("certificate", "chain", "key", "key", "client-ca", "clients", "peer-ca", "peers")
+        .forEach((name, file) -> settings.put("tls." + name, folder.resolve(file).toString()));
     files = open(true);
   }
 
   private TlsFiles open(boolean hasUsers) {
-    return new TlsFiles(
-        new NodeConfig.Tls(
-            folder.resolve("chain"),
-            folder.resolve("key"),
-            folder.resolve("clients"),
-            folder.resolve("peers"),
-            List.of()),
-        hasUsers);
+    settings.put("access.file", hasUsers ? "users" : "");
+    return new TlsFiles(NodeConfigLoader.load(settings, Map.of(), null).config());
   }
 
   private void write(String name, String text) throws IOException {
@@ -127,6 +128,53 @@ class TlsFilesTest {
     assertThat(files.endingOrNull(now.plus(Duration.ofDays(5)))).isNull();
     assertThat(files.endingOrNull(now.plus(Duration.ofDays(7)))).contains("CN=brief ends at");
     assertThat(files.endingOrNull(now.plus(Duration.ofDays(21)))).contains("CN=brief ended at");
+  }
+
+  @Test
+  void theEndOfAShortCertificateIsAnnouncedInItsLastThird() throws Exception {
+    install(authority.sign("day", Trait.ONE_DAY));
+    assertUses("day");
+    assertThat(files.endingOrNull(Instant.now().plus(Duration.ofHours(15)))).isNull();
+    assertThat(files.endingOrNull(Instant.now().plus(Duration.ofHours(17)))).contains("CN=day");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"127.0.0.1:7400", "0.0.0.0:7400"})
+  void aSingleNodeComparesWithItsFormerCertificate(String listen) throws Exception {
+    settings.remove("tls.peer-ca");
+    settings.put("listen", listen);
+    files = open(true);
+    install(authority.sign("second", Trait.OTHER_HOST));
+    assertRefused("lacks the node's host 127.0.0.1");
+    TestCertificate between = authority.signAuthority("between");
+    install(between.sign("second"));
+    assertRefused("lacks the certificate of its issuer CN=between");
+    install(between.sign("second").with(between));
+    assertUses("second");
+    install(between.sign("third"));
+    assertUses("second");
+    install(authority.sign("third"));
+    assertUses("third");
+  }
+
+  @Test
+  void clientsNeedAnIntermediateThatTheNodesTrustAnyway() throws Exception {
+    TestCertificate between = authority.signAuthority("between");
+    write("peers", authority.pem() + between.pem());
+    install(between.sign("second"));
+    assertRefused("lacks the certificate of its issuer");
+  }
+
+  @Test
+  void aFlawFromTheStartHoldsUpNoRenewal() throws Exception {
+    settings.put("advertise", "127.0.0.2:7400");
+    files = open(true);
+    install(authority.sign("second"));
+    assertUses("second");
+    assertThat(files.problemOrNull()).contains("lacks the node's host 127.0.0.2");
+    install(authority.sign("third", Trait.OTHER_HOST));
+    assertUses("third");
+    assertThat(files.problemOrNull()).isNull();
   }
 
   @Test

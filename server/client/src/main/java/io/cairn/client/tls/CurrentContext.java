@@ -1,4 +1,4 @@
-package io.cairn.node.tls;
+package io.cairn.client.tls;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -8,13 +8,13 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * Gives each connection to a port the newest TLS context. Unlike a context with changing keys, it
- * announces the present authorities, and resumes no session from before a renewal.
+ * Gives each connection the newest TLS context. Unlike a context with changing keys, it announces
+ * the present authorities, and resumes no session from before a renewal.
  */
-final class CurrentContext extends SslContext {
+public final class CurrentContext extends SslContext {
   private final Supplier<SslContext> current;
 
-  CurrentContext(Supplier<SslContext> current) {
+  public CurrentContext(Supplier<SslContext> current) {
     this.current = current;
   }
 
@@ -30,7 +30,7 @@ final class CurrentContext extends SslContext {
 
   @Override
   public boolean isClient() {
-    return false;
+    return current.get().isClient();
   }
 
   @Override
