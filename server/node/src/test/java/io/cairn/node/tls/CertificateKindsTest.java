@@ -50,6 +50,7 @@ class CertificateKindsTest {
   private static TestCertificate team;
   private static TestCertificate people;
   private static TestCertificate plain;
+  private static List<Kind> kinds;
   private static TestCluster running;
 
   /**
@@ -63,7 +64,11 @@ class CertificateKindsTest {
     }
   }
 
-  static List<Kind> kinds() throws Exception {
+  static List<Kind> kinds() {
+    return kinds;
+  }
+
+  private static List<Kind> makeKinds() throws Exception {
     TestCertificate stranger = TestCertificate.authority("strangers").sign("stranger");
     TestCertificate lower = team.signAuthority("lower");
     return List.of(
@@ -99,6 +104,7 @@ class CertificateKindsTest {
     Files.writeString(folder.resolve("clients"), people.pem());
     Files.writeString(
         folder.resolve("access"), "users: {alice: {roles: [monitor], certificate: alice}}\n");
+    kinds = makeKinds();
     running = start(folder, plain);
   }
 
@@ -123,7 +129,9 @@ class CertificateKindsTest {
   @ParameterizedTest
   @MethodSource("kinds")
   void atARenewal(Kind kind) throws Exception {
-    renew(plain);
+    if (!kind.flaw.isEmpty()) {
+      renew(plain);
+    }
     renew(kind.certificate);
     assertReports(running.node(1), kind);
     assertShows(running, kind.flaw.isEmpty() ? kind.certificate : plain);

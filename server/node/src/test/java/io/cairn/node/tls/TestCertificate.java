@@ -119,7 +119,7 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
    */
   public String issuerAt(int port, TestCertificate trusted)
       throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
+    KeyStore store = KeyStore.getInstance("JKS"); // PKCS12 spends 10,000 hashes on each key
     store.load(null, null);
     store.setKeyEntry("own", keys.getPrivate(), new char[0], chain().toArray(Certificate[]::new));
     KeyManagerFactory own = KeyManagerFactory.getInstance("SunX509");
