@@ -78,6 +78,15 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'cairn_access_differs{job="cairn", instance="a"}', values: 1 1 1 0 1x5}
+    alert_rule_test: [{alertname: CairnAccessFilesDiffer, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="CairnAccessFilesDiffer", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{job="cairn"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - {series: 'cairn_problems{job="cairn", instance="a"}', values: 0 1x9}
       - {series: 'cairn_problems{job="cairn", instance="b"}', values: 0 1 1 0x7}
     alert_rule_test: [{alertname: CairnNodeHasProblems, eval_time: 2m, exp_alerts: []}]

@@ -57,6 +57,14 @@ groups:
           summary: "{{ $labels.instance }} does not answer."
           description: Start the node. It catches up by itself.
 
+      - alert: CairnAccessFilesDiffer
+        expr: max by (job) (cairn_access_differs) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: A node has another access file than the others, or none.
+          description: It may grant too much on its shards. `cairn cluster status` names it; give all nodes the same file.
+
       - alert: CairnNodeHasProblems
         expr: cairn_problems > 0
         for: 5m

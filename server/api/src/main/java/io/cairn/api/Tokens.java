@@ -21,7 +21,11 @@ public final class Tokens {
   public static final Metadata.Key<String> HEADER =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** The start of the header's value. */
+  /** The header in which a node names the caller of a call that it forwards. */
+  public static final Metadata.Key<String> PRINCIPAL =
+      Metadata.Key.of("cairn-principal", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The start of the value of {@link #HEADER}. */
   public static final String SCHEME = "Bearer ";
 
   /** The start of a hash in the access file. */

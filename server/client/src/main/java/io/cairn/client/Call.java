@@ -364,6 +364,10 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
         : WriteOutcome.WRITE_OUTCOME_NOT_APPLIED;
   }
 
+  String principal() {
+    return client.principal();
+  }
+
   Route route() {
     return route;
   }

@@ -7,6 +7,7 @@ import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
@@ -43,17 +44,18 @@ final class ClientState implements AutoCloseable {
   private final DoubleSupplier random;
   private final long clientId;
   private final CallReports reports;
-  private final AtomicLong lastSequence = new AtomicLong();
+  private final AtomicLong lastSequence;
   private final Places places;
   private final Cluster cluster;
   private final WaitingCalls waiting;
-  private final Callbacks callbacks = new Callbacks();
-  private final Dependents dependents = new Dependents();
-  private final Locks locks = new Locks();
-  private final AsyncCairnClient ownCalls = AsyncCairnClient.ofOwnCalls(this);
+  private final Callbacks callbacks;
+  private final Dependents dependents;
+  private final Locks locks;
+  private final AsyncCairnClient ownCalls;
+  private final String principal;
   private volatile Runnable onClosed = () -> {};
 
-  private volatile boolean closed;
+  private final AtomicBoolean closed;
 
   /**
    * The state of a new client, which owns the nodes and the timer from now on.
@@ -68,6 +70,13 @@ final class ClientState implements AutoCloseable {
       DoubleSupplier random,
       long clientId,
       CallReports reports) {
+    lastSequence = new AtomicLong();
+    callbacks = new Callbacks();
+    dependents = new Dependents();
+    locks = new Locks();
+    closed = new AtomicBoolean();
+    principal = "";
+    ownCalls = AsyncCairnClient.ofOwnCalls(this);
     this.reports = reports;
     this.nodes = nodes;
     this.options = options;
@@ -77,6 +86,26 @@ final class ClientState implements AutoCloseable {
     this.places = new Places(options.maxOutstanding());
     this.cluster = new Cluster(nodes, timer, this::describe, this::onMap);
     this.waiting = new WaitingCalls(this);
+  }
+
+  /** A view of a {@link Relay}'s state, whose calls name the caller for whom they are made. */
+  ClientState(ClientState shared, String principal) {
+    this.principal = principal;
+    nodes = shared.nodes;
+    options = shared.options;
+    timer = shared.timer;
+    random = shared.random;
+    clientId = shared.clientId;
+    reports = shared.reports;
+    lastSequence = shared.lastSequence;
+    places = shared.places;
+    cluster = shared.cluster;
+    waiting = shared.waiting;
+    callbacks = shared.callbacks;
+    dependents = shared.dependents;
+    locks = shared.locks;
+    ownCalls = shared.ownCalls;
+    closed = shared.closed;
   }
 
   private Call<?, ?, DescribeResponse> describe() {
@@ -111,7 +140,7 @@ final class ClientState implements AutoCloseable {
         places.take();
       }
     }
-    return refusal == null && closed
+    return refusal == null && isClosed()
         ? FailureStatus.ofRead(Failure.CLIENT_CLOSED, "The client is closed.")
         : refusal;
   }
@@ -196,6 +225,11 @@ final class ClientState implements AutoCloseable {
     return reports;
   }
 
+  /** Empty unless a node forwards the calls of somebody else. */
+  String principal() {
+    return principal;
+  }
+
   long clientId() {
     return clientId;
   }
@@ -209,7 +243,7 @@ final class ClientState implements AutoCloseable {
   }
 
   boolean isClosed() {
-    return closed;
+    return closed.get();
   }
 
   @Override
@@ -222,7 +256,7 @@ final class ClientState implements AutoCloseable {
   }
 
   private void disconnect() {
-    closed = true;
+    closed.set(true);
     onClosed.run();
     timer.close();
     nodes.close();

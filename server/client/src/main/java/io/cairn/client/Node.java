@@ -3,6 +3,7 @@ package io.cairn.client;
 import com.google.protobuf.MessageLite;
 import io.cairn.api.Capability;
 import io.cairn.api.Forwarding;
+import io.cairn.api.Tokens;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.v1.ClusterGrpc;
 import io.grpc.CallOptions;
@@ -117,8 +118,12 @@ final class Node {
   }
 
   /** Returns the headers for a new call. A node in this process never forwards. */
-  Metadata headers() {
-    return embeddedId == 0 ? Forwarding.headers(forwards) : new Metadata();
+  Metadata headers(String principal) {
+    Metadata headers = embeddedId == 0 ? Forwarding.headers(forwards) : new Metadata();
+    if (!principal.isEmpty()) {
+      headers.put(Tokens.PRINCIPAL, principal);
+    }
+    return headers;
   }
 
   Handshake handshake() {

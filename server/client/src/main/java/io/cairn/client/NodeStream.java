@@ -83,7 +83,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   }
 
   void open() {
-    call.start(this, node.headers());
+    call.start(this, node.headers("")); // each operation names its own caller
     call.request(1);
     started = true;
     outgoing.drain();
@@ -114,6 +114,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     // limit on unanswered bytes.
     message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + timeoutNanos / MILLI_NANOS));
     rpc.request().accept(message, request);
+    message.setPrincipal(caller.principal());
     return new Operation<>(message.build(), timeoutNanos, rpc.answer(), caller);
   }
 

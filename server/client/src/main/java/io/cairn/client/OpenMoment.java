@@ -24,6 +24,7 @@ final class OpenMoment extends ClientCall.Listener<OpenMomentResponse> {
   private static final long SIGN_OF_LIFE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Node node;
+  private final String principal;
   private final OpenMomentRequest request;
   private final ClientCall<OpenMomentRequest, OpenMomentResponse> call;
   private final Semaphore news = new Semaphore(0);
@@ -33,8 +34,9 @@ final class OpenMoment extends ClientCall.Listener<OpenMomentResponse> {
   private long sentNanos = System.nanoTime();
   private boolean closed; // guarded by this
 
-  OpenMoment(Node node, ScanOptions options, boolean keysOnly) {
+  OpenMoment(Node node, String principal, ScanOptions options, boolean keysOnly) {
     this.node = node;
+    this.principal = principal;
     request =
         OpenMomentRequest.newBuilder()
             .setRange(options.range().toWire())
@@ -57,7 +59,7 @@ final class OpenMoment extends ClientCall.Listener<OpenMomentResponse> {
    */
   @Nullable FailureStatus takeOrRefuse(long silenceNanos, long totalNanos)
       throws InterruptedException {
-    call.start(this, node.headers());
+    call.start(this, node.headers(principal));
     call.request(Integer.MAX_VALUE);
     call.sendMessage(request);
     while (id() == 0 && failure == null) {

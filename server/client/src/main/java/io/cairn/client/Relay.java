@@ -79,6 +79,17 @@ public final class Relay implements AutoCloseable {
             .buildState();
   }
 
+  private Relay(ClientState client) {
+    this.client = client;
+  }
+
+  /**
+   * Returns a view whose calls other nodes judge by the rights of this caller; empty for the node.
+   */
+  public Relay onBehalfOf(String principal) {
+    return principal.isEmpty() ? this : new Relay(new ClientState(client, principal));
+  }
+
   /** Returns the failure with which a call, a scan or a watch has ended. */
   public static FailureStatus statusOf(CairnException failed) {
     return failed.status();
@@ -291,7 +302,7 @@ public final class Relay implements AutoCloseable {
       throw CairnException.of(Failures.unknownNode(nodeId), null);
     }
     node.reconnect();
-    return new RelayedHold(client.cluster(), node, request, onAnswer, onEnd);
+    return new RelayedHold(client, node, request, onAnswer, onEnd);
   }
 
   /**

@@ -19,12 +19,13 @@ public final class RelayedHold implements AutoCloseable {
   private final ClientCall<HoldRequest, HoldResponse> call;
 
   RelayedHold(
-      Cluster cluster,
+      ClientState client,
       Node node,
       HoldRequest request,
       Consumer<HoldResponse> onAnswer,
       Consumer<CairnException> onEnd) {
     this.request = request;
+    Cluster cluster = client.cluster();
     call =
         node.newCall(
             MomentsGrpc.getHoldMethod(),
@@ -49,7 +50,7 @@ public final class RelayedHold implements AutoCloseable {
             onEnd.accept(CairnException.of(Failures.read(status, trailers, node.name()), null));
           }
         },
-        node.headers());
+        node.headers(client.principal()));
   }
 
   public void nextStep() {

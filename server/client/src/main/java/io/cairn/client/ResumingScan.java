@@ -164,8 +164,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
               request);
     }
 
-    void open(Q request) {
-      call.start(this, node.headers());
+    void open(Q request, String principal) {
+      call.start(this, node.headers(principal));
       call.request(CHUNKS_AHEAD);
       call.sendMessage(request);
       call.halfClose();
@@ -293,7 +293,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   private void takeMoment(Node node) {
-    OpenMoment moment = new OpenMoment(node, options, rpc.keysOnly());
+    OpenMoment moment = new OpenMoment(node, client.principal(), options, rpc.keysOnly());
     current.moment = moment;
     long waitedNanos = client.timer().nanoTime() - waitingSinceNanos;
     try {
@@ -337,7 +337,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private void openStream(Node node, Q request) {
     Stream<Q, A, T> stream = new Stream<>(node, rpc, request);
     current.set(stream);
-    stream.open(request);
+    stream.open(request, client.principal());
   }
 
   /** Returns the shard that has the next keys. */

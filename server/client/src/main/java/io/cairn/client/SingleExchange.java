@@ -82,7 +82,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   @Override
   public void start() {
-    call.start(this, node.headers());
+    call.start(this, node.headers(caller.principal()));
     call.request(2); // the second is for the end of the stream
     call.sendMessage(request);
     call.halfClose();

@@ -140,7 +140,7 @@ final class WatchStreams implements AutoCloseable {
 
     void start() {
       carrier.reconnect();
-      call.start(this, node.headers());
+      call.start(this, node.headers(client.principal()));
       call.request(MESSAGES_AHEAD);
       call.sendMessage(request);
       call.halfClose();

@@ -23,6 +23,7 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.Upkeep;
+import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.BackupStatus;
@@ -162,7 +163,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
     warnings = SelfTest.run(opened.path());
     warnings.forEach(LOG::warn);
     startMetricsServer();
-    ClusterNode joined = ClusterNode.open(config, opened, secured.tlsOrNull(), failStop);
+    ClusterNode joined =
+        ClusterNode.open(config, opened, secured.tlsOrNull(), secured.access(), failStop);
     cluster = joined;
     parts.add(joined::close);
     Shards all =
@@ -280,6 +282,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
   public void askBackups(
       BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
     cluster().backupNotes().onRequest(request, then, otherwise);
+  }
+
+  @Override
+  public void approve(AccessQuestion question, Runnable then, Consumer<FailureStatus> otherwise) {
+    cluster().accessFiles().approve(question, then, otherwise);
   }
 
   /** Waits until the node is closed or has failed. */
@@ -435,6 +442,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     ClusterNode opened = cluster;
     if (opened != null) {
       problems.addAll(opened.ownProblems());
+      problems.addAll(opened.accessFiles().problems());
     }
     if (security != null) {
       problems.addAll(security.problems());

@@ -1,6 +1,7 @@
 package io.cairn.node;
 
 import io.cairn.api.GrpcProviders;
+import io.cairn.node.access.Principals;
 import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
@@ -54,6 +55,7 @@ final class LocalServer {
     InProcessServerBuilder builder =
         InProcessServerBuilder.forName(name)
             .directExecutor()
+            .intercept(Principals.withinProcess())
             .maxInboundMessageSize(maxMessageBytes);
     services.forEach(builder::addService);
     try {

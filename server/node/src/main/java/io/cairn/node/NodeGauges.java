@@ -34,6 +34,12 @@ final class NodeGauges {
         node,
         n -> n.problems().size());
     metrics.gauge(
+        "cairn.access.differs",
+        "",
+        "1 while the node's access file and that of a member keep differing",
+        node,
+        n -> n.cluster().accessFiles().problems().isEmpty() ? 0 : 1);
+    metrics.gauge(
         "cairn.disk.free",
         "bytes",
         "Free space on the disk of the data directory",

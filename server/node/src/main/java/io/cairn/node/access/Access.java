@@ -42,6 +42,8 @@ public final class Access {
   private final @Nullable WatchedFiles<Users> file;
   private final @Nullable TlsFiles tls;
   private final CallLog log;
+  private final boolean hasSecurePeers;
+  private final Map<Integer, Origin> peers = new ConcurrentHashMap<>();
   private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
   /**
@@ -56,7 +58,8 @@ public final class Access {
     Path path = network.accessFile();
     boolean hasClientAuthority = network.tls() != null && network.tls().clientCa() != null;
     file = path == null ? null : watch(path, hasClientAuthority);
-    this.tls = path == null ? null : tls;
+    this.tls = tls;
+    hasSecurePeers = network.tls() != null && network.tls().peerCa() != null;
     log = new CallLog(path != null, network.slowCallMillis(), shardOf, onRefusal);
     if (file != null) {
       log.uses(file.value());
@@ -114,9 +117,11 @@ public final class Access {
   private <Q, R> ServerCall.Listener<Q> begin(
       ServerCall<Q, R> call,
       Metadata headers,
-      Rules.Rule<Q> rule,
+      Rules.Rule<Q> usual,
       ServerCallHandler<Q, R> service) {
     Origin origin = originOf(call, headers);
+    Rules.Rule<Q> rule =
+        origin.isForwarded() ? Rules.ofForwarded(call.getMethodDescriptor()) : usual;
     FailureStatus refusal = origin.refusalOrNull(GuardedCall.name(call), rule, null);
     if (refusal != null) {
       GuardedCall.refuse(call, refusal);
@@ -124,7 +129,7 @@ public final class Access {
     }
     if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
       GuardedCall<Q, R> guarded = new GuardedCall<>(call, origin, rule, log);
-      return guarded.guard(service.startCall(guarded, headers));
+      return guarded.guard(Principals.start(origin.principal(), guarded, headers, service));
     }
     if (GuardedCall.name(call).equals(KvGrpc.getPipelineMethod().getFullMethodName())) {
       // Ending this stream would leave the outcome of its writes unknown. It refuses operations.
@@ -132,18 +137,47 @@ public final class Access {
           Context.current().withValue(Origin.CURRENT, origin), call, headers, service);
     }
     if (file == null) {
-      return service.startCall(call, headers);
+      return Principals.start(origin.principal(), call, headers, service);
     }
     GuardedStream<Q, R> guarded = new GuardedStream<>(call, origin, rule, log);
-    return guarded.guard(service.startCall(guarded, headers), streams);
+    return guarded.guard(Principals.start(origin.principal(), guarded, headers, service), streams);
   }
 
   private Origin originOf(ServerCall<?, ?> call, Metadata headers) {
     AtomicReference<Origin> latest = Objects.requireNonNull(call.getAttributes().get(LATEST));
-    Origin origin =
-        Objects.requireNonNull(latest.get()).with(file == null ? null : headers.get(Tokens.HEADER));
+    Origin last = Objects.requireNonNull(latest.get());
+    if (file == null && !hasSecurePeers) {
+      return last;
+    }
+    Origin origin = last.with(headers.get(Tokens.HEADER));
     latest.lazySet(origin);
-    return origin;
+    return origin.onBehalfOf(Principals.claimedBy(headers));
+  }
+
+  /**
+   * Judges a caller's request that another node has brought to the peer port. Null if it is
+   * allowed.
+   */
+  public <Q> @Nullable FailureStatus refusalOrNull(
+      int nodeId, String principal, MethodDescriptor<Q, ?> method, Q request) {
+    if (file == null) {
+      return null;
+    }
+    return peers
+        .computeIfAbsent(
+            nodeId, id -> new Origin(this, new Connection(id.toString(), true, null), null))
+        .onBehalfOf(principal)
+        .refusalOrNull(method.getFullMethodName(), Rules.of(method), request);
+  }
+
+  /** True if other nodes may have an access file, which needs TLS between the nodes. */
+  public boolean hasSecurePeers() {
+    return hasSecurePeers;
+  }
+
+  /** True if a caller without a token or certificate may do everything. */
+  public boolean isOpen() {
+    return file == null || file.value().anonymous().has(Duty.ADMINISTER);
   }
 
   /** Returns null if the node has no access file. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The other end of a connection to the client port. Its certificate is judged once, because a
  * connection outlives the renewal of certificates and authorities.
  *
- * @param commonName the name in the certificate of a client; null if it has shown none
+ * @param commonName the name in the certificate of a client or node; null if it has shown none
  */
 record Connection(String address, boolean isNode, @Nullable String commonName) {
 
@@ -35,7 +35,7 @@ record Connection(String address, boolean isNode, @Nullable String commonName) {
         List<X509Certificate> chain =
             Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
         return tls.isOfNode(chain)
-            ? new Connection(address, true, null)
+            ? new Connection(address, true, NodeRule.commonNameOrNull(chain.get(0)))
             : new Connection(
                 address,
                 false,

@@ -2,35 +2,55 @@ package io.cairn.node.access;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.api.Tokens;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.grpc.Context;
 import io.grpc.Status;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of calls: a connection, and the token that came on it. Each question is answered by
- * the newest access file. Thread-safe.
+ * The source of calls: a connection, and the token that came on it or the caller that a node names.
+ * Each question is answered by the newest access file. Thread-safe.
  */
 public final class Origin {
   static final Context.Key<Origin> CURRENT = Context.key("cairn-origin");
+
+  private static final int MAX_REMEMBERED = 1_000;
 
   private record Found(Users users, User user) {}
 
   private final Access access;
   private final Connection connection;
   private final @Nullable String header;
+  private final String principal;
+  private final boolean isForwarded;
+
+  /** The callers for whom a node has called. Keeping them saves hashing a token for each call. */
+  private final Map<String, Origin> callers = new ConcurrentHashMap<>();
+
   private volatile @Nullable Found found;
 
   /**
    * @param header the call's authorization; null for none
    */
   Origin(Access access, Connection connection, @Nullable String header) {
+    this(access, connection, header, Principals.of(connection, header), false);
+  }
+
+  private Origin(
+      Access access,
+      Connection connection,
+      @Nullable String header,
+      String principal,
+      boolean isForwarded) {
     this.access = access;
     this.connection = connection;
     this.header = header;
+    this.principal = principal;
+    this.isForwarded = isForwarded;
   }
 
   /** Returns the origin of the stream that is being opened; null for one of this process. */
@@ -43,6 +63,46 @@ public final class Origin {
     return Objects.equals(header, newHeader) ? this : new Origin(access, connection, newHeader);
   }
 
+  /** Returns the origin of a call that says for whom it is forwarded. Only a node is believed. */
+  Origin onBehalfOf(String claimed) {
+    if (claimed.isEmpty()) {
+      return this;
+    }
+    if (!isNode()) {
+      // Without an access file a node may ask for no certificate, and so cannot recognise nodes.
+      String harmless =
+          access.usersOrNull() == null ? Principals.tokenOrNull(claimed) : Principals.INVALID;
+      return harmless == null ? this : new Origin(access, connection, null, harmless, true);
+    }
+    Origin known = callers.get(claimed);
+    if (known == null) {
+      if (callers.size() >= MAX_REMEMBERED) {
+        callers.clear();
+      }
+      known = new Origin(access, connection, null, claimed, true);
+      callers.put(claimed, known);
+    }
+    return known;
+  }
+
+  private boolean isNode() {
+    return connection.isNode() && header == null && !isForwarded;
+  }
+
+  boolean isForwarded() {
+    return isForwarded;
+  }
+
+  /** Returns the caller as this node names it to others. */
+  String principal() {
+    return access.hasSecurePeers() ? principal : Principals.NONE;
+  }
+
+  /** Returns the caller of an operation of a pipelined stream; see {@link Principals}. */
+  public String principalOf(PipelineOperation operation) {
+    return onBehalfOf(operation.getPrincipal()).principal();
+  }
+
   @SuppressWarnings("ReferenceEquality") // each reading of the file makes a new object
   User user() {
     Users users = access.usersOrNull();
@@ -51,28 +111,13 @@ public final class Origin {
     }
     Found last = found;
     if (last == null || last.users != users) {
-      last = new Found(users, find(users));
+      last = new Found(users, isNode() ? User.NODE : Principals.find(principal, users));
       found = last;
-      if (last.user.isAnonymous() && last.user.has(Duty.USE)) {
+      if (!isForwarded && last.user.isAnonymous() && last.user.has(Duty.USE)) {
         access.log().anonymous(this);
       }
     }
     return last.user;
-  }
-
-  /** A token wins over a certificate, and a wrong token never means anonymous. */
-  private User find(Users users) {
-    if (header != null) {
-      int scheme = Tokens.SCHEME.length();
-      return header.regionMatches(true, 0, Tokens.SCHEME, 0, scheme)
-          ? users
-              .byToken()
-              .getOrDefault(Tokens.hash(header.substring(scheme).strip()), User.WRONG_TOKEN)
-          : User.WRONG_TOKEN;
-    }
-    return connection.isNode()
-        ? User.NODE
-        : users.byCertificate().getOrDefault(connection.commonName(), users.anonymous());
   }
 
   /**
@@ -91,13 +136,14 @@ public final class Origin {
 
   /** Returns null if the operation of a pipelined stream may begin. */
   public @Nullable FailureStatus admitOrRefuse(PipelineOperation operation) {
-    User user = user();
+    Origin caller = onBehalfOf(operation.getPrincipal());
+    User user = caller.user();
     String denied = user.has(Duty.ADMINISTER) ? null : KeyRights.operation(user, operation);
     if (denied != null) {
-      return refuse(user, denied);
+      return caller.refuse(user, denied);
     }
     if (operation.hasClear() || operation.hasTxn()) {
-      access.log().began(this, operation);
+      access.log().began(caller, operation);
     }
     return null;
   }
@@ -106,7 +152,7 @@ public final class Origin {
   public void onAnswer(PipelineOperation operation, PipelineAnswer answer, long nanos) {
     if (operation.hasClear() || operation.hasTxn() || access.log().isSlow(nanos)) {
       Status.Code code = Status.fromCodeValue(answer.getFailure().getCode()).getCode();
-      access.log().ended(this, operation, answer, code, nanos);
+      access.log().ended(onBehalfOf(operation.getPrincipal()), operation, answer, code, nanos);
     }
   }
 
@@ -125,7 +171,9 @@ public final class Origin {
   }
 
   String address() {
-    return connection.address();
+    return isForwarded && connection.isNode()
+        ? "node " + connection.address()
+        : connection.address();
   }
 
   @Override

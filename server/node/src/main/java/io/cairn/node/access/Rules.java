@@ -5,6 +5,7 @@ import static io.cairn.node.access.KeyRights.write;
 
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.HoldRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MomentsGrpc;
 import io.grpc.MethodDescriptor;
@@ -47,6 +48,9 @@ final class Rules {
     duty(MomentsGrpc.getHoldMethod(), Duty.BACK_UP); // its caller decides how long writes pause
   }
 
+  private static final Rule<HoldRequest> HOLD_FOR_SCAN =
+      new Rule<>(Duty.USE, (user, request) -> read(user, request.getScan().getRange()));
+
   private Rules() {}
 
   private static <Q> void keys(
@@ -65,6 +69,14 @@ final class Rules {
   /** True for gRPC's health and reflection services, which anybody may call. */
   static boolean isOpen(String service) {
     return service.startsWith("grpc.health.") || service.startsWith("grpc.reflection.");
+  }
+
+  /** The rule for a call that a node makes for a user. The node decides how long a hold lasts. */
+  @SuppressWarnings("unchecked") // Q is HoldRequest
+  static <Q> Rule<Q> ofForwarded(MethodDescriptor<Q, ?> method) {
+    return method.getFullMethodName().equals(MomentsGrpc.getHoldMethod().getFullMethodName())
+        ? (Rule<Q>) HOLD_FOR_SCAN
+        : of(method);
   }
 
   /** A call that the table lacks is for administrators only. */

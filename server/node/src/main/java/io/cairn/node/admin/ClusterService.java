@@ -2,6 +2,7 @@ package io.cairn.node.admin;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Principals;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
@@ -12,6 +13,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
+import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
 import io.cairn.v1.BackupsRequest;
@@ -32,6 +34,7 @@ import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
+import io.cairn.v1.WriteOutcome;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
@@ -163,7 +166,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public void change(ChangeRequest request, StreamObserver<ChangeResponse> observer) {
     FailureStatus problem = new Checks(node.config().limits()).change(request);
     if (problem == null) {
-      new OperatorChange(node.metadataQuorum(), header(), observer).begin(request);
+      node.approve(
+          question().setChange(request).build(),
+          () -> new OperatorChange(node.metadataQuorum(), header(), observer).begin(request),
+          refusal ->
+              observer.onError(
+                  refusal.withWriteOutcome(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED).toException()));
     } else {
       observer.onError(problem.withWriteOutcome(problem.failure().writeOutcome()).toException());
     }
@@ -194,6 +202,17 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       return;
     }
     ((ServerCallStreamObserver<BackupsResponse>) observer).setOnCancelHandler(() -> {});
+    node.approve(
+        question().setBackups(request).build(),
+        () -> askBackups(request, observer),
+        refusal -> observer.onError(refusal.toException()));
+  }
+
+  private static AccessQuestion.Builder question() {
+    return AccessQuestion.newBuilder().setPrincipal(Principals.current());
+  }
+
+  private void askBackups(BackupsRequest request, StreamObserver<BackupsResponse> observer) {
     node.askBackups(
         request,
         status -> {

@@ -3,6 +3,7 @@ package io.cairn.node.admin;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
@@ -41,6 +42,12 @@ public interface NodeView {
   /** Reads or changes these notes in the whole cluster, and later calls one of the callbacks. */
   void askBackups(
       BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise);
+
+  /**
+   * Has the members of the metadata quorum judge a caller's request, and calls one of the
+   * callbacks.
+   */
+  void approve(AccessQuestion question, Runnable then, Consumer<FailureStatus> otherwise);
 
   /** The time until the feature level is raised automatically, or -1 if no raise is due. */
   long millisUntilLevelRises();

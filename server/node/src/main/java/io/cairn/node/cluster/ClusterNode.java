@@ -1,5 +1,7 @@
 package io.cairn.node.cluster;
 
+import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Access;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.Advice;
@@ -21,6 +23,7 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.peer.v1.Commit;
+import io.cairn.peer.v1.CommitRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.metadata.IsrMember;
@@ -29,6 +32,7 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.v1.KvGrpc;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +57,8 @@ public final class ClusterNode implements AutoCloseable {
 
   private final MetadataScrub scrub;
   private final NoteExchange notes;
+  private final Access access;
+  private final AccessExchange accessFiles;
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
@@ -70,8 +76,13 @@ public final class ClusterNode implements AutoCloseable {
   private @Nullable SnapshotSource snapshots;
 
   private ClusterNode(
-      NodeConfig config, DataDirectory directory, @Nullable TlsFiles tls, FailStop failStop) {
+      NodeConfig config,
+      DataDirectory directory,
+      @Nullable TlsFiles tls,
+      Access access,
+      FailStop failStop) {
     this.config = config;
+    this.access = access;
     this.directory = directory;
     this.failStop = failStop;
     timer = new NodeThread("cairn-cluster", failStop);
@@ -88,6 +99,7 @@ public final class ClusterNode implements AutoCloseable {
         quorum = withPlannedMoves(own);
         scrub = new MetadataScrub(own::check);
         notes = new NoteExchange(directory, quorum, null, quorumThread);
+        accessFiles = new AccessExchange(access, directory.identity(), quorum, null);
         return;
       }
       PeerNetwork peers =
@@ -114,6 +126,7 @@ public final class ClusterNode implements AutoCloseable {
         scrub = new MetadataScrub(client::check);
       }
       notes = new NoteExchange(directory, quorum, peers, quorumThread);
+      accessFiles = new AccessExchange(access, directory.identity(), quorum, peers);
       router.attach(peers, member);
     } catch (IOException | RuntimeException failed) {
       timer.shutdownNow();
@@ -151,8 +164,12 @@ public final class ClusterNode implements AutoCloseable {
 
   /** Opens the metadata; nothing is sent or registered yet. */
   public static ClusterNode open(
-      NodeConfig config, DataDirectory directory, @Nullable TlsFiles tls, FailStop failStop) {
-    return new ClusterNode(config, directory, tls, failStop);
+      NodeConfig config,
+      DataDirectory directory,
+      @Nullable TlsFiles tls,
+      Access access,
+      FailStop failStop) {
+    return new ClusterNode(config, directory, tls, access, failStop);
   }
 
   /**
@@ -176,6 +193,12 @@ public final class ClusterNode implements AutoCloseable {
       public boolean send(int nodeId, Commit message) {
         return network != null
             && network.send(nodeId, PeerMessage.newBuilder().setCommit(message).build());
+      }
+
+      @Override
+      public @Nullable FailureStatus refusalOrNull(int from, CommitRequest part) {
+        return access.refusalOrNull(
+            from, part.getPrincipal(), KvGrpc.getTxnMethod(), part.getPrepare());
       }
     };
   }
@@ -234,7 +257,7 @@ public final class ClusterNode implements AutoCloseable {
               quorum,
               member == null ? null : member.answers(),
               source,
-              notes);
+              new PeerService.Exchanges(notes, accessFiles));
       Address listening = peers.listen(cluster.peerListen(), service);
       if (member != null) {
         opened.onTick(member.answers()::tick);
@@ -262,6 +285,7 @@ public final class ClusterNode implements AutoCloseable {
       member.start();
     }
     notes.start();
+    accessFiles.start(timer);
     scrub.start(quorumThread, config.storage().scrubEveryMillis());
   }
 
@@ -272,6 +296,10 @@ public final class ClusterNode implements AutoCloseable {
 
   public NoteExchange backupNotes() {
     return notes;
+  }
+
+  public AccessExchange accessFiles() {
+    return accessFiles;
   }
 
   public MetadataQuorum quorum() {

@@ -4,6 +4,8 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.quorum.QuorumAnswers;
 import io.cairn.node.snapshot.SnapshotSource;
+import io.cairn.peer.v1.AccessAnswer;
+import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.peer.v1.BackupNoteList;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.FoundingAnswer;
@@ -48,6 +50,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     void onClosed(ProcessId from);
   }
 
+  /** The parts that compare what nodes keep outside the metadata. */
+  record Exchanges(NoteExchange notes, AccessExchange access) {}
+
   private final String clusterId;
   private final ProcessId self;
   private final Supplier<Hello> ownHello;
@@ -56,6 +61,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final @Nullable QuorumAnswers quorum;
   private final SnapshotSource snapshots;
   private final NoteExchange notes;
+  private final AccessExchange access;
 
   /**
    * @param quorum null if this node is not a member of the metadata quorum
@@ -67,7 +73,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       PlannedMoves metadata,
       @Nullable QuorumAnswers quorum,
       SnapshotSource snapshots,
-      NoteExchange notes) {
+      Exchanges exchanges) {
     this.clusterId = directory.identity().clusterId();
     this.self = directory.process();
     this.ownHello = ownHello;
@@ -75,7 +81,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     this.metadata = metadata;
     this.quorum = quorum;
     this.snapshots = snapshots;
-    this.notes = notes;
+    notes = exchanges.notes();
+    access = exchanges.access();
   }
 
   @Override
@@ -323,6 +330,17 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     }
     ((ServerCallStreamObserver<BackupNoteList>) observer).setOnCancelHandler(() -> {});
     notes.onNotes(request, observer);
+  }
+
+  @Override
+  public void checkAccess(AccessQuestion request, StreamObserver<AccessAnswer> observer) {
+    String problem = clusterProblemOrNull(request.getClusterId());
+    if (problem != null) {
+      refuse(problem, observer);
+      return;
+    }
+    observer.onNext(access.answer(request));
+    observer.onCompleted();
   }
 
   // Copies of stores

@@ -108,7 +108,7 @@ final class Feeds implements AutoCloseable {
   /** Continues a feed through other nodes. Returns false if that cannot help. */
   boolean forward(
       Forwarder forwarder, WatchRequest request, WatchCaller caller, FailureStatus failure) {
-    Relay relay = forwarder.mayOvercome(failure) ? forwarder.relayOrNull() : null;
+    Relay relay = forwarder.mayOvercome(failure) ? forwarder.relayOrNull(caller.principal()) : null;
     if (relay != null) {
       begin(new ForwardedFeed(relay, request, caller, this, around.answers()), forwarded.get());
     }

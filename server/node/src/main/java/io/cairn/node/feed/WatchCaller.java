@@ -2,6 +2,7 @@ package io.cairn.node.feed;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Principals;
 import io.cairn.node.request.Refusable;
 import io.cairn.node.request.Wakeups;
 import io.cairn.v1.WatchRequest;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchCaller implements Refusable {
   private final ServerCallStreamObserver<WatchResponse> observer;
   private final Timer timer;
+  private final String principal = Principals.current();
   private final Context context = Context.current();
   private final long arrivedNanos = System.nanoTime();
   private final Wakeups wakeups;
@@ -34,6 +36,10 @@ final class WatchCaller implements Refusable {
     this.observer = (ServerCallStreamObserver<WatchResponse>) observer;
     this.timer = timer;
     wakeups = new Wakeups(this.observer);
+  }
+
+  String principal() {
+    return principal;
   }
 
   Wakeups wakeups() {

@@ -114,7 +114,7 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void forward(Q next, Share share, boolean maybeApplied) {
-    Relay relay = forwarder.relayOrNull();
+    Relay relay = forwarder.relayOrNull(caller.principal());
     if (relay == null || caller.isGone()) {
       share.end();
       refuse(forwarder.around().answers().notAdmitted(Failure.SHUTTING_DOWN), maybeApplied);
@@ -199,6 +199,11 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
   @Override
   public void answer(R response) {
     caller.answer(response);
+  }
+
+  @Override
+  public String principal() {
+    return caller.principal();
   }
 
   @Override

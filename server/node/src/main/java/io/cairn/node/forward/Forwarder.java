@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state that all forwarded calls share. Its {@link Relay} is made for the first of them,
- * because many nodes never forward. It calls other nodes as this node, and with forwarding turned
- * off. Any thread.
+ * because many nodes never forward. It calls other nodes in the name of each caller, and with
+ * forwarding turned off. Any thread.
  */
 public final class Forwarder implements AutoCloseable {
 
@@ -106,11 +106,12 @@ public final class Forwarder implements AutoCloseable {
         };
   }
 
-  /** Returns the relay for one more call; null if the node has stopped. */
-  public @Nullable Relay relayOrNull() {
+  /** Returns the relay for one more call of this caller; null if the node has stopped. */
+  public @Nullable Relay relayOrNull(String principal) {
     forwarded.increment();
     Relay open = relay;
-    return open == null ? openOrNull() : open;
+    open = open == null ? openOrNull() : open;
+    return open == null ? null : open.onBehalfOf(principal);
   }
 
   private synchronized @Nullable Relay openOrNull() {

@@ -128,6 +128,11 @@ final class HashingClients {
     }
 
     @Override
+    public String principal() {
+      return caller.principal();
+    }
+
+    @Override
     public long arrivedNanos() {
       return caller.arrivedNanos();
     }

@@ -14,6 +14,9 @@ public interface Caller<R> extends Refusable {
   /** The time at which the request came, by {@link System#nanoTime}. */
   long arrivedNanos();
 
+  /** Names the caller to other nodes; see {@link io.cairn.node.access.Principals}. */
+  String principal();
+
   /** Returns true if nobody waits for the answer any longer. */
   boolean isGone();
 

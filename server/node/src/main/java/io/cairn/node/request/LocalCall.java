@@ -1,6 +1,7 @@
 package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Principals;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -33,6 +34,7 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   private final AtomicReference<@Nullable Runnable> onEnd = new AtomicReference<>();
 
   private @Nullable Listener<R> listener;
+  private String principal = Principals.NONE;
 
   LocalCall(Gate gate, Call<Q, Caller<R>> call, CallOptions options) {
     this.gate = gate;
@@ -45,6 +47,7 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   @Override
   public void start(Listener<R> newListener, Metadata headers) {
     listener = newListener;
+    principal = Principals.claimedBy(headers);
     // Reports a stream to the tracers. Otherwise the client would assume the request was never
     // sent.
     for (ClientStreamTracer.Factory tracers : options.getStreamTracerFactories()) {
@@ -111,6 +114,11 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
       told.onMessage(response);
     }
     told.onClose(status, trailers);
+  }
+
+  @Override
+  public String principal() {
+    return principal;
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
 import io.cairn.node.access.Origin;
+import io.cairn.node.access.Principals;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineLimits;
 import io.cairn.v1.PipelineOperation;
@@ -189,6 +190,10 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
         path.refuse(operation, this, denied);
       }
     }
+  }
+
+  String principalOf(PipelineOperation operation) {
+    return origin == null ? Principals.NONE : origin.principalOf(operation);
   }
 
   /** True if the operation timed out before it could start, while it waited for the network. */

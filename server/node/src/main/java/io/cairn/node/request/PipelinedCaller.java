@@ -70,6 +70,11 @@ final class PipelinedCaller<R> implements Caller<R> {
   }
 
   @Override
+  public String principal() {
+    return stream.principalOf(operation);
+  }
+
+  @Override
   public long arrivedNanos() {
     return arrivedNanos;
   }

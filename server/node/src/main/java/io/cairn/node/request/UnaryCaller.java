@@ -1,6 +1,7 @@
 package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Principals;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
@@ -10,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 public final class UnaryCaller<R> implements Caller<R> {
   private final ServerCallStreamObserver<R> observer;
   private final Timer timer;
+  private final String principal = Principals.current();
   private final long arrivedNanos = System.nanoTime();
 
   public UnaryCaller(StreamObserver<R> observer, Timer timer) {
@@ -27,6 +29,11 @@ public final class UnaryCaller<R> implements Caller<R> {
   @Override
   public void fail(FailureStatus status) {
     observer.onError(status.toException());
+  }
+
+  @Override
+  public String principal() {
+    return principal;
   }
 
   @Override

@@ -55,6 +55,7 @@ record Probe(MethodDescriptor<?, ?> method, List<FieldDescriptor> path, boolean 
           "KeysRequest.after",
           "OpenMomentRequest.after",
           "WatchRequest.cursor",
+          "PipelineOperation.principal",
           "LastCut.run",
           "UnfinishedRestore.run",
           "UnfinishedRestore.options",

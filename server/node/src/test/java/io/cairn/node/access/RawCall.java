@@ -48,8 +48,8 @@ public final class RawCall<Q, R> extends ClientCall.Listener<R> {
 
   /** Returns how a call ends; for a pipelined stream, how its last operation does. */
   @SuppressWarnings("unchecked") // the request was made for the method
-  static <Q, R> Status.Code code(Channel channel, MethodDescriptor<Q, R> method, Message request)
-      throws Exception {
+  public static <Q, R> Status.Code code(
+      Channel channel, MethodDescriptor<Q, R> method, Message request) throws Exception {
     Message sent = request;
     long last = 0;
     if (request instanceof PipelineRequest many) {

@@ -148,7 +148,7 @@ class SecuredClusterTest {
     checkForwarding(token, billing);
   }
 
-  /** A node without shards forwards every call, with its own rights to all keys. */
+  /** A node without shards forwards every call. */
   private void checkForwarding(ChannelCredentials token, CairnClient billing) throws Exception {
     cluster.start(
         4,

@@ -80,7 +80,9 @@ public sealed interface Reply {
       NOT_ENOUGH_REPLICAS,
       NOT_SERVING,
       OVERLOADED,
-      DISK_FULL
+      DISK_FULL,
+      UNAUTHENTICATED,
+      PERMISSION_DENIED
     }
 
     public static final Problem ID_IS_TAKEN =

@@ -107,7 +107,7 @@ final class Commands implements CommitNode {
         case INVALID_TRANSACTION -> Response.TOO_LARGE;
         case TRANSACTION_PENDING, NOT_ENOUGH_REPLICAS, NOT_SERVING, OVERLOADED, DISK_FULL ->
             requests.refusal(WriteResult.Refusal.LOCKED, first.start());
-        case NOT_A_NUMBER, ANSWER_TOO_LARGE, INVALID_WRITE_ID ->
+        case NOT_A_NUMBER, ANSWER_TOO_LARGE, INVALID_WRITE_ID, UNAUTHENTICATED, PERMISSION_DENIED ->
             throw new Failure("a valid command was refused: " + problem);
       };
     }

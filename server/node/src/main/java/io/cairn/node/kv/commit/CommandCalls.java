@@ -184,6 +184,7 @@ public final class CommandCalls {
           command,
           layout,
           CommandCodec.writeId(request.getWriteId()),
+          caller.principal(),
           reply -> {
             call.onReply(reply);
             commits.run(call::flush); // with the other answers of this round

@@ -1,6 +1,9 @@
 package io.cairn.node.kv.commit;
 
+import io.cairn.api.FailureStatus;
 import io.cairn.peer.v1.Commit;
+import io.cairn.peer.v1.CommitRequest;
+import org.jspecify.annotations.Nullable;
 
 /** The connections to the leaders of other shards. Any thread. */
 public interface CommitLinks {
@@ -15,4 +18,9 @@ public interface CommitLinks {
    * be lost.
    */
   boolean send(int nodeId, Commit message);
+
+  /**
+   * Returns null if this node's access file allows the part that another node asks it to prepare.
+   */
+  @Nullable FailureStatus refusalOrNull(int from, CommitRequest prepare);
 }

@@ -147,22 +147,56 @@ public final class Commits implements AutoCloseable {
   }
 
   /** Begins a command over several shards. Any thread. */
-  void begin(Shard deciding, Command command, Layout layout, WriteId id, Consumer<Reply> caller) {
+  void begin(
+      Shard deciding,
+      Command command,
+      Layout layout,
+      WriteId id,
+      String principal,
+      Consumer<Reply> caller) {
     run(
         () -> {
           ShardCommit own = shards.get(deciding.number());
           if (own == null || layout.shardOf(command.decidingKey()) != deciding.number()) {
             caller.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
           } else {
-            new DistributedCommand(own, own.coordinator, command, layout, id, limits, caller)
+            new DistributedCommand(
+                    new CallerHost(own.shard, principal),
+                    own.coordinator,
+                    command,
+                    layout,
+                    id,
+                    limits,
+                    caller)
                 .begin();
           }
         });
   }
 
+  /** The deciding shard of one transaction, which names its caller to the other shards. */
+  private final class CallerHost extends ShardHost implements DistributedCommand.Host {
+    private final String principal;
+
+    CallerHost(Shard shard, String principal) {
+      super(shard, around.shards(), diskReads, lane);
+      this.principal = principal;
+    }
+
+    @Override
+    public void prepare(int other, TransactionId id, Command part, Consumer<Reply> reply) {
+      Commits.this.prepare(other, id, part, principal, reply);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      run(task);
+    }
+  }
+
   // Requests to the leaders of other shards. Answers arrive on the commit thread.
 
-  void prepare(int shard, TransactionId id, Command part, Consumer<Reply> answer) {
+  private void prepare(
+      int shard, TransactionId id, Command part, String principal, Consumer<Reply> answer) {
     int leader = links.leaderOf(shard);
     if (leader == nodeId || leader == NodeMetadata.NONE) {
       prepareHere(shard, id, part, reply -> run(() -> answer.accept(reply)));
@@ -170,7 +204,7 @@ public final class Commits implements AutoCloseable {
     }
     calls.ask(
         leader,
-        request(shard, id).setPrepare(CommandCodec.toWire(part, shard)),
+        request(shard, id).setPrincipal(principal).setPrepare(CommandCodec.toWire(part, shard)),
         voted ->
             answer.accept(
                 voted.hasPrepared()
@@ -315,7 +349,9 @@ public final class Commits implements AutoCloseable {
 
   private void prepare(int from, CommitRequest request) {
     long bytes = 2L * request.getSerializedSize();
-    FailureStatus invalid = checks.txn(request.getPrepare(), maxTransactionBytes);
+    FailureStatus denied = links.refusalOrNull(from, request);
+    FailureStatus invalid =
+        denied != null ? denied : checks.txn(request.getPrepare(), maxTransactionBytes);
     Failure refused = invalid == null ? around.admission().enterOrRefuse(bytes) : null;
     if (invalid != null) {
       refuse(from, request, invalid);

@@ -4,12 +4,9 @@ import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
-import io.cairn.replication.core.commit.DistributedCommand;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.commit.Participant;
 import io.cairn.replication.core.transaction.OpenTransactions;
@@ -20,7 +17,7 @@ import java.util.function.Consumer;
  * One shard's coordinator and participant for transactions over several shards. Used only on the
  * thread of {@link Commits}.
  */
-final class ShardCommit extends ShardHost implements CommitNode, DistributedCommand.Host {
+final class ShardCommit extends ShardHost implements CommitNode {
   final Coordinator coordinator;
   final Participant participant;
   private final Commits commits;
@@ -52,21 +49,11 @@ final class ShardCommit extends ShardHost implements CommitNode, DistributedComm
         () -> {
           try {
             Written written = Written.recall(this, offset);
-            execute(() -> answer.accept(written));
+            commits.run(() -> answer.accept(written));
           } catch (RuntimeException unreadable) { // the part has ended all the same
-            execute(() -> answer.accept(Written.UNKNOWN));
+            commits.run(() -> answer.accept(Written.UNKNOWN));
           }
         });
-  }
-
-  @Override
-  public void execute(Runnable task) {
-    commits.run(task);
-  }
-
-  @Override
-  public void prepare(int other, TransactionId id, Command part, Consumer<Reply> reply) {
-    commits.prepare(other, id, part, reply);
   }
 
   @Override

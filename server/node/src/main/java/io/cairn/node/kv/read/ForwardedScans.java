@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.Failure;
 import io.cairn.client.Relay;
+import io.cairn.node.access.Principals;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
 import io.cairn.node.request.Call;
@@ -39,15 +40,17 @@ public final class ForwardedScans {
             return;
           }
           if (query.moment() == 0 && via.routing().forwards(query.partial())) {
+            String principal = Principals.current();
             sink.setSuccessor(
-                failure -> forwarder.mayOvercome(failure) && takeOver(query, bytes, sink));
+                failure ->
+                    forwarder.mayOvercome(failure) && takeOver(principal, query, bytes, sink));
           }
           own.action().begin(query, bytes, sink);
         });
   }
 
-  private boolean takeOver(ScanQuery query, long bytes, ScanSink<?> sink) {
-    Relay relay = forwarder.relayOrNull();
+  private boolean takeOver(String principal, ScanQuery query, long bytes, ScanSink<?> sink) {
+    Relay relay = forwarder.relayOrNull(principal);
     if (relay == null) {
       return false;
     }

@@ -5,6 +5,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.client.Relay;
 import io.cairn.client.RelayedHold;
+import io.cairn.node.access.Principals;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
@@ -50,6 +51,7 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
   private record Answer(int nodeId, HoldResponse message) {}
 
   private final long moment;
+  private final String principal = Principals.current();
   private final Forwarder forwarder;
   private final Surroundings around;
   private final Checks checks;
@@ -145,7 +147,7 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
   }
 
   private OpenMomentResponse take(OpenMomentRequest request) throws InterruptedException {
-    Relay relay = forwarder.relayOrNull();
+    Relay relay = forwarder.relayOrNull(principal);
     if (relay == null) {
       throw shuttingDown().toException();
     }
