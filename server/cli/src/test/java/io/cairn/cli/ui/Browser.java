@@ -104,6 +104,18 @@ final class Browser implements AutoCloseable {
     return List.of(GSON.fromJson(run(texts).get("value"), String[].class));
   }
 
+  void resize(int pixels) throws InterruptedException {
+    call(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", pixels, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+  }
+
+  int width(String selector) throws InterruptedException {
+    return run("document.querySelector(%s).offsetWidth".formatted(GSON.toJson(selector)))
+        .get("value")
+        .getAsInt();
+  }
+
   void click(String selector) throws InterruptedException {
     run("document.querySelector(%s).click()".formatted(GSON.toJson(selector)));
   }

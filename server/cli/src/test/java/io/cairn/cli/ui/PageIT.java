@@ -66,6 +66,9 @@ class PageIT {
         writesAreDrawn(page, cluster);
         theNextLeaderIsNamed(page, cluster);
         aSplitIsDrawn(page, cluster);
+        page.resize(380);
+        await(() -> assertThat(page.width("#keys td:nth-child(2)")).isBetween(150, 380));
+        assertThat(page.width("#shards")).isLessThanOrEqualTo(page.width(".scrolls"));
       } finally {
         ui.destroyForcibly().waitFor();
       }
