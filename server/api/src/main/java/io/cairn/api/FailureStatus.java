@@ -143,6 +143,11 @@ public record FailureStatus(
   private com.google.rpc.Status toStatus() {
     com.google.rpc.Status.Builder status =
         com.google.rpc.Status.newBuilder().setCode(failure.code().value()).setMessage(message);
+    if (failure == Failure.UNAUTHENTICATED || failure == Failure.PERMISSION_DENIED) {
+      // A node may pass on a refusal that it has read, after an attempt with an unknown outcome.
+      status.setMessage(message.replaceFirst("^" + failure.code() + ": ", ""));
+      return withOutcome(status);
+    }
     if (!failure.isOnTheWire()) { // gRPC's own failures have no reason, only their code
       return status.build();
     }
@@ -163,6 +168,10 @@ public record FailureStatus(
                           .setNanos(retryDelay.getNano()))
                   .build()));
     }
+    return withOutcome(status);
+  }
+
+  private com.google.rpc.Status withOutcome(com.google.rpc.Status.Builder status) {
     if (writeOutcome != WriteOutcome.WRITE_OUTCOME_UNSPECIFIED) {
       status.addDetails(Any.pack(WriteFailure.newBuilder().setOutcome(writeOutcome).build()));
     }
@@ -190,17 +199,21 @@ public record FailureStatus(
   private static FailureStatus read(com.google.rpc.Status status) {
     ErrorInfo info = detailOrNull(status, ErrorInfo.class);
     if (info == null || !info.getDomain().equals(DOMAIN)) {
-      return withoutReason(status);
+      return withoutReason(status).withWriteOutcome(outcomeOf(status));
     }
     Failure failure = Failure.ofWireName(info.getReason());
-    WriteFailure write = detailOrNull(status, WriteFailure.class);
     RetryInfo retry = detailOrNull(status, RetryInfo.class);
     return new FailureStatus(
         failure,
         status.getMessage(),
-        write == null ? WriteOutcome.WRITE_OUTCOME_UNSPECIFIED : write.getOutcome(),
+        outcomeOf(status),
         retry == null ? failure.retryDelay() : durationOf(retry.getRetryDelay()),
         info.getMetadataMap());
+  }
+
+  private static WriteOutcome outcomeOf(com.google.rpc.Status status) {
+    WriteFailure write = detailOrNull(status, WriteFailure.class);
+    return write == null ? WriteOutcome.WRITE_OUTCOME_UNSPECIFIED : write.getOutcome();
   }
 
   private static Duration durationOf(com.google.protobuf.Duration wire) {

@@ -42,6 +42,15 @@ class FailureStatusTest {
   }
 
   @Test
+  void aRefusalThatIsPassedOnKeepsItsWordsAndAnUnknownOutcome() {
+    FailureStatus received =
+        FailureStatus.read(FailureStatus.ofRead(Failure.PERMISSION_DENIED, "No.").toAnswer())
+            .withWriteOutcome(WriteOutcome.WRITE_OUTCOME_UNKNOWN);
+
+    assertThat(FailureStatus.read(received.toAnswer())).isEqualTo(received);
+  }
+
+  @Test
   void anOutcomeAndADelayOfItsOwnTravelToo() {
     FailureStatus status =
         FailureStatus.ofWrite(Failure.OVERLOADED, "Busy.")
