@@ -272,6 +272,22 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     sendTo(node);
   }
 
+  /** Tries once more on a new stream, because the token file may be newer than the old stream. */
+  void onStaleToken(Node node, FailureStatus refusal) {
+    boolean isRepeated = lastFailure != null && lastFailure.failure() == refusal.failure();
+    if (isRepeated
+        || isDone()
+        || attempts >= client.options().maxAttempts()
+        || (rpc.retryRule().isWrite() && !Failures.isNotApplied(refusal))) {
+      onFailure(node, refusal, null, true);
+    } else {
+      endAttempt();
+      lastFailure = refusal;
+      attempts++;
+      sendTo(node);
+    }
+  }
+
   private void endAttempt() {
     exchange = null;
     if (isPatient) {

@@ -122,7 +122,10 @@ final class Failures {
   private static @Nullable String rootMessage(Status status) {
     Throwable cause = status.getCause();
     if (cause == null) {
-      return status.getDescription();
+      // gRPC has no other sign for a port that drops plain text.
+      return String.valueOf(status.getDescription()).startsWith("Network closed for unknown reason")
+          ? "it closed the connection (if it uses TLS, the client must too)"
+          : status.getDescription();
     }
     String handshake = Handshakes.failureOrNull(cause);
     if (handshake != null) {

@@ -179,10 +179,12 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
                 ? Failures.worded(FailureStatus.read(answer.getFailure()), node.name())
                 : FailureStatus.ofRead(
                     Failure.UNRECOGNISED, node.name() + " sent the wrong kind of answer.");
-        if (failure.failure() == Failure.UNAUTHENTICATED) {
+        if (failure.failure() == Failure.UNAUTHENTICATED && caller.principal().isEmpty()) {
           retire(); // the next stream sends the newest token
+          caller.onStaleToken(node, failure);
+        } else {
+          caller.onFailure(node, failure, null, true);
         }
-        caller.onFailure(node, failure, null, true);
       }
     }
 

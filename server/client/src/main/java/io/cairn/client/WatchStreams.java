@@ -368,6 +368,8 @@ final class WatchStreams implements AutoCloseable {
     WatchShards map = map();
     if (failure.failure() == Failure.INVALID_CURSOR && plan.onInvalidCursor(stream.planned, map)) {
       route.onBegun(Set.of(), plan.isServed());
+    } else if (failure.failure() == Failure.UNAUTHENTICATED && stream.planned.hasBegun()) {
+      plan.onEnd(stream.planned); // the next stream sends the newest token
     } else {
       Set<Integer> shards = map.heirsOf(stream.planned.shards());
       FailureStatus cause = stream.planned.namedShards().isEmpty() ? failure : ofNamed(failure);

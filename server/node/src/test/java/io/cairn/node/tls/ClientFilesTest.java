@@ -11,12 +11,17 @@ import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.CairnException;
+import io.cairn.client.DistributedKVStore;
+import io.cairn.client.TextChange;
+import io.cairn.client.Watch;
+import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -65,7 +70,7 @@ class ClientFilesTest {
   @Test
   void bothEndsSayWhyAHandshakeFailed() throws Exception {
     try (CairnNode node = TestNodes.start(file("data"), settings)) {
-      assertFails(to(node), "Cannot reach", "it does not use TLS");
+      assertFails(to(node), "if it uses TLS", "it does not use TLS");
       assertFails(
           to(node).tls(file("tls.client-ca")),
           "no trusted authority",
@@ -106,6 +111,30 @@ class ClientFilesTest {
     settings.remove("access.file");
     assertThatThrownBy(() -> TestNodes.start(file("data"), settings))
         .hasMessageContaining("needs access.file");
+  }
+
+  @Test
+  void aReplacedTokenFailsNoCallAndEndsNoWatch() throws Exception {
+    Files.writeString(file("token"), "secret");
+    List<TextChange> seen = new CopyOnWriteArrayList<>();
+    try (CairnNode node = TestNodes.start(file("data"), settings);
+        CairnClient renewed = showing(node, people.sign("host")).tokenFile(file("token")).build();
+        CairnClient removed = showing(node, people.sign("host")).token("secret").build();
+        Watch continues = DistributedKVStore.over(renewed).watch(WatchOptions.all(), seen::add);
+        Watch ends = DistributedKVStore.over(removed).watch(WatchOptions.all(), change -> {})) {
+      assertThat(renewed.exists(KEY) || removed.exists(KEY)).isFalse();
+
+      Files.writeString(file("token"), "next");
+      String users = Files.readString(file("access.file"));
+      Files.writeString(
+          file("access.file"), users.replace(Tokens.hash("secret"), Tokens.hash("next")));
+      await().atMost(PATIENCE).until(ends.ended()::isCompletedExceptionally);
+
+      assertThatThrownBy(() -> removed.exists(KEY)).hasMessageContaining("has the token");
+      renewed.put(KEY, KEY);
+      await().atMost(PATIENCE).until(() -> seen.size() == 1);
+      assertThat(continues.ended()).isNotDone();
+    }
   }
 
   /** Tries again, because a reset of the connection can overtake the node's reason. */
