@@ -100,6 +100,10 @@ final class Security implements AutoCloseable {
   SecurityStatus status() {
     SecurityStatus.Builder status = SecurityStatus.newBuilder().setAccessDigest(access.digest());
     status.addAllAdvice(access.advice());
+    String advice = tls == null ? null : tls.adviceOrNull();
+    if (advice != null) {
+      status.addAdvice(advice);
+    }
     String ending = endingOrNull();
     if (ending != null && secondsLeft() >= 0) {
       status.addAdvice(ending);

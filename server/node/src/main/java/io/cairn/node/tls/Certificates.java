@@ -126,7 +126,11 @@ final class Certificates {
     try {
       return GrpcSslContexts.configure(builder).clientAuth(asked).build();
     } catch (SSLException | IllegalArgumentException unusable) {
-      throw refusal(Settings.TLS_CERTIFICATE, "is refused by the TLS library (" + unusable + ")");
+      throw refusal(
+          Settings.TLS_CERTIFICATE,
+          "is refused by the TLS library ("
+              + unusable
+              + "); check that each certificate is followed by its issuer's");
     }
   }
 

@@ -5,6 +5,7 @@ import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -54,6 +55,14 @@ final class Flaws {
                 .formatted(Certificates.name(link), from, Certificates.end(link)));
       }
     }
+    for (int i = 1; i < files.chain.size(); i++) {
+      if (!Authorities.isAbove(files.chain.get(i), files.chain.get(i - 1))
+          && !isRoot(files.chain.get(i))) {
+        flaws.add(
+            "has an intermediate certificate %s that has not signed the one before it"
+                .formatted(Certificates.name(files.chain.get(i))));
+      }
+    }
     if (!isForServers(files.chain.get(0))) {
       flaws.add("is not for servers: its usages need serverAuth and digitalSignature");
     }
@@ -87,7 +96,13 @@ final class Flaws {
     if (objection != null && former.peers != null && former.peers.acceptNode(next.chain)) {
       return objection + ", so other nodes would refuse it";
     }
-    if (lacksIssuer(former, next)) {
+    if (hasShortKey(next) && !hasShortKey(former)) {
+      return "has an RSA key of less than 2048 bits, which many clients refuse";
+    }
+    if (next.peers == null && isSelfSigned(next) && !isSelfSigned(former)) {
+      return "is self-signed, unlike the one in use; if clients trust it, restart the node";
+    }
+    if (!isSelfSigned(former) && lacksIssuer(former, next)) {
       return "lacks the certificate of its issuer %s; append that to the file"
           .formatted(Printable.line(next.top().getIssuerX500Principal().getName()));
     }
@@ -108,6 +123,14 @@ final class Flaws {
     return issuers.isEmpty()
         ? next.chain.size() == 1
         : issuers.stream().allMatch(ca -> !isRoot(ca) && Authorities.above(known, ca).size() > 1);
+  }
+
+  private static boolean hasShortKey(Certificates files) {
+    return files.key instanceof RSAKey rsa && rsa.getModulus().bitLength() < 2048;
+  }
+
+  private static boolean isSelfSigned(Certificates files) {
+    return isRoot(files.chain.get(0));
   }
 
   private static boolean isRoot(X509Certificate certificate) {

@@ -45,8 +45,11 @@ public final class TlsFiles {
   private final Flaws flaws;
   private final FailedHandshakes failures = new FailedHandshakes();
 
-  /** Why callers refuse the files in use, which have been so since the start; else null. */
+  /** Why callers refuse the files in use, or null. A renewal can inherit a flaw. */
   private volatile @Nullable String flaw;
+
+  /** The name of a client's certificate that {@code tls.peer-ca} would accept too; else null. */
+  private volatile @Nullable String almostNode;
 
   private Instant nextWarning = Instant.MIN;
 
@@ -102,7 +105,8 @@ public final class TlsFiles {
 
   /** Takes files that have changed, and logs once a day if a certificate ends soon. */
   public synchronized void look() {
-    if (files.look()) {
+    boolean isNew = files.look();
+    if (isNew) {
       TlsStatus status = status();
       LOG.info(
           "The node uses new TLS files: {}, signed by {}, until {}; it trusts {}",
@@ -111,7 +115,7 @@ public final class TlsFiles {
           Instant.ofEpochMilli(status.getEndMillis()),
           status.getAuthoritiesList());
     }
-    if (flaw != null) {
+    if (isNew || flaw != null) {
       findFlaw();
     }
     Instant now = Instant.now();
@@ -182,13 +186,32 @@ public final class TlsFiles {
     return now.rule.objectionOrNull(chain, now) == null;
   }
 
-  /** True if an authority of {@code tls.client-ca} has signed the chain. */
+  /** True if an authority of {@code tls.client-ca} has signed the chain, which is no node's. */
   public boolean isOfClient(List<X509Certificate> chain) {
-    Authorities clients = files.value().clients;
-    return clients != null && clients.acceptCaller(chain);
+    Certificates now = files.value();
+    boolean isClient = now.clients != null && now.clients.acceptCaller(chain);
+    if (isClient
+        && almostNode == null
+        && now.rule.allowsAnyName()
+        && now.peers != null
+        && now.peers.acceptNode(chain)) {
+      almostNode = Certificates.name(chain.get(0));
+      LOG.warn("{}", adviceOrNull());
+    }
+    return isClient;
   }
 
   // Reports
+
+  /** Returns a sentence once a client has called whose removal would make it a node. */
+  public @Nullable String adviceOrNull() {
+    return almostNode == null
+        ? null
+        : "The client certificate "
+            + almostNode
+            + " would count as a node's if its user or its authority"
+            + " were removed, because tls.peer-ca accepts it too: set tls.peer-names.";
+  }
 
   public long failedHandshakes() {
     return failures.count();

@@ -44,6 +44,17 @@ class NodeRuleTest {
   }
 
   @Test
+  void aClientThatItsRemovalWouldMakeANodeIsReported() throws Exception {
+    TlsFiles files = open(root, low, root.sign("own"));
+    TlsFiles withNames = open(root, low, root.sign("own"), "own");
+    List<X509Certificate> program = chain(low.sign("program"), low, between);
+
+    assertThat(files.isOfClient(program) && withNames.isOfClient(program)).isTrue();
+    assertThat(files.adviceOrNull()).contains("CN=program", "set tls.peer-names");
+    assertThat(withNames.adviceOrNull()).isNull();
+  }
+
+  @Test
   void aUserIsNoNodeUnlessItsNameIsKnownAsOne() throws Exception {
     TlsFiles files = open(root, low, root.sign("own"));
     files.setUsers(List.of("billing", "own")::contains);

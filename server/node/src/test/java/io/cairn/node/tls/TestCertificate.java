@@ -59,6 +59,7 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
     OTHER_HOST("300f0603551d110408300687047f000002"),
     NO_HOST("30090603551d1304023000"),
     RSA(""),
+    SHORT_RSA(""),
     P384(""),
     /** PKCS#1 or SEC1. */
     BARE_KEY(""),
@@ -74,6 +75,10 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
 
   public static TestCertificate authority(String name) throws GeneralSecurityException {
     return make(name, null, YEAR, Trait.AUTHORITY);
+  }
+
+  static TestCertificate selfSigned(String name) throws GeneralSecurityException {
+    return make(name, null, YEAR);
   }
 
   public TestCertificate signAuthority(String newName) throws GeneralSecurityException {
@@ -153,7 +158,7 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
       String name, @Nullable TestCertificate issuer, Duration left, Trait... traits)
       throws GeneralSecurityException {
     List<Trait> has = List.of(traits);
-    String type = has.contains(Trait.RSA) ? "RSA" : "EC";
+    String type = has.contains(Trait.RSA) || has.contains(Trait.SHORT_RSA) ? "RSA" : "EC";
     byte[] extension =
         hex(has.stream().map(trait -> trait.extension).collect(Collectors.joining()));
     if (Collections.disjoint(has, List.of(Trait.AUTHORITY, Trait.OTHER_HOST, Trait.NO_HOST))) {
@@ -165,7 +170,8 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
             ? der(0x30, time(Duration.ZERO), time(day))
             : der(0x30, time(has.contains(Trait.NOT_YET_VALID) ? day : YEAR.negated()), time(left));
     KeyPairGenerator generator = KeyPairGenerator.getInstance(type);
-    generator.initialize(has.contains(Trait.RSA) ? 2048 : has.contains(Trait.P384) ? 384 : 256);
+    int bits = has.contains(Trait.RSA) ? 2048 : has.contains(Trait.P384) ? 384 : 256;
+    generator.initialize(has.contains(Trait.SHORT_RSA) ? 1024 : bits);
     KeyPair keys = generator.generateKeyPair();
     byte[] signed =
         der(

@@ -2,6 +2,7 @@ package io.cairn.node.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.tls.TestCertificate.Trait;
@@ -163,6 +164,34 @@ class TlsFilesTest {
     write("peers", authority.pem() + between.pem());
     install(between.sign("second"));
     assertRefused("lacks the certificate of its issuer");
+  }
+
+  @Test
+  void aSingleNodeRefusesWhatItsClientsWould() throws Exception {
+    settings.remove("tls.peer-ca");
+    files = open(true);
+    TestCertificate outdated = authority.signAuthority("between");
+    install(authority.signAuthority("between").sign("second").with(outdated));
+    assertRefused("CN=between that has not signed the one before it");
+    install(authority.sign("second", Trait.SHORT_RSA));
+    assertRefused("less than 2048 bits");
+    install(TestCertificate.selfSigned("placeholder"));
+    assertRefused("is self-signed");
+
+    files = open(true);
+    install(authority.sign("second"));
+    assertUses("second");
+  }
+
+  @Test
+  void aFlawIsReportedIfTheFormerCertificateHasEndedMeanwhile() throws Exception {
+    install(authority.sign("brief", Duration.ofSeconds(2)));
+    files = open(true);
+    await().atMost(Duration.ofMinutes(1)).until(() -> files.timeLeft(Instant.now()).toMillis() < 0);
+    install(TestCertificate.authority("nodes").sign("stranger"));
+
+    assertUses("stranger");
+    assertThat(files.problemOrNull()).contains("is not signed for servers and clients");
   }
 
   @Test
