@@ -427,6 +427,8 @@ public final class ClusterNode implements AutoCloseable {
     if (started != null) {
       started.close();
     }
+    // First, or a controller would take the connections that it closes for failures of other nodes.
+    timer.shutdown();
     PeerNetwork peers = network;
     if (peers != null) {
       peers.close();
