@@ -73,6 +73,7 @@ class CairnMemberTest {
                 .set("log.disk-reserve", "16MiB")
                 .start());
       }
+      await().until(() -> leader(members.get(0)) != 0);
       members.get(0).store().put("key", "value");
       for (CairnMember member : members) {
         await()
