@@ -96,7 +96,8 @@ class CairnMemberTest {
   }
 
   private static int leader(CairnMember member) {
-    return member.client().describe().getShards(0).getLeader();
+    var shards = member.client().describe().getShardsList();
+    return shards.isEmpty() ? 0 : shards.get(0).getLeader();
   }
 
   private static String text(CairnClient client) {
