@@ -94,7 +94,8 @@ final class RatisMember implements AutoCloseable {
     this.callIds = callIds;
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
-    Parameters parameters = RatisSettings.parameters(options, standsAside, machine::onTerm);
+    Parameters parameters =
+        RatisSettings.parameters(options, standsAside, machine::onTerm, this::forcedIndex);
     server =
         RaftServer.newBuilder()
             .setServerId(RatisSettings.peerId(options.self().nodeId()))
@@ -126,6 +127,10 @@ final class RatisMember implements AutoCloseable {
     reconnecting =
         timer.scheduleWithFixedDelay(
             () -> tick(restart), RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private long forcedIndex() {
+    return division.getRaftLog().getFlushIndex();
   }
 
   private void tick(Runnable restart) {
@@ -300,10 +305,7 @@ final class RatisMember implements AutoCloseable {
     return null;
   }
 
-  /**
-   * Runs a blocking task. Avoids the JVM's common pool, which Ratis uses to append to its log and
-   * which may have only one thread.
-   */
+  /** Runs a blocking task. Avoids the JVM's common pool, which may have only one thread. */
   private CompletableFuture<Void> aside(Runnable waits) {
     try {
       return CompletableFuture.runAsync(waits, aside);

@@ -9,6 +9,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -99,6 +100,9 @@ final class RatisSettings {
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
     // Ratis then waits for MetadataStateMachine.flush after its force, not before.
     RaftServerConfigKeys.Log.StateMachineData.setSync(properties, false);
+    // Otherwise a follower drops an append that begins where one under way does, and acknowledges
+    // all of its entries.
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     // Reconnects at once to a member that comes back, not after the default of up to 5 s.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "10ms,10, 100ms,1000000");
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
@@ -107,13 +111,17 @@ final class RatisSettings {
   }
 
   static Parameters parameters(
-      RatisOptions options, BooleanSupplier standsAside, LongConsumer onTerm) {
+      RatisOptions options,
+      BooleanSupplier standsAside,
+      LongConsumer onTerm,
+      LongSupplier forcedIndex) {
     Parameters parameters = new Parameters();
     RecipientCheck check =
         new RecipientCheck(
             peerId(options.self().nodeId()), group(options).getGroupId(), standsAside, onTerm);
     GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters, (server, services) -> server.intercept(check));
+        parameters,
+        (server, services) -> server.intercept(new DurableAcks(forcedIndex)).intercept(check));
     Tls tls = options.tls();
     if (tls != null) {
       GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.own(), tls.trust(), true));
