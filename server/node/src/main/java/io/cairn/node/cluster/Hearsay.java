@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The metadata and the controller, as that controller has told them to this node. A member of the
- * quorum whose syncs hang learns nothing by itself, and would keep its clients from the new
- * leaders. Only the cluster's thread writes; any thread reads.
+ * quorum whose syncs hang, or whose port is blocked, learns nothing by itself, and would keep its
+ * clients from the new leaders. Only the cluster's thread writes; any thread reads.
  */
 final class Hearsay {
   private static final Logger LOG = LoggerFactory.getLogger(Hearsay.class);

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * @param usage the node's free space, and the size and load of its shards
  * @param metadata digest of its newest metadata, if it is a member of the metadata quorum
  * @param disk the health of its disk
- * @param agreed null unless the controller reports to a node with a sick disk; then the encoded
- *     metadata for its {@link Hearsay}, or empty if it has that
+ * @param agreed null unless the controller reports to a node that lags or has a sick disk; then the
+ *     encoded metadata for its {@link Hearsay}, or empty if it has that
  */
 record Heartbeat(
     boolean ready,

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The heartbeats between this process and the others. A {@link Heartbeat} shows that its sender is
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Used only by the cluster's thread.
  */
 final class Heartbeats {
+  private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
+
   static final int TICKS_PER_HEARTBEAT = 2;
 
   /**
@@ -35,6 +39,9 @@ final class Heartbeats {
    * because they need it only to replace the controller.
    */
   private static final int TICKS_PER_HEARTBEAT_TO_ALL = 10;
+
+  /** A node is told the metadata once so many of its heartbeats in a row name an older version. */
+  private static final int MOST_HEARTBEATS_BEHIND = 20;
 
   private final ProcessId self;
   private final List<Integer> members;
@@ -50,8 +57,10 @@ final class Heartbeats {
   /** Processes that could not be reached since the last heartbeat. */
   private final Set<ProcessId> suspects = new HashSet<>();
 
-  /** For each node with a sick disk, the version of the metadata that it knows. */
-  private final Map<Integer, Long> knownToSick = new HashMap<>();
+  /** For each node that needs {@link Hearsay}, the version of the metadata that it knows. */
+  private final Map<Integer, Long> knownToLaggards = new HashMap<>();
+
+  private final Map<Integer, Integer> heartbeatsBehind = new HashMap<>();
 
   private boolean diskFull;
   private int ticksUntilDue;
@@ -102,7 +111,7 @@ final class Heartbeats {
   /** Names a process in the next heartbeat, because a connection to it broke or failed. */
   void suspect(ProcessId process) {
     suspects.add(process);
-    knownToSick.remove(process.nodeId());
+    knownToLaggards.remove(process.nodeId());
     controllerRole.onHint(self.nodeId(), process);
   }
 
@@ -161,7 +170,7 @@ final class Heartbeats {
     }
     last = heartbeat;
     for (int listener : listeners) {
-      Long known = knownToSick.get(listener);
+      Long known = knownToLaggards.get(listener);
       network.sendHeartbeat(
           listener,
           known != null && quorum.isController()
@@ -197,11 +206,28 @@ final class Heartbeats {
                   + " is not the same here: run the same version of Cairn on all nodes, and"
                   + " report this as a bug"));
     }
-    if (heartbeat.disk().sick()) {
-      knownToSick.put(from.nodeId(), heartbeat.knownVersion());
+    if (heartbeat.disk().sick() || staysBehind(from.nodeId(), heartbeat)) {
+      knownToLaggards.put(from.nodeId(), heartbeat.knownVersion());
     } else {
-      knownToSick.remove(from.nodeId());
+      knownToLaggards.remove(from.nodeId());
     }
     controllerRole.onHeartbeat(from, heartbeat);
+  }
+
+  /** True if the node can be elected, but would not learn of it. */
+  private boolean staysBehind(int nodeId, Heartbeat heartbeat) {
+    if (!heartbeat.ready()
+        || heartbeat.diskFull()
+        || heartbeat.knownVersion() >= quorum.current().version()) {
+      heartbeatsBehind.remove(nodeId);
+      return false;
+    }
+    int behind = heartbeatsBehind.merge(nodeId, 1, Integer::sum);
+    if (behind == MOST_HEARTBEATS_BEHIND && quorum.isController()) {
+      LOG.info(
+          "Node {} lags behind the metadata quorum, so the controller tells it the metadata",
+          nodeId);
+    }
+    return behind >= MOST_HEARTBEATS_BEHIND;
   }
 }

@@ -90,6 +90,27 @@ class ClusterTest {
   }
 
   @Test
+  void aNodeWhosePartOfTheQuorumLearnsNothingStillTakesTheLead() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, TestCluster.withLongTimeouts(Map.of()))) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      int deaf = cluster.leader() % 3 + 1;
+      cluster.makeController(cluster.leader());
+      TestCalls.put(cluster, "key", "value");
+      cluster.node(deaf).metadataQuorum().close();
+      cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), deaf));
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .until(
+              () ->
+                  TestCalls.get(cluster.node(deaf), "key", Consistency.CONSISTENCY_STRONG)
+                      .equals("value"));
+    }
+  }
+
+  @Test
   void aLeaderTellsHowFarEachFollowerIsBehind() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
       cluster.start(1);
