@@ -115,6 +115,11 @@ final class ShardCosts {
         long began = System.nanoTime();
         cluster.processes().nodes().forEach(LocalNode::kill);
         cluster.processes().startAll();
+        try (CairnClient client = client(cluster)) {
+          for (int shard = 0; shard < shards; shard++) {
+            client.exists(firstKey(shard).getBytes(StandardCharsets.UTF_8));
+          }
+        }
         cluster.leaderPort();
         starts.add((System.nanoTime() - began) / 1e9);
       }

@@ -1,6 +1,5 @@
 package io.cairn.benchmarks;
 
-import com.google.protobuf.ByteString;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.node.CairnNode;
@@ -15,7 +14,6 @@ import io.cairn.rig.load.Lanes;
 import io.cairn.rig.load.Operations;
 import io.cairn.rig.load.Timeline;
 import io.cairn.rig.load.Turn;
-import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,7 +37,7 @@ import java.util.stream.Stream;
 public final class Testbed implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 50;
-  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("k");
+  private static final byte[] ANY_KEY = {'k'};
 
   private final TemporaryDirectory directory = new TemporaryDirectory();
   private final List<CairnNode> embedded = new ArrayList<>();
@@ -134,26 +132,15 @@ public final class Testbed implements AutoCloseable {
 
   /** Waits until all nodes are in sync. Returns the client port of the first shard's leader. */
   public int leaderPort() {
-    DescribeResponse view = embedded.isEmpty() ? awaitProcesses() : awaitEmbedded();
-    return clientPorts().get(view.getShards(0).getLeader() - 1);
-  }
-
-  private DescribeResponse awaitProcesses() {
-    DescribeResponse view = processes.awaitInSync(PATIENCE);
-    if (view.getShardsCount() == 1) {
-      processes.node(view.getShards(0).getLeader()).awaitServing(ANY_KEY);
-    }
-    return view;
-  }
-
-  private DescribeResponse awaitEmbedded() {
+    List<Integer> ports = clientPorts();
     try (CairnClient client = client().deadline(PATIENCE).build()) {
+      // First, because restarted nodes name their former leader until they have elected one.
+      client.exists(ANY_KEY);
       if (!Waits.until(
-          PATIENCE, POLL_MILLIS, () -> LocalCluster.isInSync(client.describe(), embedded.size()))) {
+          PATIENCE, POLL_MILLIS, () -> LocalCluster.isInSync(client.describe(), ports.size()))) {
         throw new IllegalStateException("the nodes are not in sync: " + client.describe());
       }
-      client.exists(ANY_KEY.toByteArray()); // a new leader must first apply a record of its epoch
-      return client.describe();
+      return ports.get(client.describe().getShards(0).getLeader() - 1);
     }
   }
 
