@@ -61,6 +61,11 @@ final class MetadataStateMachine extends BaseStateMachine {
   /** See {@link FirstRules#wereOverruled}. */
   private boolean firstRulesOverruled;
 
+  /** The truncations that Ratis has made in memory, but not yet on disk. */
+  private int queuedTruncations; // guarded by promises
+
+  private volatile long forcedLimit = Long.MAX_VALUE; // written under the lock of promises
+
   MetadataStateMachine(Owner owner, Promises promises) {
     this.promises = promises;
     this.owner = owner;
@@ -192,7 +197,11 @@ final class MetadataStateMachine extends BaseStateMachine {
       @Override
       public @Nullable Void get() throws ExecutionException {
         try {
-          promises.noteForced(lastIndex);
+          synchronized (promises) {
+            long limit = queuedTruncations == 0 ? Long.MAX_VALUE : forcedLimit;
+            promises.noteForced(Math.min(lastIndex, limit));
+            forcedLimit = limit;
+          }
           return null;
         } catch (IOException e) {
           throw new ExecutionException(e);
@@ -201,10 +210,30 @@ final class MetadataStateMachine extends BaseStateMachine {
     };
   }
 
+  /**
+   * Ratis calls this when it queues a truncation, and waits for the result once that is on disk.
+   */
   @Override
   public CompletableFuture<Void> truncate(long firstIndex) {
+    synchronized (promises) {
+      queuedTruncations++;
+      forcedLimit = Math.min(forcedLimit, firstIndex - 1);
+    }
     noteOrStop(() -> promises.noteTruncation(firstIndex));
-    return CompletableFuture.completedFuture(null);
+    return new CompletableFuture<>() {
+      @Override
+      public @Nullable Void get() {
+        synchronized (promises) {
+          queuedTruncations--;
+        }
+        return null;
+      }
+    };
+  }
+
+  /** Beyond this index, the entries that Ratis counts as forced may be truncated ones. */
+  long forcedLimit() {
+    return forcedLimit;
   }
 
   @Override

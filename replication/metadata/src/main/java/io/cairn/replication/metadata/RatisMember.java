@@ -94,8 +94,8 @@ final class RatisMember implements AutoCloseable {
     this.callIds = callIds;
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
-    Parameters parameters =
-        RatisSettings.parameters(options, standsAside, machine::onTerm, this::forcedIndex);
+    DurableAcks acks = new DurableAcks(() -> forcedIndex(machine), this::term);
+    Parameters parameters = RatisSettings.parameters(options, standsAside, machine::onTerm, acks);
     server =
         RaftServer.newBuilder()
             .setServerId(RatisSettings.peerId(options.self().nodeId()))
@@ -129,8 +129,12 @@ final class RatisMember implements AutoCloseable {
             () -> tick(restart), RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private long forcedIndex() {
-    return division.getRaftLog().getFlushIndex();
+  private long forcedIndex(MetadataStateMachine machine) {
+    return Math.min(machine.forcedLimit(), division.getRaftLog().getFlushIndex());
+  }
+
+  private long term() {
+    return division.getInfo().getCurrentTerm();
   }
 
   private void tick(Runnable restart) {

@@ -9,7 +9,6 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -111,17 +110,13 @@ final class RatisSettings {
   }
 
   static Parameters parameters(
-      RatisOptions options,
-      BooleanSupplier standsAside,
-      LongConsumer onTerm,
-      LongSupplier forcedIndex) {
+      RatisOptions options, BooleanSupplier standsAside, LongConsumer onTerm, DurableAcks acks) {
     Parameters parameters = new Parameters();
     RecipientCheck check =
         new RecipientCheck(
             peerId(options.self().nodeId()), group(options).getGroupId(), standsAside, onTerm);
     GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters,
-        (server, services) -> server.intercept(new DurableAcks(forcedIndex)).intercept(check));
+        parameters, (server, services) -> server.intercept(acks).intercept(check));
     Tls tls = options.tls();
     if (tls != null) {
       GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.own(), tls.trust(), true));

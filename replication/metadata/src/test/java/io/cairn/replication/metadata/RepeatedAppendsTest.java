@@ -1,10 +1,12 @@
 package io.cairn.replication.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.platform.commons.support.ReflectionSupport.tryToReadFieldValue;
 
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +14,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -34,7 +37,7 @@ class RepeatedAppendsTest {
         NettyChannelBuilder.forAddress("127.0.0.1", cluster.peers.get(0).port())
             .usePlaintext()
             .build();
-    stream = new Stream();
+    stream = new Stream(1);
     assertThat(stream.heartbeat().getNextIndex()).isZero();
   }
 
@@ -60,7 +63,7 @@ class RepeatedAppendsTest {
 
   @Test
   void aRepeatOnANewStreamIsNotAcknowledgedBeforeTheForce() throws Exception {
-    Stream other = new Stream();
+    Stream other = new Stream(1);
     CompletableFuture<AppendEntriesReplyProto> first;
     synchronized (lockOfForces()) {
       first = stream.append(2);
@@ -71,6 +74,41 @@ class RepeatedAppendsTest {
     }
     assertThat(first.join().getMatchIndex()).isEqualTo(1);
     assertThat(other.append(2).join().getMatchIndex()).isEqualTo(1);
+  }
+
+  @Test
+  void replacedEntriesDoNotCountAsForced() throws Exception {
+    assertThat(stream.append(5).join().getMatchIndex()).isEqualTo(4);
+    Stream next = new Stream(2);
+    CompletableFuture<Void> both;
+    synchronized (lockOfWrites()) {
+      CompletableFuture<?> stalled = stream.append(6);
+      stream.heartbeat();
+      both = CompletableFuture.allOf(stalled, next.append(3));
+      next.heartbeat();
+      assertThat(new Stream(2).append(3).join().getResult()).isEqualTo(AppendResult.INCONSISTENCY);
+    }
+    both.join();
+    await().atMost(RatisCluster.LIMIT).until(() -> next.append(3).join().getMatchIndex() == 2);
+  }
+
+  @Test
+  void anAppendThatANewerTermHasOvertakenIsNotAcknowledged() throws Exception {
+    CompletableFuture<AppendEntriesReplyProto> overtaken;
+    synchronized (lockOfWrites()) {
+      overtaken = stream.append(2);
+      stream.heartbeat();
+      new Stream(2).heartbeat();
+    }
+    assertThat(overtaken.join().getResult()).isEqualTo(AppendResult.NOT_LEADER);
+    assertThat(overtaken.join().getTerm()).isEqualTo(2);
+  }
+
+  /** The thread of Ratis' log needs it after each write. */
+  private Object lockOfWrites() throws Exception {
+    Object member = part(part(cluster.member(1), "supervisor"), "member");
+    RaftServer.Division division = (RaftServer.Division) part(member, "division");
+    return part(part(division.getRaftLog(), "fileLogWorker"), "writeTasks");
   }
 
   /** A force ends only when {@link Promises} has noted it. */
@@ -87,6 +125,11 @@ class RepeatedAppendsTest {
         new ConcurrentHashMap<>();
     private final StreamObserver<AppendEntriesRequestProto> requests =
         RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(this);
+    private final long term;
+
+    Stream(long term) {
+      this.term = term;
+    }
 
     /** Returns once the member has read all earlier requests. It waits for no force. */
     AppendEntriesReplyProto heartbeat() {
@@ -96,7 +139,7 @@ class RepeatedAppendsTest {
     /** Sends the first entries of the log. */
     CompletableFuture<AppendEntriesReplyProto> append(int count) {
       long callId = replies.size();
-      var request = AppendEntriesRequestProto.newBuilder().setLeaderTerm(1).setLeaderCommit(-1);
+      var request = AppendEntriesRequestProto.newBuilder().setLeaderTerm(term).setLeaderCommit(-1);
       request
           .getServerRequestBuilder()
           .setCallId(callId)
@@ -107,7 +150,7 @@ class RepeatedAppendsTest {
       for (int index = 0; index < count; index++) {
         request
             .addEntriesBuilder()
-            .setTerm(1)
+            .setTerm(term)
             .setIndex(index)
             .getMetadataEntryBuilder()
             .setCommitIndex(-1);
@@ -120,7 +163,7 @@ class RepeatedAppendsTest {
 
     @Override
     public void onNext(AppendEntriesReplyProto reply) {
-      replies.get(reply.getServerReply().getCallId()).complete(reply);
+      Objects.requireNonNull(replies.get(reply.getServerReply().getCallId())).complete(reply);
     }
 
     @Override
