@@ -127,6 +127,9 @@ final class KeyEstimate {
       }
     }
     Walk walk = walk(ReadTier.MEMTABLE_TIER, from, to, samples * SAMPLE_KEYS);
+    if (walk.keys > 0 && walk.entries <= walk.keys && !walk.followsDeletions) {
+      return (double) samples; // it has met no old value, whatever RocksDB estimates
+    }
     // An iterator jumps over most old values of a key, so its own count is the second choice.
     long entries =
         walk.keys < samples * SAMPLE_KEYS ? sizes.entriesInMemory(from, to) : walk.entries;
@@ -160,18 +163,25 @@ final class KeyEstimate {
     return (double) keys / Math.max(Math.max(1, keys), all.entries - memory.entries);
   }
 
-  /** The live keys that an iterator has passed, and all entries that it has passed. */
-  private record Walk(long keys, long entries) {}
+  /**
+   * The live keys that an iterator has passed, and all entries that it has passed.
+   *
+   * @param followsDeletions true if its range has deleted keys before the first live one
+   */
+  private record Walk(long keys, long entries, boolean followsDeletions) {}
 
   private Walk walk(ReadTier tier, byte[] from, byte[] to, long mostKeys) throws RocksDBException {
     try (Slice end = new Slice(to);
         ReadOptions options =
             new ReadOptions().setFillCache(false).setReadTier(tier).setIterateUpperBound(end);
         RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
+      PerfContext counters = handles.db.getPerfContext();
+      counters.reset();
       iterator.seek(from);
+      boolean followsDeletions = counters.getInternalDeleteSkippedCount() > 0;
       Walk walk = walk(iterator, mostKeys);
       iterator.status();
-      return walk;
+      return new Walk(walk.keys, walk.entries, followsDeletions);
     }
   }
 
@@ -183,6 +193,8 @@ final class KeyEstimate {
       iterator.next();
     }
     return new Walk(
-        keys, counters.getInternalKeySkippedCount() + counters.getInternalDeleteSkippedCount());
+        keys,
+        counters.getInternalKeySkippedCount() + counters.getInternalDeleteSkippedCount(),
+        false);
   }
 }

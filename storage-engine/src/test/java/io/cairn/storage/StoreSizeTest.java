@@ -64,11 +64,18 @@ class StoreSizeTest {
   @Test
   void aLargeWriteBufferIsSampled() {
     put(0, 60_000, 1);
-    assertThat(store.estimateKeys()).isCloseTo(60_000, withinPercentage(2));
+    assertThat(store.estimateKeys()).isEqualTo(60_000);
     for (int i = 0; i < 2_000; i++) {
       put(30_000, 30_010, 1);
     }
     assertThat(store.estimateKeys()).isCloseTo(60_000, withinPercentage(40));
+  }
+
+  @Test
+  void deletedKeysInALargeWriteBufferDoNotCount() {
+    put(0, 60_000, 1);
+    delete(0, 50_000, 1);
+    assertThat(store.estimateKeys()).isLessThan(30_000);
   }
 
   private void assertKeys(long keys) {
