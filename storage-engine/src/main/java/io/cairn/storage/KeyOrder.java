@@ -8,7 +8,7 @@ import java.util.Arrays;
  */
 final class KeyOrder {
   /** Fewer keys lie too far apart in a write buffer to gain anything. */
-  static final int LEAST_WRITES = 512;
+  static final int LEAST_WRITES = 128;
 
   // A write is sorted as one long: the key's bytes after the prefix of all keys, then its index.
   private static final int KEY_BYTES = 6;

@@ -48,11 +48,20 @@ class RowCacheTest {
   }
 
   @Test
-  void aRowThatIsOnlyWrittenLeavesTheCache() {
-    for (int version = 2; version <= 5; version++) {
+  void aRowOutlastsABurstOfWrites() {
+    for (int version = 2; version <= 16; version++) {
       StoreTesting.apply(store, "key", "new", version);
     }
-    assertVersion(5);
+    assertVersion(16);
+    assertThat(resources.rowCacheStatistics().hits()).isOne();
+  }
+
+  @Test
+  void aRowThatIsOnlyWrittenLeavesTheCache() {
+    for (int version = 2; version <= 17; version++) {
+      StoreTesting.apply(store, "key", "new", version);
+    }
+    assertVersion(17);
     assertThat(resources.rowCacheStatistics().hits()).isZero();
   }
 

@@ -16,8 +16,8 @@ final class ApplyRule {
   /** Twice as much gains little more. With its last record, such a batch fits a buffer of 1 MiB. */
   static final int STREAM_BATCH_BYTES = 768 << 10;
 
-  /** Writes are a stream while each tick brings this much. */
-  static final int STREAM_TICK_BYTES = 8 << 10;
+  /** Writes are a stream while each tick brings this much: in a second, enough to sort. */
+  static final int STREAM_TICK_BYTES = 1 << 10;
 
   /** Batches stay small for this long after a call has needed the store or the whole tail. */
   static final int READ_TICKS = 100;

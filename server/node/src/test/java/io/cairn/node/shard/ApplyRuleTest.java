@@ -85,6 +85,23 @@ class ApplyRuleTest {
   }
 
   @Test
+  void aLoadThatIsSpreadOverShardsGetsOneBatchASecondInEach() {
+    List<ApplyRule> rules =
+        Stream.generate(() -> new ApplyRule(appliers, false)).limit(24).toList();
+    LogRecord ofOneTick = ApplierTest.record(0, 4 << 10);
+    int batches = 0;
+    for (int tick = 0; tick < ApplyRule.MOST_TICKS; tick++) {
+      appliers.onTick();
+      for (ApplyRule each : rules) {
+        each.onCommitted(ofOneTick);
+        each.onTick();
+        batches += each.takeBatch(false) ? 1 : 0;
+      }
+    }
+    assertThat(batches).isEqualTo(rules.size());
+  }
+
+  @Test
   void manyStreamsShareTheMemory() {
     List<ApplyRule> rules =
         Stream.generate(() -> new ApplyRule(appliers, false)).limit(200).toList();
