@@ -267,10 +267,16 @@ final class QuorumFounding {
       LOG.warn("The cluster has forgotten this node: it joins again");
       roundsRemoved = 0;
       beginAnew();
-    } else if (roundsRemoved > 0 && answer.getNewestStart() != 0) {
-      // No other disk has its place: it was removed for a repair, which a crash has interrupted.
+    } else if (roundsRemoved > 0 && (answer.getNewestStart() != 0 || !wasRegistered())) {
+      // It was removed for a repair, which a crash has interrupted. A disk that was never
+      // registered asks as an empty one does: the controller refuses if another has its place.
       seat.maybeVacate(this::onVacated);
     }
+  }
+
+  private boolean wasRegistered() {
+    return newestStarts.of(peers.hello().getNodeId(), PeerCodec.uuid(peers.hello().getStoreId()))
+        != 0;
   }
 
   /** True if the disk records how it became part of a quorum. Any thread. */

@@ -14,6 +14,8 @@ import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
+import io.cairn.peer.v1.SeatAnswer;
+import io.cairn.peer.v1.SeatRequest;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions;
@@ -72,6 +74,12 @@ class QuorumFoundingTest {
                             .setStoreId(PeerCodec.text(OTHER_STORE))
                             .setNewestStart(newestStart)
                             .build());
+                    answers.onCompleted();
+                  }
+
+                  @Override
+                  public void vacateSeat(SeatRequest request, StreamObserver<SeatAnswer> answers) {
+                    answers.onNext(SeatAnswer.getDefaultInstance());
                     answers.onCompleted();
                   }
                 })
@@ -147,28 +155,61 @@ class QuorumFoundingTest {
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
     try (RatisMetadata metadata =
         RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum))) {
-      Hello hello = Hello.newBuilder().setNodeId(1).setStoreId("0".repeat(32)).build();
-      QuorumFounding founding =
-          new QuorumFounding(
-              quorum,
-              earlierStarts,
-              new NewestStarts(directory.resolve("newest-starts"), quorum),
-              new QuorumPeers(
-                  hello,
-                  new RandomId(data, metadata),
-                  List.of(member(1), member(2), member(3)),
-                  address -> InProcessChannelBuilder.forName(otherName).build(),
-                  timer,
-                  1_000),
-              metadata,
-              failure -> false,
-              failStop);
+      QuorumFounding founding = founding(quorum, earlierStarts, metadata, failStop);
       founding.beginIfKnown();
       founding.start();
       await().atMost(LIMIT).until(() -> failStop.hasFailed() || metadata.isController());
       founding.close();
       return metadata.isController();
     }
+  }
+
+  /** The crash came after its removal for a repair, and before the cluster had registered it. */
+  @Test
+  void aRemovedFounderThatNobodyKnowsYetJoinsAnew() throws IOException {
+    Path quorum = directory.resolve("quorum");
+    new FoundingRecord(false, Map.of(2, OTHER_STORE)).write(quorum);
+    FailStop failStop = new FailStop(failure -> {});
+    List<Integer> ports = TestPorts.take(2);
+    RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", ports.get(0));
+    RatisOptions.Peer stays = new RatisOptions.Peer(2, "127.0.0.1", ports.get(1));
+    List<RatisOptions.Peer> both = List.of(self, stays);
+    try (RatisMetadata metadata =
+            RatisMetadata.waiting(RatisOptions.of(self, both, "test", quorum));
+        RatisMetadata second =
+            RatisMetadata.waiting(RatisOptions.of(stays, both, "test", directory.resolve("2")))) {
+      QuorumFounding founding = founding(quorum, Set.of(), metadata, failStop);
+      second.begin();
+      founding.beginIfKnown();
+      founding.start();
+      await().atMost(LIMIT).until(() -> metadata.isController() || second.isController());
+      (second.isController() ? second : metadata).changeMembers(List.of(stays)).join();
+
+      FoundingRecord joined = new FoundingRecord(true, Map.of());
+      await()
+          .atMost(LIMIT)
+          .until(() -> failStop.hasFailed() || joined.equals(FoundingRecord.readOrNull(quorum)));
+      assertThat(failStop.hasFailed()).isFalse();
+      founding.close();
+    }
+  }
+
+  private QuorumFounding founding(
+      Path quorum, Set<Long> earlierStarts, RatisMetadata metadata, FailStop failStop) {
+    return new QuorumFounding(
+        quorum,
+        earlierStarts,
+        new NewestStarts(directory.resolve("newest-starts"), quorum),
+        new QuorumPeers(
+            Hello.newBuilder().setNodeId(1).setStoreId("0".repeat(32)).build(),
+            new RandomId(data, metadata),
+            List.of(member(1), member(2), member(3)),
+            address -> InProcessChannelBuilder.forName(otherName).build(),
+            timer,
+            1_000),
+        metadata,
+        failure -> false,
+        failStop);
   }
 
   private static NodeConfig.Member member(int nodeId) {
