@@ -466,7 +466,7 @@ class NodeFailureTest {
     assertThatThrownBy(() -> TestNodes.start(directory))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("Shard 0 cannot be opened")
-        .hasMessageContaining(Advice.KEEP);
+        .hasMessageContaining("The log is damaged. " + Advice.KEEP);
   }
 
   @Test

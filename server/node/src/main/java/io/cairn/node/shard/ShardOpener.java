@@ -80,7 +80,8 @@ final class ShardOpener {
         || failed instanceof IllegalStateException) {
       String advice = Advice.after(failed);
       if (advice.isEmpty() && Damage.isCauseOf(failed)) {
-        advice = (failed instanceof StoreException ? " The store is damaged. " : " ") + Advice.KEEP;
+        String part = failed instanceof StoreException ? "store" : "log";
+        advice = " The " + part + " is damaged. " + Advice.KEEP;
       }
       return new NodeStartException(
           "Shard " + number + " cannot be opened: " + failed.getMessage() + "." + advice, failed);
