@@ -179,11 +179,12 @@ class QuorumFoundingTest {
         RatisMetadata second =
             RatisMetadata.waiting(RatisOptions.of(stays, both, "test", directory.resolve("2")))) {
       QuorumFounding founding = founding(quorum, Set.of(), metadata, failStop);
+      metadata.standAside(true);
       second.begin();
       founding.beginIfKnown();
       founding.start();
-      await().atMost(LIMIT).until(() -> metadata.isController() || second.isController());
-      (second.isController() ? second : metadata).changeMembers(List.of(stays)).join();
+      await().atMost(LIMIT).until(second::isController);
+      second.changeMembers(List.of(stays)).join();
 
       FoundingRecord joined = new FoundingRecord(true, Map.of());
       await()
