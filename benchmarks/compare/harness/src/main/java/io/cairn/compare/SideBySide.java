@@ -29,6 +29,8 @@ final class SideBySide {
   /** The processors that the compilers of a warm side use at most. */
   private static final double QUIET_COMPILERS = 0.05;
 
+  private static final int MOST_TURNS_IN_A_ROW = 8;
+
   private static final long SLOW_DISK_MICROS = 1_000;
 
   private final Options options;
@@ -108,7 +110,7 @@ final class SideBySide {
         DoubleSummaryStatistics compilers = new DoubleSummaryStatistics();
         for (Workload load : loads) {
           if (load.label(each.getKey()).isPresent()) {
-            compilers.accept(turn(each.getKey(), load).compilers());
+            compilers.accept(warm(each.getKey(), load));
           }
         }
         each.setValue(compilers.getAverage());
@@ -124,6 +126,19 @@ final class SideBySide {
                 "%s is not warm: its compilers use %.2f processors%n",
                 side.name(),
                 compilers));
+  }
+
+  /**
+   * Repeats a load while it is cold, because a slow one needs more turns to be compiled. Returns
+   * the processors that the compilers used in its first turn.
+   */
+  private double warm(Side side, Workload load) throws IOException, InterruptedException {
+    double first = turn(side, load).compilers();
+    double last = first;
+    for (int turns = 1; turns < MOST_TURNS_IN_A_ROW && last >= 2 * QUIET_COMPILERS; turns++) {
+      last = turn(side, load).compilers();
+    }
+    return first;
   }
 
   private Turn turn(Side side, Workload load) throws IOException, InterruptedException {
