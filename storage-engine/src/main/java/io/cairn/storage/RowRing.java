@@ -33,9 +33,9 @@ final class RowRing {
   private static final int KEY = 24;
 
   // The byte USE has a flag, and the number of batches that may still renew the row before its
-  // next read. Renewals run beside the calls, and cost a fraction of a miss.
-  private static final byte WAS_READ = 16;
-  private static final byte RENEWALS = 15;
+  // next read. Three renewals cost about as much as one miss.
+  private static final byte WAS_READ = 4;
+  private static final byte RENEWALS = 3;
 
   private static final int BUCKET_BYTES = 8 * Long.BYTES;
 

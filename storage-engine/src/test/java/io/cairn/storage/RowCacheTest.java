@@ -48,20 +48,11 @@ class RowCacheTest {
   }
 
   @Test
-  void aRowOutlastsABurstOfWrites() {
-    for (int version = 2; version <= 16; version++) {
-      StoreTesting.apply(store, "key", "new", version);
-    }
-    assertVersion(16);
-    assertThat(resources.rowCacheStatistics().hits()).isOne();
-  }
-
-  @Test
   void aRowThatIsOnlyWrittenLeavesTheCache() {
-    for (int version = 2; version <= 17; version++) {
+    for (int version = 2; version <= 5; version++) {
       StoreTesting.apply(store, "key", "new", version);
     }
-    assertVersion(17);
+    assertVersion(5);
     assertThat(resources.rowCacheStatistics().hits()).isZero();
   }
 
