@@ -1,7 +1,5 @@
 package io.cairn.storage;
 
-import java.util.Arrays;
-
 /** A cursor over a {@link RocksDbBatch}'s puts and deletes of single keys, in their order. */
 final class BatchWrites {
   private static final byte[] NONE = new byte[0];
@@ -18,24 +16,19 @@ final class BatchWrites {
 
   int valueLength;
 
-  private int recordPosition;
   private int position;
   private int end;
-  private int[] marks = new int[16];
-  private int markCount;
 
-  /** Moves before the first write, and forgets all marks. */
+  /** Moves before the first write. */
   BatchWrites start(RocksDbBatch batch) {
     bytes = batch.buffer();
     position = RocksDbBatch.HEADER_BYTES;
     end = (int) batch.sizeBytes();
-    markCount = 0;
     return this;
   }
 
   boolean next() {
     while (position < end) {
-      recordPosition = position;
       byte tag = bytes[position++];
       boolean isWrite = tag == RocksDbBatch.TAG_PUT || tag == RocksDbBatch.TAG_DELETE;
       if (!isWrite && tag != RocksDbBatch.TAG_DELETE_RANGE) {
@@ -64,22 +57,5 @@ final class BatchWrites {
         return value;
       }
     }
-  }
-
-  /** Remembers the current write for {@link #backToMark}. */
-  void mark() {
-    if (markCount == marks.length) {
-      marks = Arrays.copyOf(marks, 2 * markCount);
-    }
-    marks[markCount++] = recordPosition;
-  }
-
-  /** Moves to the last marked write and removes its mark. Returns false if there is none. */
-  boolean backToMark() {
-    if (markCount == 0) {
-      return false;
-    }
-    position = marks[--markCount];
-    return next();
   }
 }

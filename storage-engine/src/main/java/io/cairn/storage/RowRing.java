@@ -21,21 +21,24 @@ final class RowRing {
 
   static final int NO_SLOT = -1;
 
+  /** Stands for a batch's mark if a read gave the value, or if no batch is under way. */
+  static final byte NO_BATCH = 0;
+
   // The positions in a row. Its stored value follows the key, and is empty if the key is absent.
   private static final int SIZE = 0;
   private static final int KEY_LENGTH = 2;
   private static final int VALUE_LENGTH = 4;
   private static final int USE = 6;
-  private static final int IS_HIDDEN = 7;
+  private static final int BATCH = 7;
   private static final int GENERATION = 8;
   private static final int HASH = 16;
   private static final int VALUE_CRC = 20;
   private static final int KEY = 24;
 
   // The byte USE has a flag, and the number of batches that may still renew the row before its
-  // next read. Three renewals cost about as much as one miss.
-  private static final byte WAS_READ = 4;
-  private static final byte RENEWALS = 3;
+  // next read. A renewal is far cheaper than a miss.
+  private static final byte WAS_READ = 16;
+  private static final byte RENEWALS = 15;
 
   private static final int BUCKET_BYTES = 8 * Long.BYTES;
 
@@ -93,14 +96,17 @@ final class RowRing {
 
   /**
    * Returns null for an absent key, and {@link StoredRecord#notCached} for a hidden or damaged row.
+   *
+   * @param batch the mark of the batch under way, which hides the rows that have it
    */
-  @Nullable StoredRecord read(int slot) {
+  @Nullable StoredRecord read(int slot, byte batch) {
     int address = (int) entry(slot);
     ByteBuffer page = rows.page(address);
     int row = inPage(address);
     int length = page.getShort(row + VALUE_LENGTH);
     page.get(row + KEY + page.getShort(row + KEY_LENGTH), scratch, 0, length);
-    if (page.get(row + IS_HIDDEN) != 0 || page.getInt(row + VALUE_CRC) != crc(scratch, 0, length)) {
+    boolean isHidden = batch != NO_BATCH && page.get(row + BATCH) == batch;
+    if (isHidden || page.getInt(row + VALUE_CRC) != crc(scratch, 0, length)) {
       return StoredRecord.notCached();
     }
     page.put(row + USE, (byte) (WAS_READ | RENEWALS));
@@ -108,28 +114,24 @@ final class RowRing {
     return StoredValue.parseOrNull(scratch, length, false);
   }
 
-  /**
-   * Hides a row until it gets a value. Removes it instead if it is only written; then returns
-   * false.
-   */
-  boolean hideOrRemove(int slot) {
+  /** Gives a row a batch's value and mark. Removes it instead if it is only written. */
+  void renew(int slot, byte batch, byte[] value, int from, int length) {
     int address = (int) entry(slot);
     ByteBuffer page = rows.page(address);
     int row = inPage(address);
-    if (page.get(row + IS_HIDDEN) == 0) {
+    if (page.get(row + BATCH) != batch) {
       byte use = page.get(row + USE);
       if ((use & RENEWALS) == 0) {
-        setEntry(slot, 0);
-        return false;
+        remove(slot);
+        return;
       }
-      page.put(row + USE, (byte) (use - 1)).put(row + IS_HIDDEN, (byte) 1);
+      page.put(row + USE, (byte) (use - 1)).put(row + BATCH, batch);
     }
-    return true;
+    setOrRemove(slot, value, from, length);
   }
 
-  boolean isHidden(int slot) {
-    int address = (int) entry(slot);
-    return rows.page(address).get(inPage(address) + IS_HIDDEN) != 0;
+  void remove(int slot) {
+    setEntry(slot, 0);
   }
 
   /** Gives a row a value. If that does not fit, removes the row and returns false. */
@@ -139,29 +141,25 @@ final class RowRing {
     int row = inPage(address);
     int before = KEY + page.getShort(row + KEY_LENGTH);
     if (before + length > page.getShort(row + SIZE)) {
-      setEntry(slot, 0);
+      remove(slot);
       return false;
     }
     page.put(row + before, value, from, length);
     page.putShort(row + VALUE_LENGTH, (short) length);
     page.putInt(row + VALUE_CRC, crc(value, from, length));
-    page.put(row + IS_HIDDEN, (byte) 0);
     return true;
   }
 
-  /**
-   * Adds a hidden row for a key that has none. Returns its slot, or {@link #NO_SLOT} if it is
-   * refused.
-   */
-  int add(int hash, long generation, byte[] key, int from, int length, int valueLength) {
-    if (closed || length + valueLength > MAX_ROW_BYTES) {
-      return NO_SLOT;
+  /** Adds a row for a key that has none. */
+  void add(int hash, long generation, byte[] key, byte[] value, int valueLength) {
+    if (closed || key.length + valueLength > MAX_ROW_BYTES) {
+      return;
     }
     if (index.bytes() == 0) {
       rows.add();
       index.add();
     }
-    int size = (KEY + length + valueLength + Long.BYTES - 1) & -Long.BYTES;
+    int size = (KEY + key.length + valueLength + Long.BYTES - 1) & -Long.BYTES;
     if (inPage(head) + size >= PAGE_BYTES) {
       turnPage();
     }
@@ -169,17 +167,16 @@ final class RowRing {
     ByteBuffer page = rows.page(head);
     int row = inPage(head);
     page.putShort(row + SIZE, (short) size);
-    page.putShort(row + KEY_LENGTH, (short) length);
-    page.putShort(row + VALUE_LENGTH, (short) 0);
+    page.putShort(row + KEY_LENGTH, (short) key.length);
     page.put(row + USE, RENEWALS);
-    page.put(row + IS_HIDDEN, (byte) 1);
+    page.put(row + BATCH, NO_BATCH);
     page.putLong(row + GENERATION, generation);
     page.putInt(row + HASH, hash);
-    page.put(row + KEY, key, from, length);
+    page.put(row + KEY, key);
     page.putShort(row + size + SIZE, (short) 0);
     setEntry(slot, entryOf(hash, head));
     head += size;
-    return slot;
+    setOrRemove(slot, value, 0, valueLength);
   }
 
   /** Moves the head to the next page, behind the rows that stay there. */

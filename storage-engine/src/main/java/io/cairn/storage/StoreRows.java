@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * One store's rows in the {@link RowCache}. A visible row always equals what RocksDB has:
  *
  * <ul>
- *   <li>A batch hides the rows of its keys before it is written, and gives them their values
- *       afterwards. If it fails, they stay hidden.
+ *   <li>A batch gives the rows of its keys their values and its mark before it is written. The mark
+ *       hides them until the batch ends. A batch that fails removes them before it ends.
  *   <li>A read adds its row only if no batch was under way since the read began.
  *   <li>Each opening and each range delete takes a new generation, and so abandons all rows.
  * </ul>
@@ -38,8 +38,17 @@ final class StoreRows {
     RowRing ring = cache.ring(hash);
     synchronized (ring) {
       int slot = ring.find(hash, current, key, 0, key.length);
-      return slot == RowRing.NO_SLOT ? StoredRecord.notCached() : ring.read(slot);
+      return slot == RowRing.NO_SLOT ? StoredRecord.notCached() : ring.read(slot, batchMark());
     }
+  }
+
+  /**
+   * Returns the mark of the batch under way. Marks repeat, so a batch may hide an older row too,
+   * which only costs a miss. A reader asks under the ring's lock.
+   */
+  private byte batchMark() {
+    long now = stamp.get();
+    return now % 2 == 0 ? RowRing.NO_BATCH : (byte) now;
   }
 
   long stamp() {
@@ -73,52 +82,42 @@ final class StoreRows {
       }
       int slot = ring.find(hash, current, key, 0, key.length);
       if (slot == RowRing.NO_SLOT || !ring.setOrRemove(slot, value, 0, length)) {
-        slot = ring.add(hash, current, key, 0, key.length, length);
-        if (slot != RowRing.NO_SLOT) {
-          ring.setOrRemove(slot, value, 0, length);
-        }
+        ring.add(hash, current, key, value, length);
       }
     }
   }
 
-  /** Hides the rows of the batch's keys. {@link #afterWrite} must follow. */
+  /** Renews and hides the rows of the batch's keys. {@link #afterWrite} must follow. */
   void beforeWrite(RocksDbBatch batch) {
     stamp.incrementAndGet();
-    BatchWrites writes = batch.ownWrites().start(batch);
     if (!batch.deletedRanges().isEmpty()) {
       generation = cache.newGeneration();
-      return;
-    }
-    if (!isUsed) {
-      return;
-    }
-    long current = generation;
-    while (writes.next()) {
-      int hash = RowCache.hash(current, writes.bytes, writes.keyPosition, writes.keyLength);
-      RowRing ring = cache.ring(hash);
-      synchronized (ring) {
-        int slot = ring.find(hash, current, writes.bytes, writes.keyPosition, writes.keyLength);
-        if (slot != RowRing.NO_SLOT && ring.hideOrRemove(slot)) {
-          writes.mark();
-        }
-      }
+    } else if (isUsed) {
+      renewOrRemove(batch, true);
     }
   }
 
-  /** Goes backwards, so that a key which the batch writes twice never shows its first value. */
   void afterWrite(RocksDbBatch batch, boolean isWritten) {
-    BatchWrites writes = batch.ownWrites();
+    if (!isWritten) {
+      renewOrRemove(batch, false);
+    }
+    stamp.incrementAndGet();
+  }
+
+  private void renewOrRemove(RocksDbBatch batch, boolean renews) {
     long current = generation;
-    while (isWritten && writes.backToMark()) {
+    byte mark = batchMark();
+    for (BatchWrites writes = batch.ownWrites().start(batch); writes.next(); ) {
       int hash = RowCache.hash(current, writes.bytes, writes.keyPosition, writes.keyLength);
       RowRing ring = cache.ring(hash);
       synchronized (ring) {
         int slot = ring.find(hash, current, writes.bytes, writes.keyPosition, writes.keyLength);
-        if (slot != RowRing.NO_SLOT && ring.isHidden(slot)) {
-          ring.setOrRemove(slot, writes.bytes, writes.valuePosition, writes.valueLength);
+        if (slot != RowRing.NO_SLOT && renews) {
+          ring.renew(slot, mark, writes.bytes, writes.valuePosition, writes.valueLength);
+        } else if (slot != RowRing.NO_SLOT) {
+          ring.remove(slot);
         }
       }
     }
-    stamp.incrementAndGet();
   }
 }

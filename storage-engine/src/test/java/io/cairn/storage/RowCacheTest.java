@@ -48,12 +48,37 @@ class RowCacheTest {
   }
 
   @Test
+  void aRowOutlastsFifteenBatchesWithoutARead() {
+    writeVersions(2, 16);
+    assertVersion(16);
+    assertThat(resources.rowCacheStatistics().hits()).isOne();
+  }
+
+  @Test
   void aRowThatIsOnlyWrittenLeavesTheCache() {
-    for (int version = 2; version <= 5; version++) {
+    writeVersions(2, 17);
+    assertVersion(17);
+    assertThat(resources.rowCacheStatistics().hits()).isZero();
+  }
+
+  private void writeVersions(int first, int last) {
+    for (int version = first; version <= last; version++) {
       StoreTesting.apply(store, "key", "new", version);
     }
-    assertVersion(5);
-    assertThat(resources.rowCacheStatistics().hits()).isZero();
+  }
+
+  @Test
+  void aBatchShowsNoValueWhileItIsUnderWayOrIfItFails() {
+    StoreRows rows = store.handles().rows;
+    try (RocksDbBatch batch = (RocksDbBatch) store.newBatch()) {
+      StoreTesting.put(batch, KEY, bytes("new"), 2);
+      for (int i = 0; i < 300; i++) { // with each mark that a batch can have
+        rows.beforeWrite(batch);
+        assertVersion(1);
+        rows.afterWrite(batch, false);
+        assertVersion(1);
+      }
+    }
   }
 
   @Test
