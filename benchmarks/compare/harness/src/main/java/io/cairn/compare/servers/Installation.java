@@ -26,6 +26,10 @@ public record Installation(Path home, Path cairn, Path temporary) {
    */
   private static final List<String> JVM_FLAGS = List.of("-Xms64m", "-Xmx1g", "-XX:+UseParallelGC");
 
+  /** With protobuf, because the messages of a release may need its version. */
+  private static final String CLIENT_JARS =
+      "{cairn-server-client,cairn-server-api,cairn-replication-core,protobuf-java}-*.jar";
+
   /**
    * Returns the command that runs a class of a module with that module's libraries.
    *
@@ -52,9 +56,7 @@ public record Installation(Path home, Path cairn, Path temporary) {
   private String cairnClient(String module) throws IOException {
     StringBuilder path = new StringBuilder();
     if (module.equals("cairn")) {
-      try (var jars =
-          Files.newDirectoryStream(
-              cairn.resolve("lib"), "cairn-{server-client,server-api,replication-core}-*.jar")) {
+      try (var jars = Files.newDirectoryStream(cairn.resolve("lib"), CLIENT_JARS)) {
         jars.forEach(jar -> path.append(jar).append(':'));
       }
     }
