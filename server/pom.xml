@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn</groupId>
     <artifactId>cairn-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>cairn-server</artifactId>
   <packaging>pom</packaging>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn</groupId>
     <artifactId>cairn-server</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>cairn-test</artifactId>
   <name>Cairn for JUnit</name>
