@@ -53,6 +53,22 @@
     </resources>
     <plugins>
       <plugin>
+        <!-- The commit for version.properties. Without git, or without its history, the version has none. -->
+        <groupId>io.github.git-commit-id</groupId>
+        <artifactId>git-commit-id-maven-plugin</artifactId>
+        <version>9.2.0</version>
+        <executions><execution><goals><goal>revision</goal></goals></execution></executions>
+        <configuration>
+          <dotGitDirectory>${maven.multiModuleProjectDirectory}/.git</dotGitDirectory>
+          <!-- JGit would report the commit of the main checkout in a linked worktree. -->
+          <useNativeGit>true</useNativeGit>
+          <abbrevLength>8</abbrevLength>
+          <includeOnlyProperties><property>git.commit.id.abbrev</property></includeOnlyProperties>
+          <failOnNoGitDirectory>false</failOnNoGitDirectory>
+          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+        </configuration>
+      </plugin>
+      <plugin>
         <!-- Test nodes and clusters for server/backup. The jar is published, so it gets no keys and no recordings. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

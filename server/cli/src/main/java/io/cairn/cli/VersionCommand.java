@@ -2,6 +2,7 @@ package io.cairn.cli;
 
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.node.config.CairnVersion;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -9,7 +10,7 @@ import picocli.CommandLine.IVersionProvider;
 /** {@code cairn version}. */
 @Command(
     name = "version",
-    description = "Show the version of Cairn, and of the Java that runs it.",
+    description = "Show Cairn's version and commit, and the Java that runs it.",
     footer = "  cairn version")
 final class VersionCommand extends BaseCommand {
 
@@ -18,7 +19,7 @@ final class VersionCommand extends BaseCommand {
     @Override
     public String[] getVersion() {
       return new String[] {
-        "cairn " + number(),
+        "cairn " + CairnVersion.version(),
         "java  %s (%s), %s %s"
             .formatted(
                 System.getProperty("java.version"),
@@ -33,11 +34,5 @@ final class VersionCommand extends BaseCommand {
   public Integer call() {
     List.of(new Lines().getVersion()).forEach(shell().out()::println);
     return ExitCode.OK;
-  }
-
-  /** Returns the version from the jar's manifest; "development" when there is no jar. */
-  static String number() {
-    String version = VersionCommand.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
   }
 }
