@@ -9,7 +9,6 @@ import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RunReader;
-import io.cairn.backup.files.SortedChanges;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.migration.Migration;
@@ -33,9 +32,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore of one cut, in two steps. {@link #plan} chooses the cut, copies its keys to scratch
- * files, and changes no key. {@link #write} then changes the cluster. It reads only that copy, so
- * it ends well even if the backup is deleted meanwhile.
+ * A restore of one cut, in two steps. {@link #plan} chooses the cut, checks its files, copies its
+ * keys ({@link CutKeys}), and changes no key. {@link #write} then changes the cluster. If there was
+ * room for the copy, it ends well even if the backup is deleted meanwhile.
  */
 public final class Restore implements AutoCloseable {
 
@@ -121,7 +120,7 @@ public final class Restore implements AutoCloseable {
   private final RestoreNote note;
   private final Selection selection;
   private final Destination destination;
-  private final SortedChanges copy;
+  private final CutKeys copy;
   private final Hold hold;
   private boolean hasPuts;
   private long keysInGaps;
@@ -143,7 +142,7 @@ public final class Restore implements AutoCloseable {
             client,
             request.moved(request.keys),
             selection.covered().ranges().stream().map(request::moved).toList());
-    copy = new SortedChanges(request.scratch);
+    copy = new CutKeys(selection, request.scratch, listener);
     hold = directory.hold(choice.file().run());
   }
 
@@ -244,7 +243,12 @@ public final class Restore implements AutoCloseable {
   private void copyCut() throws IOException, InterruptedException {
     try (Meter meter = listener.begin(Stage.VERIFY, selection.fileBytes())) {
       AtomicLong done = new AtomicLong();
-      selection.read(this::copyChange, part -> meter.update(done.addAndGet(part)));
+      selection.read(
+          this::copyChange,
+          part -> {
+            copy.endPart();
+            meter.update(done.addAndGet(part));
+          });
     }
     if (!hasPuts && !request.keys.equals(ALL_KEYS)) {
       throw refusal("The backup has no key in this range.");
@@ -256,17 +260,7 @@ public final class Restore implements AutoCloseable {
       hasPuts = true;
       keysInGaps += selection.covered().contains(Key.of(change.key())) ? 0 : 1;
     }
-    try {
-      copy.add(change);
-    } catch (IOException failed) {
-      throw new BackupException(
-          "The cut cannot be copied to "
-              + request.scratch
-              + " ("
-              + failed.getMessage()
-              + "). Give --scratch a writable directory with space for twice the run's size. Nothing was written.",
-          failed);
-    }
+    copy.add(change);
   }
 
   private void countKeys() throws IOException, InterruptedException {

@@ -65,16 +65,20 @@ final class Selection {
    * @param onPart receives the size of each part that was read
    */
   void read(RunReader.Sink sink, LongConsumer onPart) throws IOException, InterruptedException {
-    choice
-        .reader()
-        .read(
-            choice.file(),
-            change -> {
-              if (contains(change)) {
-                sink.accept(change);
-              }
-            },
-            onPart);
+    choice.reader().read(choice.file(), selected(sink), onPart);
+  }
+
+  /** Passes on the selected changes of one part that {@link #read} has checked. */
+  void readPart(int number, RunReader.Sink sink) throws IOException, InterruptedException {
+    RunReader.read(choice.reader().part(number), selected(sink));
+  }
+
+  private RunReader.Sink selected(RunReader.Sink sink) {
+    return change -> {
+      if (contains(change)) {
+        sink.accept(change);
+      }
+    };
   }
 
   private boolean contains(StoredChange change) {

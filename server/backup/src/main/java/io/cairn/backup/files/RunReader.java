@@ -88,21 +88,26 @@ public final class RunReader {
     for (int number = 1; number <= cut.lastPart(); number++) {
       Part part = part(number);
       checkFollows(Run.partName(run.name(), number), part.previousCrc(), number - 1, crc);
-      try (DataInputStream in =
-          new DataInputStream(
-              new BufferedInputStream(
-                  new LZ4FrameInputStream(
-                      part.rest(),
-                      LZ4Factory.safeInstance().safeDecompressor(),
-                      XXHashFactory.safeInstance().hash32())))) {
-        for (long i = 0; i < part.changes(); i++) {
-          sink.accept(StoredChange.read(in));
-        }
-      }
+      read(part, sink);
       crc = part.crc();
       onPart.accept(bytesOf(number));
     }
     checkFollows(cut.name(), open(cut.name()).body().readInt(), cut.lastPart(), crc);
+  }
+
+  /** Passes on all changes of one part, in order. */
+  public static void read(Part part, Sink sink) throws IOException, InterruptedException {
+    try (DataInputStream in =
+        new DataInputStream(
+            new BufferedInputStream(
+                new LZ4FrameInputStream(
+                    part.rest(),
+                    LZ4Factory.safeInstance().safeDecompressor(),
+                    XXHashFactory.safeInstance().hash32())))) {
+      for (long i = 0; i < part.changes(); i++) {
+        sink.accept(StoredChange.read(in));
+      }
+    }
   }
 
   /**

@@ -72,10 +72,7 @@ public final class SortedChanges implements AutoCloseable {
     Key key = Key.of(change.key());
     bytes += bytesOf(change);
     if (change.kind() == Kind.RANGE_DELETE) {
-      byte[] end = change.value();
-      var deleted = end.length == 0 ? newest.tailMap(key) : newest.subMap(key, Key.of(end));
-      deleted.values().forEach(gone -> bytes -= bytesOf(gone));
-      deleted.clear();
+      bytes -= deleteRange(newest, change);
       rangeDeletes.add(change);
     } else {
       bytes -= bytesOf(newest.put(key, change));
@@ -85,7 +82,17 @@ public final class SortedChanges implements AutoCloseable {
     }
   }
 
-  private static long bytesOf(@Nullable StoredChange change) {
+  /** Applies a range delete to changes in memory, and returns the memory that it has freed. */
+  static long deleteRange(NavigableMap<Key, StoredChange> changes, StoredChange delete) {
+    Key start = Key.of(delete.key());
+    byte[] end = delete.value();
+    var deleted = end.length == 0 ? changes.tailMap(start) : changes.subMap(start, Key.of(end));
+    long freed = deleted.values().stream().mapToLong(SortedChanges::bytesOf).sum();
+    deleted.clear();
+    return freed;
+  }
+
+  static long bytesOf(@Nullable StoredChange change) {
     return change == null ? 0 : CHANGE_BYTES + change.bytes();
   }
 

@@ -342,14 +342,18 @@ class RestoreTest {
   }
 
   @Test
-  void aScratchDirectoryThatFailsEndsThePlan() throws IOException {
+  void aRestoreNeedsNoScratchDirectory() throws Exception {
     addJobs();
-    cut(run, 1, 9, 9);
+    cut(run, 1, 9, 9, clear("job/1", "job/5999", 2), put("job/6", "new", 3));
     Map<String, Long> files = new DirectoryTarget(folder).list();
+    List<String> said = new ArrayList<>();
 
-    assertThatThrownBy(
-            () -> plan(replaceAll(null).scratch(folder.resolve("absent")), sentence -> {}))
-        .hasMessageContainingAll("--scratch", "Nothing was written");
+    try (Restore restore = plan(replaceAll(null).scratch(folder.resolve("absent")), said::add)) {
+      assertThat(restore.keysToWrite()).isEqualTo(446);
+      assertThat(restore.write()).isEqualTo(446);
+    }
+    assertThat(rows()).hasSize(446).contains("job/6=new", "job/5999=" + "x".repeat(3000));
+    assertThat(said).anyMatch(sentence -> sentence.contains("--scratch"));
     assertThat(new DirectoryTarget(folder).list()).as("no hold is left").isEqualTo(files);
   }
 
