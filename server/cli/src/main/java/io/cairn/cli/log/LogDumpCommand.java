@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  cairn log dump",
       "  cairn log dump --keys --from 100000       each operation and its key, from this offset on",
-      "  cairn log dump --data-dir /var/lib/cairn --shard 0"
+      "  cairn log dump --data-dir /var/lib/cairn/data --shard 0"
     })
 final class LogDumpCommand extends BaseCommand implements LogInspector.Visitor {
 

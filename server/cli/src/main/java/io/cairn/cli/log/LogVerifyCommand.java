@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
       "Read every record of a stopped node's log and check it: checksums, order, offsets.",
       "A torn tail is normal after a crash. Exit code 1 if there is corruption."
     },
-    footer = {"  cairn log verify", "  cairn log verify --data-dir /var/lib/cairn --shard 0"})
+    footer = {"  cairn log verify", "  cairn log verify --data-dir /var/lib/cairn/data --shard 0"})
 final class LogVerifyCommand extends BaseCommand {
 
   @Mixin StoppedLogs logs;

@@ -25,10 +25,10 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "  cairn start                                     on 127.0.0.1:7400, data in ./cairn-data",
-      "  cairn start --data-dir /var/lib/cairn --listen 127.0.0.1:7500",
+      "  cairn start --data-dir /var/lib/cairn/data --listen 127.0.0.1:7500",
       "  cairn start --config cairn.yaml                 conf/cairn.yaml has every setting with its"
           + " default",
-      "  CAIRN_DATA_DIR=/var/lib/cairn cairn start",
+      "  CAIRN_DATA_DIR=/var/lib/cairn/data cairn start",
       "  CAIRN_HEAP=2g cairn start                       a larger Java heap, and block cache",
       "  cairn config show --config cairn.yaml           what each setting would be, and where it comes from"
     })

@@ -125,6 +125,7 @@ public final class DataDirectory implements AutoCloseable {
       lockChannel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       lockChannel.truncate(pid.length());
       NodeIdentity identity = readOrCreate(path, config);
+      NestedDirectories.warnIfInsideAnother(realPath);
       Starts starts = Starts.next(path);
       ShardFolders folders = findFolders(path, identity);
       if (Starts.lastWasOfEarlierRelease(path)) {
@@ -252,7 +253,8 @@ public final class DataDirectory implements AutoCloseable {
               + path
               + " is not empty and not a Cairn data directory (it holds "
               + others.get(0)
-              + " but no node.properties): choose another --data-dir.");
+              + " but no node.properties): "
+              + NestedDirectories.advice(path, others));
     }
     NodeIdentity identity =
         NodeIdentity.create(

@@ -3,6 +3,9 @@ package io.cairn.node.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.cairn.files.CheckedText;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
@@ -20,6 +23,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class DataDirectoryTest {
   @TempDir Path temporary;
@@ -63,6 +67,36 @@ class DataDirectoryTest {
         .hasMessageContaining("belongs to node 7")
         .hasMessageContaining("node-id 8");
     open("split-keys", "b,c,d", "node-id", "7").close();
+  }
+
+  @Test
+  void aDirectoryInsideAnotherCausesAWarningAtEachStart() {
+    ListAppender<ILoggingEvent> events = new ListAppender<>();
+    Logger logger = (Logger) LoggerFactory.getLogger(DataDirectory.class.getPackageName());
+    events.start();
+    logger.addAppender(events);
+    try {
+      open().close();
+      open("data-dir", temporary + "/data/inner/data").close();
+      open("data-dir", temporary + "/data/inner/data").close();
+    } finally {
+      logger.detachAppender(events);
+    }
+
+    assertThat(events.list)
+        .map(ILoggingEvent::getFormattedMessage)
+        .filteredOn(line -> line.contains(temporary.getFileName().toString()))
+        .hasSize(2)
+        .allMatch(line -> line.contains("inside another") && line.endsWith("data"));
+  }
+
+  @Test
+  void aDirectoryAboveAnotherIsRefusedWithItsPath() {
+    open().close();
+
+    assertThatThrownBy(() -> open("data-dir", temporary.toString()))
+        .isInstanceOf(NodeStartException.class)
+        .hasMessageContaining("you may mean --data-dir " + temporary.resolve("data"));
   }
 
   @Test
