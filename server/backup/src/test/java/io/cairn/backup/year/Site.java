@@ -7,6 +7,7 @@ import io.cairn.backup.Cutter;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
+import io.cairn.node.cluster.TestCalls;
 import io.cairn.node.cluster.TestCluster;
 import io.cairn.node.releases.Recording;
 import io.cairn.replication.core.TestPorts;
@@ -66,11 +67,17 @@ final class Site implements AutoCloseable {
   void restart() {
     stop();
     start();
-    await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::data);
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
+        .untilAsserted(this::data);
   }
 
   void awaitData(Map<String, String> expected) {
-    await().atMost(PATIENCE).ignoreExceptions().until(this::data, expected::equals);
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
+        .until(this::data, expected::equals);
   }
 
   /** Returns those of the entries that the first shard would have. */

@@ -102,7 +102,7 @@ class ClusterTest {
       cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), deaf));
       await()
           .atMost(PATIENCE)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->
                   TestCalls.get(cluster.node(deaf), "key", Consistency.CONSISTENCY_STRONG)

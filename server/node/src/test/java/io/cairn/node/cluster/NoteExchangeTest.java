@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.api.Failure;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.v1.BackupStatus;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -84,7 +86,13 @@ class NoteExchangeTest {
   }
 
   private static BackupStatus askUntilAnswered(CairnNode node, BackupsRequest request) {
-    return await().atMost(PATIENCE).ignoreExceptions().until(() -> ask(node, request), any -> true);
+    return await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsMatching(
+            thrown ->
+                TestCalls.isTransient(thrown)
+                    || TestCalls.failedWith(thrown, Set.of(Failure.METADATA_UNAVAILABLE)))
+        .until(() -> ask(node, request), any -> true);
   }
 
   private static BackupStatus ask(CairnNode node, BackupsRequest request) {

@@ -28,7 +28,7 @@ import java.util.function.Function;
  * Calls to the nodes of a test, which do not forward them. The first attempt skips the initial
  * delay of {@code await}.
  */
-final class TestCalls {
+public final class TestCalls {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** The failures of a sound cluster that starts, changes its leaders or is short of time. */
@@ -48,11 +48,15 @@ final class TestCalls {
   private TestCalls() {}
 
   /** True if a call of a stub or a client has failed for a reason that passes by itself. */
-  static boolean isTransient(Throwable thrown) {
+  public static boolean isTransient(Throwable thrown) {
+    return failedWith(thrown, TRANSIENT);
+  }
+
+  static boolean failedWith(Throwable thrown, Set<Failure> reasons) {
     if (thrown instanceof StatusRuntimeException call) {
-      return TRANSIENT.contains(FailureStatus.read(call.getStatus(), call.getTrailers()).failure());
+      return reasons.contains(FailureStatus.read(call.getStatus(), call.getTrailers()).failure());
     }
-    return thrown instanceof CairnException call && TRANSIENT.contains(call.reason());
+    return thrown instanceof CairnException call && reasons.contains(call.reason());
   }
 
   /** Puts a key. Tries again while the node does not serve yet. */
