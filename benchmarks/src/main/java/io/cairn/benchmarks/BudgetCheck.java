@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,11 +64,20 @@ final class BudgetCheck {
    * @return true if all budgets are kept
    */
   boolean run(List<Budget> budgets) throws Exception {
+    return run(budgets, Tally::isOpen);
+  }
+
+  /** Like {@link #run(List)}, but a budget that is kept in its first round gets no other. */
+  boolean runShort(List<Budget> budgets) throws Exception {
+    return run(budgets, tally -> tally.isOpen() && (tally.kept == 0 || tally.broken > 0));
+  }
+
+  private boolean run(List<Budget> budgets, Predicate<Tally> needsRound) throws Exception {
     out.printf(ROW, "benchmark", "time", "allocated", "baseline", "actual", "budget", "");
     List<Tally> tallies = budgets.stream().map(Tally::new).toList();
-    for (int round = 1; tallies.stream().anyMatch(Tally::isOpen); round++) {
+    for (int round = 1; tallies.stream().anyMatch(needsRound); round++) {
       out.println("round " + round + ":");
-      measure(tallies.stream().filter(Tally::isOpen).toList(), round % 2 == 1);
+      measure(tallies.stream().filter(needsRound).toList(), round % 2 == 1);
     }
     List<Tally> broken = tallies.stream().filter(tally -> tally.broken > tally.kept).toList();
     for (Tally tally : broken) {

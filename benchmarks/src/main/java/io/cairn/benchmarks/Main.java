@@ -67,7 +67,9 @@ public final class Main {
 
   @Command(
       name = "node-budgets",
-      description = "[NAME]: like budgets, for the times of whole nodes, which take long.")
+      description =
+          "[NAME]: like budgets, for the times of whole nodes, which take long.%n"
+              + "-Dshort=true: one round for each budget that is kept in it")
   int nodeBudgets(@Parameters(paramLabel = "NAME", arity = "0..1", defaultValue = "") String part)
       throws Exception {
     return checkBudgets(true, part) ? 0 : 1;
@@ -78,7 +80,9 @@ public final class Main {
     JmhMeasurer first = ofNodes ? JmhMeasurer.warm() : JmhMeasurer.brief();
     // Brief measurements alone must detect a deliberate slowdown.
     JmhMeasurer inDoubt = ofNodes || isPlanted ? first : JmhMeasurer.thorough();
-    return new BudgetCheck(first, inDoubt, System.out).run(readBudgets(ofNodes, part));
+    BudgetCheck check = new BudgetCheck(first, inDoubt, System.out);
+    List<Budget> budgets = readBudgets(ofNodes, part);
+    return Boolean.getBoolean("short") ? check.runShort(budgets) : check.run(budgets);
   }
 
   private static List<Budget> readBudgets(boolean ofNodes, String part) throws IOException {

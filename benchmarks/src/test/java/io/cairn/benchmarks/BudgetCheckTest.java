@@ -74,6 +74,16 @@ class BudgetCheckTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1, true", "9111, true", "999, false", "91919, false"})
+  void aShortCheckRepeatsOnlyABudgetThatWasBroken(String times, boolean isKept) throws Exception {
+    answer("Raw", "11111");
+    answer("Ours", times);
+
+    assertThat(budgetCheck().runShort(Budget.parseAll("node-time Ours Raw 5"))).isEqualTo(isKept);
+    assertThat(measured).hasSize(2 * times.length());
+  }
+
+  @ParameterizedTest
   @CsvSource({"55, true", "655, true", "66, false", "566, false"})
   void bytesAreJudgedAloneByTheMedianOfThree(String bytes, boolean isKept) throws Exception {
     answer("Ours", bytes);
@@ -136,12 +146,12 @@ class BudgetCheckTest {
   }
 
   private boolean check(String budgets) throws Exception {
-    BudgetCheck check =
-        new BudgetCheck(
-            measurer(""),
-            measurer("long "),
-            new PrintStream(printed, true, StandardCharsets.UTF_8));
-    return check.run(Budget.parseAll(budgets));
+    return budgetCheck().run(Budget.parseAll(budgets));
+  }
+
+  private BudgetCheck budgetCheck() {
+    return new BudgetCheck(
+        measurer(""), measurer("long "), new PrintStream(printed, true, StandardCharsets.UTF_8));
   }
 
   private String output() {
