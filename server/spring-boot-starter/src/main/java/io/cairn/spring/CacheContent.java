@@ -31,10 +31,18 @@ final class CacheContent {
   @Nullable CacheKey keyOrNull(Object key) {
     try {
       return CacheKey.of(prefix, key);
-    } catch (IllegalArgumentException unknown) {
-      warn("skips a key; use text, numbers or records of them", unknown);
+    } catch (RuntimeException | StackOverflowError unknown) { // also from the key's own methods
+      warn("skips a key; give its classes an equals, or name its parts", unknown);
       return null;
     }
+  }
+
+  /** Returns the place of the key in release 0.3, or null if it had none besides today's. */
+  @Nullable CacheKey formerKeyOrNull(Object key, @Nullable CacheKey stored) {
+    CacheKey former = CacheKey.formerOrNull(prefix, key);
+    return former == null || (stored != null && former.entry().equals(stored.entry()))
+        ? null
+        : former;
   }
 
   byte @Nullable [] bytesOrNull(@Nullable Object value) {

@@ -4,9 +4,9 @@ import static io.cairn.client.Codec.TEXT;
 import static io.cairn.client.ConsistencyLevel.STRONG;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.cairn.api.Failure;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.Condition;
+import io.cairn.client.InvalidRequestException;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
@@ -15,6 +15,7 @@ import io.cairn.client.WriteOption;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,13 +128,24 @@ final class CacheEntries {
   }
 
   private CompletableFuture<Boolean> evict(Txn txn, CacheKey key) {
-    return send(txn.delete(key.entry()).delete(key.note()))
-        .thenApply(TxnResult::done)
-        .exceptionallyCompose(
-            failure ->
-                Calls.has(failure, Failure.KEY_TOO_LARGE)
-                    ? completedFuture(false)
-                    : CompletableFuture.failedFuture(failure));
+    return ifTooLarge(
+        send(txn.delete(key.entry()).delete(key.note())).thenApply(TxnResult::done),
+        () -> ifTooLarge(deleteAlone(key), () -> completedFuture(false)));
+  }
+
+  /** Release 0.3 wrote no notes, so it could use a key that leaves no room for one. */
+  private CompletableFuture<Boolean> deleteAlone(CacheKey key) {
+    return Calls.inTurn(() -> client.delete(TEXT.encode(key.entry()), STRONG))
+        .thenApply(any -> false);
+  }
+
+  private static CompletableFuture<Boolean> ifTooLarge(
+      CompletableFuture<Boolean> call, Supplier<CompletableFuture<Boolean>> instead) {
+    return call.exceptionallyCompose(
+        failure ->
+            Calls.causeOf(failure) instanceof InvalidRequestException
+                ? instead.get()
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Returns true if there was an entry. A claim is deleted in any case. */

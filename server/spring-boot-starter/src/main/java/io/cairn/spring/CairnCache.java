@@ -276,20 +276,18 @@ final class CairnCache implements Cache {
   @Override
   public void put(Object key, @Nullable Object value) {
     CacheKey stored = content.keyOrNull(key);
-    if (stored == null) {
-      return;
-    }
-    byte[] bytes = content.bytesOrNull(value);
+    byte[] bytes = stored == null ? null : content.bytesOrNull(value);
     CompletableFuture<?> write =
         write(
+            key,
             stored,
-            () ->
+            place ->
                 bytes == null
-                    ? entries.evict(stored)
+                    ? entries.evict(place)
                     : entries
-                        .put(stored, bytes)
+                        .put(place, bytes)
                         .whenComplete(this::warnIfNotStored)
-                        .exceptionallyCompose(failure -> entries.evict(stored)));
+                        .exceptionallyCompose(failure -> entries.evict(place)));
     if (!isSilent && waitsForWrites()) {
       Throwable failure = Calls.within(deadline, write).handle((done, failed) -> failed).join();
       if (failure != null && !Calls.isOutage(failure)) {
@@ -310,8 +308,11 @@ final class CairnCache implements Cache {
       while (true) {
         Seen seen = Calls.await(read(stored, entries::read));
         ValueWrapper hit = content.hitOrNull(seen);
-        if (hit != null || bytes == null || await(entries.putIfUnchanged(seen, bytes))) {
+        if (hit != null || bytes == null) {
           return hit;
+        } else if (await(entries.putIfUnchanged(seen, bytes))) {
+          await(track(evictFormer(key, stored)));
+          return null;
         }
       }
     } catch (InvalidRequestException tooLarge) {
@@ -322,21 +323,18 @@ final class CairnCache implements Cache {
 
   @Override
   public void evict(Object key) {
-    CacheKey stored = content.keyOrNull(key);
-    if (stored != null) {
-      awaitIf(waitsForWrites(), write(stored, () -> entries.evict(stored)));
-    }
+    awaitIf(waitsForWrites(), write(key, content.keyOrNull(key), entries::evict));
   }
 
   @Override
   public boolean evictIfPresent(Object key) {
-    CacheKey stored = content.keyOrNull(key);
     AtomicBoolean wasPresent = new AtomicBoolean();
-    if (stored != null) {
-      awaitIf(
-          client.mayBlock(),
-          write(stored, () -> entries.evictIfPresent(stored).thenAccept(wasPresent::set)));
-    }
+    awaitIf(
+        client.mayBlock(),
+        write(
+            key,
+            content.keyOrNull(key),
+            place -> entries.evictIfPresent(place).thenAccept(wasPresent::set)));
     return wasPresent.get();
   }
 
@@ -352,8 +350,25 @@ final class CairnCache implements Cache {
     return false;
   }
 
-  private CompletableFuture<?> write(CacheKey key, Supplier<CompletableFuture<?>> call) {
-    return track(pending.write(key.entry(), call));
+  /** Writes the key's entry if it can have one, and evicts its entry of release 0.3. */
+  private CompletableFuture<?> write(
+      Object key, @Nullable CacheKey stored, Function<CacheKey, CompletableFuture<?>> call) {
+    CompletableFuture<?> own =
+        stored == null
+            ? completedFuture(false)
+            : pending.write(stored.entry(), () -> call.apply(stored));
+    return track(CompletableFuture.allOf(own, evictFormer(key, stored)));
+  }
+
+  /**
+   * Instances of release 0.3 may still serve the key from its former place. This is a request of
+   * its own, because that place may be in another shard, or too long for a key.
+   */
+  private CompletableFuture<?> evictFormer(Object key, @Nullable CacheKey stored) {
+    CacheKey former = content.formerKeyOrNull(key, stored);
+    return former == null
+        ? completedFuture(false)
+        : pending.write(former.entry(), () -> entries.evict(former));
   }
 
   /** Counts a write, and logs its failure because its caller may have left. */

@@ -21,9 +21,9 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Spring's caches in Cairn, shared by all instances of a program. An entry has the key {@code
- * PREFIX NAME/KEY}, if its key is text or a number. A key whose equality Cairn cannot tell is not
- * cached. All calls are STRONG, so no instance sees an entry after its eviction is confirmed. Cairn
- * never drops entries to make room: give them a time to live.
+ * PREFIX NAME/KEY}, if its key is text or a number; other keys are hashed. All calls are STRONG, so
+ * no instance sees an entry after its eviction is confirmed. Cairn never drops entries to make
+ * room: give them a time to live.
  */
 public final class CairnCacheManager implements CacheManager, DisposableBean {
 

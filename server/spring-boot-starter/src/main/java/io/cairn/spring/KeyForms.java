@@ -2,6 +2,7 @@ package io.cairn.spring;
 
 import static java.util.stream.Collectors.joining;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Field;
@@ -11,17 +12,22 @@ import java.math.BigInteger;
 import java.time.ZoneId;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Currency;
 import java.util.Date;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
@@ -34,8 +40,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Writes a cache key as a text that two keys share exactly if they are equal, in every process.
- * That is possible only for types whose {@code equals} is known. Stored keys depend on these texts.
+ * Writes a cache key as a text that is the same in every process, and that only equal keys share.
+ * The rules of common types are written down here; {@link KeyFields} finds those of other classes.
+ * Stored keys depend on these texts, and instances of earlier releases compute them too.
  */
 final class KeyForms {
 
@@ -78,14 +85,24 @@ final class KeyForms {
     return of(key, 0);
   }
 
-  @SuppressWarnings("JavaUtilDate")
   private static String of(@Nullable Object part, int depth) {
+    return of(part, copy -> copy != null && copy.equals(part) && Objects.equals(part, copy), depth);
+  }
+
+  /**
+   * Returns the form of a part of a key.
+   *
+   * @param keepsKeyEqual tells whether the key stays equal with this object in place of the part
+   */
+  @SuppressWarnings("JavaUtilDate")
+  private static String of(
+      @Nullable Object part, Predicate<@Nullable Object> keepsKeyEqual, int depth) {
     if (part == null) {
       return "null;";
     }
     Class<?> type = part.getClass();
     String name = type.getName();
-    if (depth > MAX_DEPTH || hasOwnEquality(part)) {
+    if (depth > MAX_DEPTH) {
       throw unknown(type);
     } else if (NUMBERS.contains(type) || TEXTS.contains(type) || isTime(part)) {
       return tagged(name, part.toString());
@@ -104,7 +121,8 @@ final class KeyForms {
     } else if (part instanceof Set<?> set) {
       return tagged("set", each(set.stream(), depth).sorted());
     } else if (part instanceof Map<?, ?> map) {
-      return tagged("map", each(map.entrySet().stream(), depth).sorted());
+      String tag = part instanceof IdentityHashMap ? name : "map";
+      return tagged(tag, each(map.entrySet().stream(), depth).sorted());
     } else if (part instanceof Map.Entry<?, ?> entry && !type.isRecord()) {
       return tagged("entry", each(Stream.of(entry.getKey(), entry.getValue()), depth));
     } else if (type == SimpleKey.class) {
@@ -113,14 +131,91 @@ final class KeyForms {
       Stream<?> fields =
           Stream.of(type.getRecordComponents()).map(each -> field(part, each.getName()));
       return tagged(name, each(fields, depth));
+    } else if (type.isArray()) {
+      throw unknown(type);
+    } else if (part instanceof Collection<?> collection && isOfJdk(type)) {
+      return tagged(name, each(collection.stream(), depth));
     }
-    throw unknown(type);
+    return ofObject(part, keepsKeyEqual, depth);
   }
 
-  private static boolean hasOwnEquality(Object part) {
-    return part instanceof IdentityHashMap
-        || (part instanceof SortedSet<?> set && set.comparator() != null)
-        || (part instanceof SortedMap<?, ?> map && map.comparator() != null);
+  /**
+   * An object that is compared by identity has no equal in another process. If it has a {@code
+   * toString}, as release 0.3 asked of a key, then its text and all of its content stand for it.
+   */
+  private static String ofObject(
+      Object part, Predicate<@Nullable Object> keepsKeyEqual, int depth) {
+    Class<?> type = part.getClass();
+    KeyFields compared = KeyFields.ofOrNull(part, keepsKeyEqual);
+    if (compared != null) {
+      return tagged(
+          compared.type().getName(),
+          compared.forms((value, replace) -> ofField(value, replace, depth + 1)));
+    }
+    boolean hasText = overrides(type, "toString");
+    KeyFields all = KeyFields.allOrNull(part);
+    if (all != null && hasText) {
+      return tagged(
+          type.getName(),
+          tagged("text", part.toString())
+              + all.forms((value, replace) -> ofContent(value, depth + 1)));
+    }
+    String content =
+        all == null && (hasText || overrides(type, "equals", Object.class))
+            ? ClosedParts.contentOrNull(part)
+            : null;
+    if (content == null) {
+      throw unknown(type);
+    }
+    return tagged(type.getName(), content);
+  }
+
+  /** A field of an object that only has a text. Its value needs neither a text nor an equals. */
+  private static String ofContent(Object value, int depth) {
+    Class<?> type = value.getClass();
+    KeyFields all =
+        depth > MAX_DEPTH || overrides(type, "equals", Object.class)
+            ? null
+            : KeyFields.allOrNull(value);
+    return all == null
+        ? ofArgument(value, depth)
+        : tagged(type.getName(), all.forms((each, replace) -> ofContent(each, depth + 1)));
+  }
+
+  /** The owner of a field may compare more of its value than the value's own equals does. */
+  private static String ofField(Object value, Predicate<@Nullable Object> replace, int depth) {
+    if (value.getClass().isArray()) {
+      return ofArgument(value, depth);
+    } else if (value instanceof Set<?> set && hasOrder(set, LinkedHashSet::new, replace)) {
+      return tagged("ordered set", each(set.stream(), depth));
+    } else if (value instanceof Map<?, ?> map
+        && hasOrder(map.keySet(), keys -> inOrder(keys, map), replace)) {
+      return tagged("ordered map", each(map.entrySet().stream(), depth));
+    }
+    return of(value, replace, depth);
+  }
+
+  private static boolean hasOrder(
+      Set<?> elements, Function<List<?>, Object> copy, Predicate<@Nullable Object> replace) {
+    List<?> forward = new ArrayList<>(elements);
+    return forward.size() > 1
+        && replace.test(copy.apply(forward))
+        && !replace.test(copy.apply(Lists.reverse(forward)));
+  }
+
+  private static Object inOrder(List<?> keys, Map<?, ?> map) {
+    Map<@Nullable Object, @Nullable Object> copy = new LinkedHashMap<>();
+    keys.forEach(key -> copy.put(key, map.get(key)));
+    return copy;
+  }
+
+  static boolean overrides(Class<?> type, String method, Class<?>... parameters) {
+    return ClassUtils.getMethod(type, method, parameters).getDeclaringClass() != Object.class;
+  }
+
+  static boolean isOfJdk(Class<?> type) {
+    ClassLoader loader = type.getClassLoader();
+    return loader == null || loader.equals(ClassLoader.getPlatformClassLoader());
   }
 
   private static boolean isTime(Object part) {
@@ -130,7 +225,7 @@ final class KeyForms {
         && part.getClass().getPackageName().equals("java.time");
   }
 
-  /** Only a {@link SimpleKey} compares arrays by their content. */
+  /** Arrays count by their content as arguments and as fields of a class, and nowhere else. */
   private static String ofArgument(@Nullable Object argument, int depth) {
     if (argument == null || !argument.getClass().isArray() || depth > MAX_DEPTH) {
       return of(argument, depth);

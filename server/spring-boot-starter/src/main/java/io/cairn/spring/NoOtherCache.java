@@ -1,7 +1,10 @@
 package io.cairn.spring;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Condition;
@@ -16,8 +19,16 @@ import org.springframework.util.ClassUtils;
  */
 final class NoOtherCache implements Condition {
 
-  private static final List<String> KINDS =
-      List.of("caffeine", "couchbase", "infinispan", "jcache", "redis");
+  private static final Logger LOG = LoggerFactory.getLogger(CairnCacheManager.class);
+
+  /** The kinds that have properties, each with a class without which Spring Boot ignores them. */
+  private static final Map<String, String> KINDS =
+      Map.of(
+          "caffeine", "com.github.benmanes.caffeine.cache.Caffeine",
+          "couchbase", "com.couchbase.client.java.Cluster",
+          "infinispan", "org.infinispan.spring.embedded.provider.SpringEmbeddedCacheManager",
+          "jcache", "javax.cache.Caching",
+          "redis", "org.springframework.data.redis.connection.RedisConnectionFactory");
 
   private static final List<String> BEANS =
       List.of(
@@ -48,15 +59,23 @@ final class NoOtherCache implements Condition {
     if (chosen != null) {
       return chosen.equalsIgnoreCase("cairn");
     }
-    return KINDS.stream().noneMatch(kind -> hasProperties(context, "spring.cache." + kind))
-        && BEANS.stream().noneMatch(type -> hasBean(context, type))
-        && BOOT_PACKAGES.stream().noneMatch(name -> hasCustomizer(context, name));
+    boolean hasOther =
+        KINDS.keySet().stream().anyMatch(kind -> hasProperties(context, kind))
+            || BEANS.stream().anyMatch(type -> hasBean(context, type))
+            || BOOT_PACKAGES.stream().anyMatch(name -> hasCustomizer(context, name));
+    if (hasOther) { // release 0.3 took Cairn in this case
+      LOG.warn(
+          "The program has configured another cache, so its caches are not in Cairn. Set"
+              + " spring.cache.type to cairn to share them through Cairn, or to the other kind.");
+    }
+    return !hasOther;
   }
 
-  private static boolean hasProperties(ConditionContext context, String prefix) {
-    return Binder.get(context.getEnvironment())
-        .bind(prefix, Bindable.mapOf(String.class, String.class))
-        .isBound();
+  private static boolean hasProperties(ConditionContext context, String kind) {
+    return ClassUtils.isPresent(Objects.requireNonNull(KINDS.get(kind)), context.getClassLoader())
+        && Binder.get(context.getEnvironment())
+            .bind("spring.cache." + kind, Bindable.mapOf(String.class, String.class))
+            .isBound();
   }
 
   private static boolean hasCustomizer(ConditionContext context, String bootPackage) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -13,9 +14,10 @@ import java.util.Date;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -23,19 +25,28 @@ import org.springframework.cache.interceptor.SimpleKey;
 
 class CacheKeyTest {
 
-  record Pair(@Nullable Object left, @Nullable Object right) {}
+  static class Numbers {
+    final int[] all;
 
-  record ById(int id, String name) {
-    @Override
-    public final boolean equals(Object other) {
-      return other instanceof ById that && id == that.id;
-    }
-
-    @Override
-    public int hashCode() {
-      return id;
+    Numbers(int... all) {
+      this.all = all;
     }
   }
+
+  static class Account {
+    final Numbers numbers;
+
+    Account(int number) {
+      numbers = new Numbers(number);
+    }
+
+    @Override
+    public String toString() {
+      return "account of " + numbers.all.length;
+    }
+  }
+
+  record Pair(@Nullable Object left, @Nullable Object right) {}
 
   @Test
   @SuppressWarnings("JavaUtilDate")
@@ -111,6 +122,29 @@ class CacheKeyTest {
     }
   }
 
+  /** Instances of release 0.4 read and evict these places. */
+  @Test
+  void hashesAreThoseOfRelease04() {
+    assertThat(CacheKey.of("c/", new SimpleKey("a", List.of(1L), new int[] {2})).entry())
+        .isEqualTo("c/\u001F" + "3ec449c4e9f667bdf6785b828878681ecec082692f7002774812fff061dbcb26");
+  }
+
+  @Test
+  @SuppressWarnings("UnnecessaryStringBuilder") // a text without equals
+  void aClassWithOnlyATextIsComparedByItsContent() {
+    for (IntFunction<Object> key :
+        List.<IntFunction<Object>>of(
+            Account::new,
+            AtomicLong::new,
+            id -> new StringBuilder().append(id),
+            id -> new ArrayDeque<>(List.of(id)),
+            id -> Pattern.compile("a", id))) {
+      assertThat(CacheKey.of("", key.apply(1)))
+          .isEqualTo(CacheKey.of("", key.apply(1)))
+          .isNotEqualTo(CacheKey.of("", key.apply(2)));
+    }
+  }
+
   @Test
   void anUnknownEqualityIsRefused() {
     List<Object> cycle = new ArrayList<>();
@@ -118,10 +152,9 @@ class CacheKeyTest {
     for (Object part :
         List.of(
             new Object(),
-            new AtomicLong(),
-            new ById(1, "a"),
+            new SampleKeys.Query(new Object()),
+            (Runnable) () -> {},
             new Pair(new int[0], 1),
-            new TreeSet<>(String.CASE_INSENSITIVE_ORDER),
             cycle)) {
       assertThatThrownBy(() -> CacheKey.of("", List.of(part))).hasMessageContaining("cannot tell");
     }

@@ -13,6 +13,7 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.FastThreadLocalThread;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -287,6 +288,86 @@ class CacheProperties {
     assertThat(cache.get(7L)).isNull();
     assertThat(cache.get("7", () -> "text")).isEqualTo("text");
     assertThat(cache.get(7, () -> "int")).isEqualTo("int");
+  }
+
+  @Example
+  void keysOfAnyClassHitExactlyIfTheyAreEqual() {
+    List<Object> keys = SampleKeys.all();
+    keys.forEach(key -> cache("classes").get(key, () -> keys.indexOf(key)));
+    for (Object key : SampleKeys.all()) {
+      assertThat(cache("classes").get(key, Integer.class))
+          .as("%s", key)
+          .isEqualTo(keys.indexOf(key));
+    }
+  }
+
+  /** Release 0.3 stored each entry at the text of its key. */
+  @Example
+  void writesRemoveTheEntriesOfRelease03() {
+    enum Size {
+      SMALL;
+
+      @Override
+      public String toString() {
+        return "small";
+      }
+    }
+    Cache cache = cache("former");
+    for (Object key :
+        List.of(
+            SimpleKey.EMPTY,
+            new SimpleKey("a", 1),
+            new SimpleKey(new Object(), 1), // which has no entry today
+            List.of(1),
+            Size.SMALL,
+            'c',
+            "a\u001F",
+            URI.create("a:b"))) {
+      for (Runnable write :
+          List.<Runnable>of(
+              () -> cache.put(key, 1),
+              () -> cache.put(key, new Object()),
+              () -> cache.evict(key),
+              () -> cache.evictIfPresent(key),
+              cache::clear)) {
+        store.put("former/" + key, "old");
+        write.run();
+        assertThat(store.get("former/" + key)).as("%s", key).isNull();
+      }
+    }
+    store.put("former/[2]", "old");
+    cache.putIfAbsent(List.of(2), 1);
+    assertThat(store.get("former/[2]")).isNull();
+  }
+
+  @Example
+  void aKeyWhoseNoteWouldBeTooLargeIsEvicted() {
+    String key = "k".repeat((64 << 10) - "edge/".length());
+    store.put("edge/" + key, "of release 0.3");
+    cache("edge").evict(key);
+    assertThat(store.count("edge/")).isZero();
+  }
+
+  @Example
+  void aKeyWhoseTextCannotBeStoredIsCachedAndEvicted() {
+    record Unprintable(int id) {
+      @Override
+      public String toString() {
+        throw new IllegalStateException("planted");
+      }
+    }
+    Cache cache = cache("text");
+    for (Object key :
+        List.of(
+            List.of("k".repeat(70_000)),
+            List.of("k".repeat(5 << 20)),
+            "\uD800",
+            new Unprintable(1))) {
+      cache.put(key, 1);
+      assertThat(cache.get(key, Integer.class)).isOne();
+      cache.evict(key);
+      assertThat(cache.get(key)).isNull();
+    }
   }
 
   @Example

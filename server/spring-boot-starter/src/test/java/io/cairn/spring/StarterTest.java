@@ -321,6 +321,11 @@ class StarterTest {
         .isTrue();
   }
 
+  @Test
+  void propertiesOfAnAbsentCacheLibraryChooseNothing() {
+    assertThat(choosesCairn(Map.of("spring.cache.redis.time-to-live", "1h"))).isTrue();
+  }
+
   abstract static class Customizer<T extends CacheManager> implements CacheManagerCustomizer<T> {
     @Override
     public void customize(T caches) {}
