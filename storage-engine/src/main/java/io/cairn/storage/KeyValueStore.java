@@ -137,6 +137,14 @@ public interface KeyValueStore extends AutoCloseable {
     return null;
   }
 
+  /**
+   * Returns the error of a flush or a compaction with which the store now refuses all writes, or
+   * null. Unless that is a full disk, only reopening the store ends it. Reads no data.
+   */
+  default @Nullable StoreException backgroundErrorOrNull() {
+    return null;
+  }
+
   /** Reads the list of the table files from disk, and throws if it is damaged. */
   default void verifyManifest() {}
 

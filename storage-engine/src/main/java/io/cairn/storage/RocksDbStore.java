@@ -4,6 +4,7 @@ import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -48,11 +49,41 @@ public final class RocksDbStore implements KeyValueStore {
   /** The same with a first {@link #limitOpenFiles}, which then need not write a file. */
   public static RocksDbStore open(
       Path path, StoreOptions options, StoreResources resources, int tableFiles) {
+    return open(path, options, resources, tableFiles, true, store -> {});
+  }
+
+  /**
+   * Opens a store that an error has stopped, and that was closed since.
+   *
+   * @param replay writes again what the store had only in memory. Compactions start afterwards, so
+   *     a bad block that stops the store again leaves it complete and readable.
+   */
+  public static RocksDbStore reopen(
+      Path path,
+      StoreOptions options,
+      StoreResources resources,
+      int tableFiles,
+      Consumer<KeyValueStore> replay) {
+    return open(path, options, resources, tableFiles, false, replay);
+  }
+
+  private static RocksDbStore open(
+      Path path,
+      StoreOptions options,
+      StoreResources resources,
+      int tableFiles,
+      boolean compactsAtOnce,
+      Consumer<KeyValueStore> replay) {
     Path absolute = path.toAbsolutePath().normalize();
-    RocksHandles handles = RocksHandles.open(absolute, options, resources, tableFiles);
+    RocksHandles handles =
+        RocksHandles.open(absolute, options, resources, tableFiles, compactsAtOnce);
     try {
       RocksDbStore store = new RocksDbStore(absolute, handles);
       store.appliedOffset = handles.readAppliedOffset(handles.readOptions);
+      replay.accept(store);
+      if (!compactsAtOnce) {
+        handles.startCompactions();
+      }
       return store;
     } catch (RocksDBException e) {
       handles.close(() -> {});
@@ -251,13 +282,23 @@ public final class RocksDbStore implements KeyValueStore {
       if (handles.errors.takeUnexplained()) {
         new ChecksumVerifier(handles, path).checkPresent();
       }
-      handles.noteBackgroundDamage();
+      handles.backgroundErrorOrNull(); // notes it if it is damage
     } catch (StoreException missing) {
       return missing;
     } finally {
       handles.exit();
     }
     return handles.errors.damageOrNull();
+  }
+
+  @Override
+  public @Nullable StoreException backgroundErrorOrNull() {
+    handles.enter();
+    try {
+      return handles.backgroundErrorOrNull();
+    } finally {
+      handles.exit();
+    }
   }
 
   @Override

@@ -59,12 +59,20 @@ final class RocksHandles {
 
   static RocksHandles open(
       Path path, StoreOptions options, StoreResources resources, int tableFiles) {
+    return open(path, options, resources, tableFiles, true);
+  }
+
+  /**
+   * @param compacts false if compactions wait for {@link #startCompactions}
+   */
+  static RocksHandles open(
+      Path path, StoreOptions options, StoreResources resources, int tableFiles, boolean compacts) {
     StoreErrors errors = new StoreErrors("store " + path);
     Deque<AutoCloseable> owned = new ArrayDeque<>();
     try {
       DurableFiles.createDirectory(path);
       StoreFolder.check(path);
-      return new RocksHandles(path, options, resources, tableFiles, errors, owned);
+      return new RocksHandles(path, options, resources, tableFiles, compacts, errors, owned);
     } catch (RocksDBException e) {
       closeAll(owned);
       throw openFailed(path, errors, e);
@@ -83,6 +91,7 @@ final class RocksHandles {
       StoreOptions options,
       StoreResources resources,
       int tableFiles,
+      boolean compacts,
       StoreErrors errors,
       Deque<AutoCloseable> owned)
       throws RocksDBException {
@@ -98,6 +107,7 @@ final class RocksHandles {
     long storeBytes = bytesIn(path);
     ColumnFamilyOptions familyOptions =
         own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, storeBytes)));
+    familyOptions.setDisableAutoCompactions(!compacts);
     writeOptions = own(new WriteOptions().setDisableWAL(true).setNoSlowdown(true));
     readOptions = own(new ReadOptions());
     cachedReadOptions = own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
@@ -242,14 +252,19 @@ final class RocksHandles {
     return (int) Math.min(mostOpenFiles, (long) tableFiles + OTHER_FILES);
   }
 
-  /** Notes in {@link #errors} if a compaction has met damage. Call it after {@link #enter}. */
-  void noteBackgroundDamage() {
+  void startCompactions() throws RocksDBException {
+    db.enableAutoCompaction(List.of(data, meta));
+  }
+
+  /** Also notes the error in {@link #errors}. Call it after {@link #enter}. */
+  @Nullable StoreException backgroundErrorOrNull() {
     try {
       if (db.getLongProperty(data, "rocksdb.background-errors") > 0) {
         refuseAfterBackgroundError();
       }
+      return null;
     } catch (RocksDBException e) {
-      errors.of("compaction", e);
+      return errors.of("a flush or a compaction", e);
     }
   }
 

@@ -12,6 +12,8 @@ import org.rocksdb.Status;
 final class StoreErrors {
   private static final Pattern READ =
       Pattern.compile("While (pread|reading file|prefetching)(?!.*Is a directory)");
+  private static final Pattern SYNC =
+      Pattern.compile("(?i)While (fsync|fdatasync|sync_file_range)");
 
   private final String place;
   private final AtomicReference<@Nullable StoreException> damage = new AtomicReference<>();
@@ -60,6 +62,12 @@ final class StoreErrors {
   static boolean isReadError(@Nullable Throwable failure) {
     return failure instanceof RocksDBException
         && READ.matcher(String.valueOf(failure.getMessage())).find();
+  }
+
+  /** True if the system failed to sync a file or a folder. */
+  static boolean isSyncError(@Nullable Throwable failure) {
+    return failure instanceof RocksDBException
+        && SYNC.matcher(String.valueOf(failure.getMessage())).find();
   }
 
   /** True if an error without a known cause has occurred since the last call. */

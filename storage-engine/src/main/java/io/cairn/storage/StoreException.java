@@ -12,7 +12,7 @@ public final class StoreException extends RuntimeException {
     NO_SPACE,
     /** The store cannot keep up at the moment: try again. */
     BUSY,
-    /** Anything else: stop the node. */
+    /** Anything else, such as a failed write: the store may have to be reopened. */
     FAILED
   }
 
@@ -35,5 +35,10 @@ public final class StoreException extends RuntimeException {
   /** True if the disk failed to read a file. Unlike a wrong checksum, that may pass. */
   public boolean isReadError() {
     return StoreErrors.isReadError(getCause());
+  }
+
+  /** True if an fsync has failed. The disk may then have lost data that it had accepted. */
+  public boolean isSyncError() {
+    return StoreErrors.isSyncError(getCause());
   }
 }

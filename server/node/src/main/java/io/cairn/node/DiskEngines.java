@@ -30,6 +30,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -214,6 +215,13 @@ final class DiskEngines implements Engines {
     new ShardFiles(directory, config, journal, shard).check();
     return RocksDbStore.open(
         directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()));
+  }
+
+  @Override
+  public KeyValueStore reopenStore(int shard, long logStartOffset, Consumer<KeyValueStore> replay) {
+    new ShardFiles(directory, config, journal, shard).checkStore(logStartOffset);
+    return RocksDbStore.reopen(
+        directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()), replay);
   }
 
   @Override

@@ -67,9 +67,16 @@ final class HealthBoard {
 
   List<String> unreadyBecause(boolean isStrict) {
     NodeHealth now = health();
-    return now == NodeHealth.NODE_HEALTH_SERVING || now == NodeHealth.NODE_HEALTH_READ_ONLY
-        ? waitedForBecause.apply(isStrict)
-        : List.of("The node is " + now.name().substring("NODE_HEALTH_".length()) + ".");
+    if (now != NodeHealth.NODE_HEALTH_SERVING && now != NodeHealth.NODE_HEALTH_READ_ONLY) {
+      return List.of("The node is " + now.name().substring("NODE_HEALTH_".length()) + ".");
+    }
+    for (Shard shard : held.get()) {
+      String stopped = shard.stoppedBecauseOrNull();
+      if (stopped != null) {
+        return List.of(stopped + ".");
+      }
+    }
+    return waitedForBecause.apply(isStrict);
   }
 
   void onServing() {

@@ -58,20 +58,33 @@ final class ShardFiles {
       if (isAlone && Files.exists(consent)) {
         acceptLoss();
       }
-      long start = log.check(stored);
-      if (start > stored) {
-        throw new StoreException(
-            StoreException.Category.CORRUPTION,
-            "store "
-                + store
-                + ": it ends at offset "
-                + stored
-                + ", and its log begins only at "
-                + start
-                + ": files are missing or old, or its MANIFEST is cut short");
-      }
+      checkContinues(stored, log.check(stored));
     } catch (IOException failed) {
       throw new ReplicaLog.LogFailedException("its files cannot be used: " + failed, failed);
+    }
+  }
+
+  /** Like {@link #check}, for a closed store whose log is open and begins at this offset. */
+  void checkStore(long logStartOffset) {
+    try {
+      checkContinues(StoreCopies.appliedOffset(store), logStartOffset);
+    } catch (IOException failed) {
+      throw new StoreException(
+          StoreException.Category.FAILED, "store " + store + " cannot be used: " + failed, failed);
+    }
+  }
+
+  private void checkContinues(long stored, long start) {
+    if (start > stored) {
+      throw new StoreException(
+          StoreException.Category.CORRUPTION,
+          "store "
+              + store
+              + ": it ends at offset "
+              + stored
+              + ", and its log begins only at "
+              + start
+              + ": files are missing or old, or its MANIFEST is cut short");
     }
   }
 

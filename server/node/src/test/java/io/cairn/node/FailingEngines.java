@@ -49,6 +49,9 @@ final class FailingEngines implements Engines {
   private final Set<String> estimators = ConcurrentHashMap.newKeySet();
   private final AtomicInteger openCursors = new AtomicInteger();
   private final AtomicInteger openStores = new AtomicInteger();
+  private final AtomicInteger reopenings = new AtomicInteger();
+  private volatile boolean reopenFails;
+  private volatile boolean logIsDamaged;
 
   private FailingEngines(DataDirectory directory, NodeConfig config) {
     real = new DiskEngines(directory, config);
@@ -74,8 +77,15 @@ final class FailingEngines implements Engines {
       Map<String, String> settings,
       AtomicReference<FailingEngines> engines,
       Consumer<FailingEngines> plant) {
+    return start(TestNodes.config(directory, settings), engines, plant);
+  }
+
+  static CairnNode start(
+      NodeConfig settings,
+      AtomicReference<FailingEngines> engines,
+      Consumer<FailingEngines> plant) {
     return CairnNode.start(
-        TestNodes.config(directory, settings),
+        settings,
         NettyTransport::new,
         (opened, config) -> {
           FailingEngines failing = new FailingEngines(opened, config);
@@ -184,6 +194,11 @@ final class FailingEngines implements Engines {
     appendsWithSpace.set(records);
   }
 
+  /** Makes the next change of each log meet a read error. */
+  void damageLogs() {
+    logIsDamaged = true;
+  }
+
   /** Makes each log fail as if its background thread had met an error. */
   void failLogsInBackground() {
     logFailed = true;
@@ -229,6 +244,26 @@ final class FailingEngines implements Engines {
   }
 
   @Override
+  public KeyValueStore reopenStore(int shard, long logStartOffset, Consumer<KeyValueStore> replay) {
+    reopenings.incrementAndGet();
+    if (reopenFails) {
+      throw new StoreException(StoreException.Category.FAILED, "planted: it cannot be opened");
+    }
+    KeyValueStore reopened = real.reopenStore(shard, logStartOffset, replay);
+    openStores.incrementAndGet();
+    return wrap(KeyValueStore.class, reopened);
+  }
+
+  void failReopenings(boolean fail) {
+    reopenFails = fail;
+  }
+
+  /** The number of attempts to reopen a store. */
+  int reopenings() {
+    return reopenings.get();
+  }
+
+  @Override
   public ReplicaLog openLog(int shard) {
     return wrap(ReplicaLog.class, real.openLog(shard));
   }
@@ -271,6 +306,9 @@ final class FailingEngines implements Engines {
         }
       }
       case "append" -> {
+        if (logIsDamaged) {
+          throw new ReplicaLog.LogCorruptedException("planted: a segment cannot be read");
+        }
         if (appendsWithSpace.getAndDecrement() <= 0) {
           throw new ReplicaLog.LogFullException("planted: the disk is full", new IOException());
         }

@@ -288,20 +288,6 @@ class NodeFailureTest {
   }
 
   @Test
-  void aStoreThatIsDamagedStopsTheNode() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      engines().failApplies(StoreException.Category.CORRUPTION);
-      // The write may be confirmed or not: the log has it, and the next start applies it.
-      ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
-      node.awaitTermination();
-      await().until(write::isDone);
-      assertThat(node.failureOrNull()).contains("Applying the log of shard 0", "CORRUPTION");
-      TestNodes.close(channel);
-    }
-  }
-
-  @Test
   void aSyncThatHangsIsReportedAndNothingIsConfirmedMeanwhile() throws Exception {
     try (CairnNode node = start(Map.of("log.slow-sync", "10ms"))) {
       ManagedChannel channel = TestNodes.channel(node);

@@ -189,6 +189,7 @@ public final class Adopter implements Host {
     return engines.isWantOfSpace(shard, failed)
         || failed instanceof StoreClosedException
         || failed instanceof ReplicaLog.LogClosedException
-        || (failed instanceof StoreException refused && StoreWriter.mayPass(refused));
+        || (failed instanceof StoreException refused
+            && (StoreWriter.mayPass(refused) || refused.isReadError()));
   }
 }

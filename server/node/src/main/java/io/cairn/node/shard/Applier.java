@@ -7,13 +7,13 @@ import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
+import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * node's {@link Appliers}.
  *
  * <p>While the store is full or busy, it tries again later, because the log has the data. It holds
- * no thread meanwhile. Any other error stops the node, or only this replica if it is damage in a
- * cluster. The queue is bounded, because the replica refuses writes when {@code
+ * no thread meanwhile. After any other error of the store it has the {@link ReplicaStore} reopened,
+ * and then tries again too. The queue is bounded, because the replica refuses writes when {@code
  * limits.max-unapplied} bytes wait here.
  */
 final class Applier {
@@ -35,12 +35,11 @@ final class Applier {
   private static final int KEEP_TICKS = 200;
 
   private final int shard;
-  private final KeyValueStore store;
+  private final ReplicaStore store;
   private final Appliers appliers;
   private final ShardMetrics metrics;
   private final FailStop failStop;
   private final Consumer<Input> reports;
-  private final Predicate<RuntimeException> outlives;
   private final ConcurrentLinkedQueue<LogRecord> queue = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<Halt> halts = new ConcurrentLinkedQueue<>();
   private final Runnable turn = this::turn;
@@ -49,6 +48,7 @@ final class Applier {
   private final AtomicBoolean hasTurn = new AtomicBoolean();
 
   private volatile boolean wantsTurn;
+  private volatile boolean isStopping;
   private volatile int backlog;
   private volatile long keptBytes;
   private volatile boolean isFreeingDue;
@@ -59,6 +59,7 @@ final class Applier {
   private final StoreWriter writer;
   private @Nullable LogRecord last;
   private long memoryBytes;
+  private long appliedOffset;
 
   /** Where the last record of the batch begins; -1 while the batch is empty. */
   private long lastBaseOffset = -1;
@@ -66,25 +67,21 @@ final class Applier {
   /** True once stopped or failed. No later record may then reach the store. */
   private boolean ended;
 
-  /**
-   * @param outlives returns true for an error that is repaired by replacing the replica
-   */
   Applier(
       int shard,
-      KeyValueStore store,
+      ReplicaStore store,
       Appliers appliers,
       FailStop failStop,
       ShardMetrics metrics,
-      Consumer<Input> reports,
-      Predicate<RuntimeException> outlives) {
+      Consumer<Input> reports) {
     this.shard = shard;
     this.store = store;
     this.appliers = appliers;
     this.failStop = failStop;
     this.metrics = metrics;
     this.reports = reports;
-    this.outlives = outlives;
-    writer = new StoreWriter(shard, store);
+    writer = new StoreWriter(shard, store.current());
+    appliedOffset = writer.endOffset();
   }
 
   /** Queues a record until the next {@link #wake}. */
@@ -99,7 +96,7 @@ final class Applier {
     }
   }
 
-  /** Has the {@link #backlog} measured again, which otherwise happens only after a batch. */
+  /** Has the store's {@link #backlog} and errors looked at, which otherwise only a batch does. */
   void measure() {
     askForTurn();
   }
@@ -138,17 +135,31 @@ final class Applier {
         queue.clear();
         return false;
       }
-      boolean isRefused = !applyBatch();
-      if (!isRefused) {
-        keepOrFreeBuffers();
+      if (store.hasStopped()) {
+        if (!store.tryReopen(appliedOffset, () -> isStopping || failStop.hasFailed())) {
+          return true;
+        }
+        writer.onReopened(store.current());
       }
-      backlog = store.backlog();
-      return isRefused;
+      return !tryApply();
     } catch (Throwable failed) {
       ended = true;
-      if (!(failed instanceof StoreException refused && outlives.test(refused))) {
-        failStop.fail("Applying the log of shard " + shard + " failed", failed);
+      failStop.fail("Applying the log of shard " + shard + " failed", failed);
+      return false;
+    }
+  }
+
+  /** Returns false if the store is full or busy, or has stopped. */
+  private boolean tryApply() {
+    try {
+      boolean isApplied = applyBatch();
+      if (isApplied) {
+        keepOrFreeBuffers();
       }
+      backlog = store.current().backlog();
+      return isApplied;
+    } catch (StoreException failed) {
+      store.onFailure(failed);
       return false;
     }
   }
@@ -188,6 +199,10 @@ final class Applier {
     }
     if (last == null) {
       offerReached();
+      StoreException stopped = store.backgroundErrorOrNull();
+      if (stopped != null) {
+        throw stopped;
+      }
       return true;
     }
     boolean mayHaveMore = isRetry || writer.isFull() || !queue.isEmpty();
@@ -195,6 +210,7 @@ final class Applier {
     if (!writer.tryApply()) {
       return false;
     }
+    appliedOffset = writer.endOffset();
     metrics.applied(System.nanoTime() - began);
     appliers.onApplied(shard, CommitMark.after(last), memoryBytes);
     last = null;
@@ -235,16 +251,21 @@ final class Applier {
    * cancels the future.
    */
   CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
-    Halt wanted = addHalt(offset, () -> store.scanUncached(ScanRange.all()));
-    if (store.appliedOffset() >= offset) {
-      offer(wanted, offset);
+    Halt wanted = addHalt(offset, () -> store.current().scanUncached(ScanRange.all()));
+    try {
+      if (store.current().appliedOffset() >= offset) {
+        offer(wanted, offset);
+      }
+    } catch (StoreClosedException closed) {
+      wanted.cursor.cancel(false); // or a reopened store would give a cursor that nobody closes
+      throw closed;
     }
     return wanted.cursor;
   }
 
   /** Like {@link #cursorAt(long)}, for a scan. The calling thread does not touch the store. */
   CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
-    Halt wanted = addHalt(offset, () -> store.scan(range));
+    Halt wanted = addHalt(offset, () -> store.current().scan(range));
     askForTurn();
     return wanted.cursor;
   }
@@ -272,7 +293,12 @@ final class Applier {
    * Applies what is queued, on the calling thread. If the store refuses it, the next start replays
    * it from the log. Nothing is written to the store afterwards.
    */
-  synchronized void stop() {
+  void stop() {
+    isStopping = true; // ends a replay that holds the lock
+    finish();
+  }
+
+  private synchronized void finish() {
     boolean isRefused = false;
     while (!ended && !isRefused && (lastBaseOffset >= 0 || !queue.isEmpty())) {
       isRefused = work();

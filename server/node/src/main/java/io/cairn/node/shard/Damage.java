@@ -150,7 +150,8 @@ public final class Damage {
    * have put sound files back.
    */
   public synchronized void onVerified(Shard shard) {
-    if (shard.isHeld() && shard.damageOrNull() == null && found.remove(shard.number()) != null) {
+    if (found.containsKey(shard.number()) && shard.isHeld() && shard.damageOrNull() == null) {
+      found.remove(shard.number());
       LOG.info("Shard {} is no longer damaged", shard.number());
       note(shard.number(), null);
     }

@@ -8,9 +8,11 @@ import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.RowCacheStatistics;
+import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -125,6 +127,16 @@ public interface Engines extends AutoCloseable {
   }
 
   KeyValueStore openStore(int shard);
+
+  /**
+   * Opens a store again while its log stays open. See {@link io.cairn.storage.RocksDbStore#reopen}.
+   *
+   * @param logStartOffset a store that ends before it is refused, and its files stay as they are
+   */
+  default KeyValueStore reopenStore(
+      int shard, long logStartOffset, Consumer<KeyValueStore> replay) {
+    throw new StoreException(StoreException.Category.FAILED, "these engines reopen no store");
+  }
 
   default RowCacheStatistics rowCacheStatistics() {
     return new RowCacheStatistics(0, 0, 0);

@@ -67,6 +67,19 @@ public final class Repairer implements RepairHost {
   void advance() {
     repairs.advance(System.nanoTime());
     damage.isKept(repairs.keepsDamage());
+    repairs.kept().forEach(this::maybeStopNode);
+  }
+
+  /**
+   * A replica without a log serves nothing, and no other one can take over. It would have to lead
+   * in a new epoch, which only a new process gets. So the node stops, as a standalone one does.
+   */
+  private void maybeStopNode(int shard) {
+    RunningReplica own = shards.shard(shard).slot().runningOrNull();
+    RuntimeException failure = own == null ? null : own.logFailureOrNull();
+    if (failure != null) {
+      shards.failStop().fail("Writing the log of shard " + shard + " failed", failure);
+    }
   }
 
   @Override

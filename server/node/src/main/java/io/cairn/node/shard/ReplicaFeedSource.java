@@ -5,7 +5,6 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -14,10 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class ReplicaFeedSource implements FeedSource {
   private final ReplicaStatus status;
   private final ReplicaLog log;
-  private final KeyValueStore store;
+  private final ReplicaStore store;
   private final AtomicBoolean isCopied = new AtomicBoolean();
 
-  ReplicaFeedSource(ReplicaStatus status, ReplicaLog log, KeyValueStore store) {
+  ReplicaFeedSource(ReplicaStatus status, ReplicaLog log, ReplicaStore store) {
     this.status = status;
     this.log = log;
     this.store = store;
@@ -42,8 +41,11 @@ public final class ReplicaFeedSource implements FeedSource {
   public Copy copy(KeySelection.Range range) {
     isCopied.set(true);
     return new StoreCopy(
-        store.scan(
-            new ScanRange(range.start().toByteArray(), range.end().toByteArray(), false, false)));
+        store
+            .current()
+            .scan(
+                new ScanRange(
+                    range.start().toByteArray(), range.end().toByteArray(), false, false)));
   }
 
   /** True if a feed has copied entries since the last call. */

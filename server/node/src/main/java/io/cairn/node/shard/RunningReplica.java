@@ -78,11 +78,11 @@ final class RunningReplica {
 
   final Replica replica;
   final ReplicaLog log;
-  final KeyValueStore store;
   final ReplicaThread replicaThread;
   final FeedSource feedSource;
 
   private final Surroundings around;
+  private final ReplicaStore store;
   private final ShardLog shardLog;
   private final Applier applier;
   private final HandOver handOver = new HandOver();
@@ -96,13 +96,13 @@ final class RunningReplica {
   /**
    * @param replica a replica that has recovered the log
    */
-  RunningReplica(Surroundings around, Replica replica, ReplicaLog log, KeyValueStore store) {
+  RunningReplica(Surroundings around, Replica replica, ReplicaLog log, KeyValueStore opened) {
     this.around = around;
     this.replica = replica;
     this.log = log;
-    this.store = store;
+    store = new ReplicaStore(around.shard(), opened, log, around.engines());
     feedSource = new ReplicaFeedSource(replica.status(), log, store);
-    boolean expires = !store.deadlines(null, Long.MAX_VALUE - 1, 1).isEmpty();
+    boolean expires = !opened.deadlines(null, Long.MAX_VALUE - 1, 1).isEmpty();
     int shard = around.shard();
     FailStop failStop = around.failStop();
     ShardMetrics metrics = around.metrics();
@@ -110,9 +110,7 @@ final class RunningReplica {
         new ShardLog(
             shard, log, around.logs(), around.engines(), failStop, metrics, this::reportNow);
     shardLog.outlive(this::outlives);
-    applier =
-        new Applier(
-            shard, store, around.appliers(), failStop, metrics, this::reportNow, this::outlives);
+    applier = new Applier(shard, store, around.appliers(), failStop, metrics, this::reportNow);
     replicaThread =
         new ReplicaThread(
             around,
@@ -122,6 +120,11 @@ final class RunningReplica {
             new ApplyRule(around.appliers(), expires),
             read -> around.catchUp().execute(() -> readLog(read, APPEND_PATIENCE)),
             read -> around.catchUp().execute(() -> readKeys(read)));
+  }
+
+  /** See {@link ReplicaStore#current}. */
+  KeyValueStore store() {
+    return store.current();
   }
 
   void start() {
@@ -172,7 +175,7 @@ final class RunningReplica {
             read.range().start().toByteArray(), read.range().end().toByteArray(), false, false);
     List<byte[]> operations = new ArrayList<>();
     long bytes = 0;
-    try (StoreCursor keys = store.scan(range)) {
+    try (StoreCursor keys = store().scan(range)) {
       while (keys.next()) {
         StoredRecord stored = keys.record();
         long ttlMillis = replica.clock().timeLeft(stored.expiryMillis(), System.nanoTime());
@@ -194,7 +197,7 @@ final class RunningReplica {
 
   /** True if the store has no key. */
   boolean isEmpty() {
-    try (StoreCursor keys = store.scan(ScanRange.all().withKeysOnly())) {
+    try (StoreCursor keys = store().scan(ScanRange.all().withKeysOnly())) {
       return !keys.next();
     } catch (StoreClosedException | StoreException failed) {
       LOG.debug("Shard {}: its store is not read: {}", around.shard(), failed.getMessage());
@@ -258,8 +261,13 @@ final class RunningReplica {
 
   /** Returns the first damage that anybody has met in the log or the store, or null. */
   @Nullable String damageOrNull() {
+    RuntimeException repeated = store.takeRepeatedFailureOrNull();
+    // A member gives way to a sound replica, whatever keeps its store from working.
+    if (repeated != null && (around.config().cluster() != null || Damage.isCauseOf(repeated))) {
+      return repeated.getMessage();
+    }
     try {
-      RuntimeException met = store.damageOrNull();
+      RuntimeException met = store().damageOrNull();
       met = met == null ? log.damageOrNull() : met;
       met = met == null ? damage : met;
       return met == null ? null : met.getMessage();
@@ -282,7 +290,7 @@ final class RunningReplica {
 
   /** Copies the store. The log must be pinned, so that it keeps the records after the copy. */
   Shard.Copy copyStore(Path directory) {
-    long applied = store.checkpoint(directory);
+    long applied = store().checkpoint(directory);
     long epoch = EpochHistory.epochBefore(log.epochHistory(), applied);
     Shard.Copy copy = new Shard.Copy(applied, previousCrc(applied), epoch);
     around.metrics().snapshotSent();
@@ -346,7 +354,21 @@ final class RunningReplica {
   }
 
   @Nullable String storeProblemOrNull() {
-    return applier.problemOrNull();
+    String stopped = stoppedBecauseOrNull();
+    return stopped == null ? applier.problemOrNull() : stopped;
+  }
+
+  /** Returns why the log or the store has stopped, without a full stop; null if both work. */
+  @Nullable String stoppedBecauseOrNull() {
+    RuntimeException failure = logFailureOrNull();
+    return failure == null
+        ? store.problemOrNull()
+        : "The log of shard " + around.shard() + " has stopped: " + failure.getMessage();
+  }
+
+  /** See {@link ShardLog#outlivedOrNull}. */
+  @Nullable RuntimeException logFailureOrNull() {
+    return shardLog.outlivedOrNull();
   }
 
   /**
@@ -365,6 +387,10 @@ final class RunningReplica {
     if (System.nanoTime() - notedAtNanos > NOTE_NANOS) {
       noteCommitted();
     }
+    if (store.hasStopped() || store.backgroundErrorOrNull() != null) {
+      applier.measure(); // reopens the store, also if nothing is written
+      return;
+    }
     long appliedOffset = replica.status().appliedOffset();
     if (appliedOffset == reportedFlushedOffset) {
       return;
@@ -374,10 +400,10 @@ final class RunningReplica {
     if (appendedBytes - appendedBytesAtFlush
             >= (soonSplit ? Math.min(SMALL_FLUSH_BYTES, mostBytes) : mostBytes)
         || shardLog.isAtRest()) {
-      store.flush();
+      store().flush();
       appendedBytesAtFlush = appendedBytes;
     }
-    long flushedOffset = store.flushedOffset();
+    long flushedOffset = store().flushedOffset();
     if (flushedOffset > reportedFlushedOffset && appliedOffset >= flushedOffset) {
       reportedFlushedOffset = flushedOffset;
       appendedBytesAtFlush = appendedBytes; // also when the store has flushed by itself
@@ -409,7 +435,7 @@ final class RunningReplica {
     }
     FailStop.@Nullable Failure failure = around.failStop().failureOrNull();
     if (failure == null || failure.storeIsSound()) {
-      store.close();
+      store().close();
       noteCommitted();
     }
   }

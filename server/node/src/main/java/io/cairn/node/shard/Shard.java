@@ -96,11 +96,11 @@ public final class Shard {
   /** Returns null if this node does not hold the shard. */
   public @Nullable KeyValueStore storeOrNull() {
     RunningReplica own = slot.runningOrNull();
-    return own == null ? null : own.store;
+    return own == null ? null : own.store();
   }
 
   public KeyValueStore store() {
-    return slot.held().store;
+    return slot.held().store();
   }
 
   /**
@@ -306,6 +306,12 @@ public final class Shard {
     return own == null ? null : own.storeProblemOrNull();
   }
 
+  /** Returns why the replica's log or store has stopped, without a full stop; else null. */
+  public @Nullable String stoppedBecauseOrNull() {
+    RunningReplica own = slot.runningOrNull();
+    return own == null ? null : own.stoppedBecauseOrNull();
+  }
+
   /** Flushes the store if that is due. One thread at a time; may take long. */
   public void maybeFlush() {
     RunningReplica own = slot.runningOrNull();
@@ -326,7 +332,7 @@ public final class Shard {
   /** Reports damage that the log and the store cannot know of, such as in a copy of their files. */
   public void onDamage(KeyValueStore of, RuntimeException damage) {
     RunningReplica own = slot.runningOrNull();
-    if (own != null && own.store == of) {
+    if (own != null && own.store() == of) {
       own.onDamage(damage);
     }
   }

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,6 +86,7 @@ final class ShardLog implements Effect.LogHandler {
   private volatile boolean hasGivenUp;
 
   private Predicate<RuntimeException> outlives = failed -> false;
+  private volatile @Nullable RuntimeException outlived;
 
   // The group that is being appended
   private int groupRecords;
@@ -280,10 +282,17 @@ final class ShardLog implements Effect.LogHandler {
       } catch (Throwable alsoFailed) {
         failure.addSuppressed(alsoFailed);
       }
-      if (!(failure instanceof ReplicaLog.LogFailedException failed && outlives.test(failed))) {
+      if (failure instanceof ReplicaLog.LogFailedException failed && outlives.test(failed)) {
+        outlived = failed;
+      } else {
         fail(failure);
       }
     }
+  }
+
+  /** Returns the damage that has ended this log, but not the node; else null. Any thread. */
+  @Nullable RuntimeException outlivedOrNull() {
+    return outlived;
   }
 
   private void fail(Throwable failure) {

@@ -31,9 +31,9 @@ public final class StoreWriter implements AutoCloseable {
   private static final long PROBLEM_NANOS = 1_000_000_000L;
 
   private final int shard;
-  private final KeyValueStore store;
 
   private final OperationCursor cursor = new OperationCursor();
+  private KeyValueStore store;
   private StoreBatch batch;
   private long largestBytes;
   private long endOffset;
@@ -164,6 +164,11 @@ public final class StoreWriter implements AutoCloseable {
       }
       return false;
     }
+  }
+
+  /** Continues with the same store after it was reopened. The added records are kept. */
+  void onReopened(KeyValueStore reopened) {
+    store = reopened;
   }
 
   /** The most that the batch keeps: a buffer that doubles, and a copy of each size. */

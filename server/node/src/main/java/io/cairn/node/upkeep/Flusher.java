@@ -22,8 +22,8 @@ final class Flusher {
           LOG.info("Shard {}: its store is flushed again", shard.number());
         }
       } catch (RuntimeException failed) {
-        // Nothing is lost, because the log has the data. The applier gets the same error and
-        // decides if the node must stop.
+        // Nothing is lost, because the log has the data. If the error has stopped the store,
+        // the applier reopens it.
         if (unflushable.add(shard.number())) {
           LOG.warn(
               "Shard {}: its store cannot be flushed: {}", shard.number(), failed.getMessage());

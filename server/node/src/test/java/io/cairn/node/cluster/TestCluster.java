@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -98,7 +99,13 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public CairnNode start(int nodeId, Map<String, String> others) {
-    CairnNode node = CairnNode.start(config(nodeId, others));
+    return start(nodeId, others, CairnNode::start);
+  }
+
+  /** Starts a node in another way, for example with engines that fail. */
+  public CairnNode start(
+      int nodeId, Map<String, String> others, Function<NodeConfig, CairnNode> starter) {
+    CairnNode node = starter.apply(config(nodeId, others));
     nodes.put(nodeId, node);
     return node;
   }

@@ -2,13 +2,16 @@ package io.cairn.node.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.reflect.Reflection;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
@@ -19,6 +22,7 @@ import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -177,8 +181,10 @@ class ApplierTest {
   }
 
   private Applier applier(KeyValueStore target) {
-    return new Applier(
-        0, target, appliers, failStop, metrics.shard(0), reports::add, failed -> false);
+    ReplicaLog unused =
+        Reflection.newProxy(ReplicaLog.class, (log, method, arguments) -> fail("the log is used"));
+    ReplicaStore own = new ReplicaStore(0, target, unused, new TestEngines(Path.of(""), target));
+    return new Applier(0, own, appliers, failStop, metrics.shard(0), reports::add);
   }
 
   static Appliers appliers(FailStop failStop) {

@@ -11,7 +11,9 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +75,8 @@ public final class Repairs {
   /** By shard, when its damaged leader last asked for a successor. */
   private final Map<Integer, Long> handedOverNanos = new TreeMap<>();
 
-  private boolean keepsDamage;
+  /** The shards whose damaged replica runs, because no other one is better. */
+  private final Set<Integer> kept = new TreeSet<>();
 
   public Repairs(ProcessId self, Adoption adoption, RepairHost host) {
     this.self = self;
@@ -91,7 +94,7 @@ public final class Repairs {
     List<Integer> damaged = host.damaged();
     alsoDamaged.keySet().retainAll(damaged);
     handedOverNanos.keySet().retainAll(damaged);
-    keepsDamage = false;
+    kept.clear();
     for (int shard : damaged) {
       ReplicaStatus status = host.statusOrNull(shard);
       ShardMetadata agreed = metadata.shards().get(shard);
@@ -100,7 +103,7 @@ public final class Repairs {
       } else if (isRegistered && agreed != null && !status.role().isOver()) {
         List<Integer> better = betterOnes(metadata, agreed, nowNanos);
         if (better.isEmpty()) {
-          keepsDamage = true;
+          kept.add(shard);
         } else if (agreed.leader() == self.nodeId()) {
           maybeHandOver(metadata, agreed, better, nowNanos);
         } else {
@@ -137,7 +140,12 @@ public final class Repairs {
 
   /** True if a damaged replica runs, because no other one could serve its clients better. */
   public boolean keepsDamage() {
-    return keepsDamage;
+    return !kept.isEmpty();
+  }
+
+  /** Returns the shards for which {@link #keepsDamage} is true, in order. */
+  public List<Integer> kept() {
+    return List.copyOf(kept);
   }
 
   /** Returns the other in-sync replicas that run, and are not known to be damaged. */
