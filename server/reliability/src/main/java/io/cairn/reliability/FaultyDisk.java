@@ -56,9 +56,12 @@ public final class FaultyDisk {
   private static final int READ_MILLIS = 48;
   private static final int BAD_INODE = 56;
   private static final int BAD_POSITION = 64;
-  private static final int ROOT = 72;
+  private static final int ONLY_READS = 72;
+  private static final int ROOT = 80;
   private static final int TEXT_BYTES = 1024;
   private static final int VICTIM = ROOT + TEXT_BYTES;
+  private static final int THREADS = VICTIM + TEXT_BYTES;
+  private static final int THREAD_NAME_BYTES = 16;
 
   private final Path control;
   private final ByteBuffer shared;
@@ -71,7 +74,7 @@ public final class FaultyDisk {
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE)) {
-      shared = channel.map(FileChannel.MapMode.READ_WRITE, 0, VICTIM + TEXT_BYTES);
+      shared = channel.map(FileChannel.MapMode.READ_WRITE, 0, THREADS + THREAD_NAME_BYTES);
     }
   }
 
@@ -161,6 +164,16 @@ public final class FaultyDisk {
     set(FAULT, fault.code);
   }
 
+  /**
+   * Limits the next {@link #failAt} to some threads, until the disk is mended.
+   *
+   * @param threads the beginning of their names, of at most 15 characters
+   */
+  public void restrictTo(String threads, boolean onlyReads) {
+    shared.put(THREADS, (threads + "\0").getBytes(StandardCharsets.UTF_8));
+    set(ONLY_READS, onlyReads ? 1 : 0);
+  }
+
   /** The number of operations that were counted since {@link #failAt}. */
   public long operations() {
     return (long) LONGS.getVolatile(shared, COUNT);
@@ -182,6 +195,7 @@ public final class FaultyDisk {
     for (int field : new int[] {FAULT, SYNC_MILLIS, READ_MILLIS, BAD_INODE}) {
       set(field, 0);
     }
+    restrictTo("", false);
   }
 
   private void set(int field, long value) {

@@ -22,8 +22,8 @@ enum { READS = 1, SYNCS = 2, GROWS = 4, WRITES = 8 };
 enum { TEXT = 1024 };
 
 static struct {
-  _Atomic long fault, at, lasts, count, struck, sync_millis, read_millis, bad_inode, bad_position;
-  char root[TEXT], victim[TEXT];
+  _Atomic long fault, at, lasts, count, struck, sync_millis, read_millis, bad_inode, bad_position, only_reads;
+  char root[TEXT], victim[TEXT], threads[16];
 } *disk;
 
 // Operations share it. A crash takes it alone, so that its image is of one moment.
@@ -73,10 +73,10 @@ static int is_repeated(const char *call, const char *path) {
   return times > 1;
 }
 
-// The node's probe of its disk belongs to no step, and runs as often as time allows.
-static int is_probe(void) {
+// True if the name of the calling thread begins so.
+static int is_thread(const char *prefix) {
   char thread[16];
-  return !pthread_getname_np(pthread_self(), thread, sizeof thread) && !strncmp(thread, "cairn-probe", 11);
+  return !pthread_getname_np(pthread_self(), thread, sizeof thread) && !strncmp(thread, prefix, strlen(prefix));
 }
 
 static void strike(const char *call, const char *path) {
@@ -101,7 +101,9 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
   long fault = disk->fault;
   int can_fail = fault == IO_ERROR || (fault == CRASH && !(kind & READS)) ||
                  (fault == NO_SPACE && (kind & GROWS || (kind & WRITES && needs_space(path, position, bytes))));
-  int is_due = can_fail && !is_probe() && !is_repeated(call, path) && ++disk->count == disk->at;
+  can_fail = can_fail && (kind & READS || !disk->only_reads) && (!*disk->threads || is_thread(disk->threads));
+  // The node's probe of its disk belongs to no step, and runs as often as time allows.
+  int is_due = can_fail && !is_thread("cairn-probe") && !is_repeated(call, path) && ++disk->count == disk->at;
   if (is_due) strike(call, path);
   pthread_rwlock_rdlock(&moment);
   if (is_due || (can_fail && disk->struck && disk->lasts)) return fault == NO_SPACE ? ENOSPC : EIO;

@@ -13,6 +13,7 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.rig.LocalNodes;
+import io.cairn.v1.StatusResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +81,11 @@ final class Patient implements AutoCloseable {
     disk.moveTo(data);
   }
 
+  /** Changes a setting of the next start. */
+  void set(String name, String value) {
+    settings.get(0).put(name, value);
+  }
+
   boolean isMember() {
     return settings.size() > 1;
   }
@@ -125,6 +132,21 @@ final class Patient implements AutoCloseable {
     return client;
   }
 
+  /** Asks this node, and no other one, for its status. */
+  StatusResponse status() {
+    String address = Objects.requireNonNull(settings.get(0).get("listen"));
+    try (CairnClient own =
+        CairnClient.builder().endpoints(address).deadline(Duration.ofSeconds(5)).build()) {
+      return own.status();
+    }
+  }
+
+  List<Shard> shardsOfAllNodes() {
+    return Stream.concat(Stream.of(node()), peers.stream())
+        .flatMap(each -> each.shards().stream())
+        .toList();
+  }
+
   /** Stops the node, and only then mends its disk. After a crash, its image is the directory. */
   void stop() throws IOException {
     if (client != null) {
@@ -153,6 +175,7 @@ final class Patient implements AutoCloseable {
 
   /** Stops the node as kill -9 does. */
   void kill() throws IOException {
+    disk.moveTo(data);
     disk.failAt(1, FaultyDisk.Fault.CRASH);
     // Any operation will do, but another thread's may come first.
     poll("crashes", () -> !data.toFile().mkdir() && disk.victimOrNull() != null);

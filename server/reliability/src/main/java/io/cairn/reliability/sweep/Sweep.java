@@ -30,13 +30,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the parts of the sweep to {@link Worker} processes, and counts their cases. A part is a
- * step with a fault ("member SPLIT NO_SPACE"), or a stop with a harm ("standalone KILLED
- * CUT_SHORT").
+ * step with a fault ("member SPLIT NO_SPACE"), a stop with a harm ("standalone KILLED CUT_SHORT"),
+ * or an activity with a fault that passes ("member PASSING FLUSH IO_ERROR_ONCE").
  */
 public final class Sweep {
   static final String MEMBER = "member";
   static final String KILLED = "KILLED";
   static final String STOPPED = "STOPPED";
+  static final String PASSING = "PASSING";
+
+  /** The role of three members that are all on the faulty disk. */
+  static final String ALL = "all";
 
   private static final List<String> ROLES = List.of("standalone", MEMBER);
 
@@ -84,8 +88,16 @@ public final class Sweep {
       for (String stop : List.of(KILLED, STOPPED)) {
         Stream.of(Harm.values()).forEach(harm -> parts.add(role + " " + stop + " " + harm));
       }
+      for (Activity activity : Activity.values()) {
+        activity.faults.forEach(fault -> parts.add(passing(role, activity, fault)));
+      }
     }
+    parts.add(passing(ALL, Activity.COMPACTION, Fault.IO_ERROR));
     return parts;
+  }
+
+  private static String passing(String role, Activity activity, Fault fault) {
+    return role + " " + PASSING + " " + activity + " " + fault;
   }
 
   /** Returns a line for each case that has failed. */

@@ -71,7 +71,7 @@ final class Worker {
 
   private void run(String part) throws IOException {
     String[] words = part.split(" ", -1);
-    boolean isMember = words[0].equals(Sweep.MEMBER);
+    boolean isMember = words[0].equals(Sweep.MEMBER) || words[0].equals(Sweep.ALL);
     int first = new SplittableRandom(seed + part.hashCode()).nextInt(stride);
     switch (words[1]) {
       case OLD_DIRECTORIES -> {
@@ -83,6 +83,8 @@ final class Worker {
       }
       case Sweep.KILLED, Sweep.STOPPED ->
           damageFiles(part, isMember, words[1].equals(Sweep.KILLED), Harm.valueOf(words[2]), first);
+      case Sweep.PASSING ->
+          passFault(part, isMember, Activity.valueOf(words[2]), Fault.valueOf(words[3]), first);
       default -> failStep(part, isMember, Step.valueOf(words[1]), Fault.valueOf(words[2]), first);
     }
     discharge(false);
@@ -103,6 +105,26 @@ final class Worker {
               (one, random) -> new FailedStep(one, fault).run(step, number, random) >= number);
       misses = outcome == Outcome.NOT_REACHED ? misses + 1 : 0;
       findings += outcome == Outcome.FAILED ? 1 : 0;
+    }
+  }
+
+  /** Runs at least one case, however large the stride. */
+  private void passFault(String part, boolean isMember, Activity activity, Fault fault, int first)
+      throws IOException {
+    // A full disk fails only some operations, and a lasting fault fails all reads after its first.
+    int operations =
+        fault == Fault.IO_ERROR_ONCE ? activity.operations : (activity.operations + 3) / 4;
+    for (int next = first % operations + 1; next <= operations; next += stride) {
+      int number = next;
+      attempt(
+          part + " " + number,
+          isMember,
+          Step.RESTART,
+          (one, random) ->
+              new PassingFault(one, activity, fault).run(part.startsWith(Sweep.ALL), number));
+      if (casesOfPatient >= PassingFault.CASES_OF_A_PATIENT) {
+        discharge(false);
+      }
     }
   }
 
