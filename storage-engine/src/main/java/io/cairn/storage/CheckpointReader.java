@@ -11,7 +11,9 @@ import java.util.List;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
+import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.Logger;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -39,11 +41,46 @@ final class CheckpointReader {
   }
 
   /**
-   * Returns the applied offset, and changes no file.
+   * Returns the applied offset of a store that is not open, and changes no file.
    *
    * @param readsAll true to decode every record as well
    */
   static long read(Path directory, boolean readsAll) throws RocksDBException {
+    return read(directory, readsAll, RocksDB::openReadOnly);
+  }
+
+  /**
+   * Returns the applied offset in the files of an open store, which must delete none meanwhile.
+   *
+   * <p>RocksDB leaves a read-only open of such a store undefined, and some versions then delete its
+   * newest tables. A secondary instance is made for this. With a logger it needs no folder of its
+   * own, so unlike a checkpoint it works on a full disk, and a crash leaves nothing behind.
+   */
+  static long readLive(Path directory) throws RocksDBException {
+    try (Logger silent =
+        new Logger(InfoLogLevel.HEADER_LEVEL) {
+          @Override
+          protected void log(InfoLogLevel level, String message) {}
+        }) {
+      return read(
+          directory,
+          false,
+          (options, path, families, handles) ->
+              RocksDB.openAsSecondary(options.setLogger(silent), path, path, families, handles));
+    }
+  }
+
+  private interface Opener {
+    RocksDB open(
+        DBOptions options,
+        String path,
+        List<ColumnFamilyDescriptor> families,
+        List<ColumnFamilyHandle> handles)
+        throws RocksDBException;
+  }
+
+  private static long read(Path directory, boolean readsAll, Opener opener)
+      throws RocksDBException {
     List<ColumnFamilyDescriptor> families =
         List.of(
             new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY),
@@ -51,7 +88,7 @@ final class CheckpointReader {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try (DBOptions options =
             new DBOptions().setMaxOpenFiles(OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
-        RocksDB copy = RocksDB.openReadOnly(options, directory.toString(), families, handles)) {
+        RocksDB copy = opener.open(options, directory.toString(), families, handles)) {
       try {
         for (LiveFileMetaData table : copy.getLiveFilesMetaData()) {
           if (Files.notExists(Path.of(directory + table.fileName()))) {

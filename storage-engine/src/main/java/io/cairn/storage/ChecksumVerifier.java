@@ -49,7 +49,7 @@ final class ChecksumVerifier {
       try {
         StoreFolder.maybeRenewCurrent(directory);
         StoreFolder.checkCurrent(directory);
-        long found = CheckpointReader.read(directory, false);
+        long found = CheckpointReader.readLive(directory);
         if (found < flushedOffset) {
           throw handles.errors.corruption(
               "its MANIFEST ends at offset " + found + ", not " + flushedOffset);

@@ -3,6 +3,7 @@ package io.cairn.storage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
+import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBufferManager;
 
 /**
@@ -61,6 +62,12 @@ public final class StoreResources implements AutoCloseable {
         new RowCache(rowBytes),
         cache,
         new WriteBufferManager(options.writeBuffersBytes(), cache, false));
+  }
+
+  /** Returns the version of the native library that this process runs, such as "11.8.1". */
+  public static String rocksDbVersion() {
+    NativeLibrary.load();
+    return RocksDB.rocksdbVersion().toString();
   }
 
   public RowCacheStatistics rowCacheStatistics() {

@@ -356,6 +356,33 @@ class StoreCorruptionTest {
     }
   }
 
+  /** Only the running store may decide that a file is obsolete. */
+  @Test
+  void theCheckOfARunningStoreChangesNoFile() throws Exception {
+    try (RocksDbStore store = RocksDbStore.open(path, StoreTesting.SMALL, resources)) {
+      store.handles().db.disableFileDeletions();
+      Files.copy(dataFile(), path.resolve("000001.sst")); // like a table that no manifest names yet
+      List<Path> files = StoreFolder.files(path, "*");
+      store.verifyManifest();
+      assertThat(StoreFolder.files(path, "*")).isEqualTo(files);
+      assertThat(StoreFolder.files(directory, "*")).containsExactly(path);
+    }
+  }
+
+  @Test
+  void aRunningStoreFindsEachDamageThatWouldKeepItFromOpening() throws IOException {
+    try (KeyValueStore store = open()) {
+      StoreTesting.apply(store, "a", "1", KEYS);
+      store.flush();
+      Path manifest = manifest();
+      for (long at = 0; at < Files.size(manifest); at += 13) {
+        flipBit(manifest, at);
+        assertThat(reported(store::verifyManifest)).as("at %d", at).isTrue();
+        flipBit(manifest, at);
+      }
+    }
+  }
+
   @Test
   void aDamagedManifestIsFoundWithoutDeletingATable() throws IOException {
     open().close(); // begins a manifest with a list of all files

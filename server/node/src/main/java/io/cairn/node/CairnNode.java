@@ -152,6 +152,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   private void open(BiFunction<DataDirectory, NodeConfig, Engines> engines) throws IOException {
+    Libraries.check();
     Security secured =
         new Security(
             config, key -> Objects.requireNonNull(shards).of(key).number(), metrics, failStop);

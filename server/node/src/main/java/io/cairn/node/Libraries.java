@@ -1,20 +1,102 @@
 package io.cairn.node;
 
 import io.cairn.node.data.NodeStartException;
+import io.cairn.storage.StoreResources;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URL;
+import java.net.URLConnection;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Explains errors that come from a library whose version does not work with Cairn. */
+/**
+ * Refuses other versions of the libraries that keep the data, and explains errors that come from a
+ * library whose version does not work with Cairn.
+ */
 final class Libraries {
 
+  /** For each artifact whose version is checked, a class that it contains. */
+  private static final List<Map.Entry<String, String>> CHECKED =
+      List.of(
+          Map.entry("net.openhft:chronicle-queue", "net/openhft/chronicle/queue/ChronicleQueue"),
+          Map.entry("org.apache.ratis:ratis-server", "org/apache/ratis/server/impl/RaftServerImpl"),
+          Map.entry("org.apache.ratis:ratis-server-api", "org/apache/ratis/server/RaftServer"),
+          Map.entry("org.apache.ratis:ratis-common", "org/apache/ratis/conf/RaftProperties"),
+          Map.entry("org.apache.ratis:ratis-client", "org/apache/ratis/client/RaftClient"),
+          Map.entry("org.apache.ratis:ratis-grpc", "org/apache/ratis/grpc/GrpcFactory"));
+
   private Libraries() {}
+
+  /**
+   * Refuses the versions that Cairn was not tested with. They may link and run, and still lose
+   * data.
+   */
+  static void check() {
+    check("org.rocksdb:rocksdbjni", StoreResources.rocksDbVersion());
+    CHECKED.forEach(each -> check(each.getKey(), versionOrNull(each.getKey(), each.getValue())));
+  }
+
+  /**
+   * Accepts the first two numbers of the version that Cairn was built with.
+   *
+   * @param found null if it is unknown, as in some shaded programs
+   */
+  static void check(String artifact, @Nullable String found) {
+    List<String> names = List.of(artifact.split(":", -1));
+    String library = read().getProperty(names.get(0)); // null if shading has renamed the group
+    if (found == null || library == null) {
+      return;
+    }
+    String built = library.split(" ", -1)[1];
+    String series = built.replaceFirst("^(\\d+\\.\\d+).*", "$1");
+    if (!found.matches(Pattern.quote(series) + "(\\D.*)?")) {
+      throw new NodeStartException(
+          "This program has "
+              + names.get(1)
+              + " "
+              + found
+              + ", but Cairn supports only "
+              + (series.equals(built) ? built : series + ".x")
+              + ": set "
+              + artifact
+              + " to "
+              + built
+              + " in the dependency management of your build.");
+    }
+  }
+
+  /** Reads Maven's note in the jar that provides the class. Another jar's note says nothing. */
+  private static @Nullable String versionOrNull(String artifact, String className) {
+    ClassLoader loader = Libraries.class.getClassLoader();
+    String classFile = className + ".class";
+    String note = "META-INF/maven/" + artifact.replace(':', '/') + "/pom.properties";
+    try {
+      String beside = String.valueOf(loader.getResource(classFile)).replace(classFile, note);
+      for (URL url : Collections.list(loader.getResources(note))) {
+        if (url.toString().equals(beside)) {
+          URLConnection connection = url.openConnection();
+          connection.setUseCaches(false); // else the jar stays open after the program is unloaded
+          try (InputStream file = connection.getInputStream()) {
+            Properties properties = new Properties();
+            properties.load(file);
+            return properties.getProperty("version");
+          }
+        }
+      }
+      return null;
+    } catch (IOException unreadable) {
+      return null;
+    }
+  }
 
   static NodeStartException explain(LinkageError mismatch) {
     Throwable first = mismatch;

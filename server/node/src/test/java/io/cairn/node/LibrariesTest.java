@@ -1,7 +1,10 @@
 package io.cairn.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.storage.StoreResources;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +25,19 @@ class LibrariesTest {
         .hasMessageMatching(
             "The class path has a library in a version that Cairn does not work with: use"
                 + " rocksdbjni \\d+\\.\\d+\\.\\d+ \\(java.lang.NoClassDefFoundError: .*\\)\\.");
+  }
+
+  @Test
+  void onlyPatchReleasesOfRocksDbAreAccepted() {
+    String artifact = "org.rocksdb:rocksdbjni";
+    String series = StoreResources.rocksDbVersion().replaceFirst("\\.\\d+$", "");
+    Libraries.check(artifact, series + ".99");
+    Libraries.check(artifact, null);
+    for (String other : List.of("11.1.1", series + "0.1", "99.0.0")) {
+      assertThatThrownBy(() -> Libraries.check(artifact, other))
+          .hasMessageContaining(
+              "rocksdbjni " + other + ", but Cairn supports only " + series + ".x");
+    }
   }
 
   @Test
