@@ -7,6 +7,7 @@ import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
@@ -439,6 +440,9 @@ public final class CairnNode implements NodeView, AutoCloseable {
     if (all != null && chores != null) {
       problems.addAll(all.damage().problems());
       problems.addAll(chores.problems());
+    }
+    if (directory != null) {
+      problems.addAll(DamagedReplica.problems(directory));
     }
     ClusterNode opened = cluster;
     if (opened != null) {

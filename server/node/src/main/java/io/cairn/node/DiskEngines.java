@@ -2,8 +2,10 @@ package io.cairn.node;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.CutOffFile;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
+import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.shard.CommitMarks;
 import io.cairn.node.shard.Engines;
@@ -31,6 +33,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +55,7 @@ final class DiskEngines implements Engines {
   private final DiskRoom room;
   private final CommitMarks marks;
   private final FileBudget files = FileBudget.ofThisProcess();
+  private final Map<Integer, CommitMark> led = new ConcurrentHashMap<>();
 
   DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
@@ -126,6 +131,7 @@ final class DiskEngines implements Engines {
   public void delete(int shard) throws IOException {
     directory.shards().delete(shard);
     marks.forget(shard);
+    led.remove(shard);
   }
 
   @Override
@@ -156,9 +162,34 @@ final class DiskEngines implements Engines {
   }
 
   @Override
+  public void saveNewEpochs() {
+    marks.saveNewEpochs();
+  }
+
+  @Override
+  public void noteLed(int shard, CommitMark mark) {
+    led.put(shard, mark);
+  }
+
+  @Override
+  public void maybeSetAside(int shard, History successor) throws IOException {
+    new DamagedReplica(directory, shard, marks.of(shard), led.getOrDefault(shard, CommitMark.NONE))
+        .maybeSetAside(successor);
+  }
+
+  @Override
   public void installSnapshot(int shard) {
     try {
-      ReceivedSnapshot.install(directory, shard, () -> openLog(shard));
+      History successor = ReceivedSnapshot.successorOrNull(directory, shard);
+      if (successor != null) {
+        maybeSetAside(shard, successor);
+      }
+      ReceivedSnapshot.Position at =
+          ReceivedSnapshot.install(directory, shard, () -> openLog(shard));
+      if (at != null) {
+        led.remove(shard);
+        onApplied(shard, new CommitMark(at.previousEpoch(), at.appliedOffset()), 0);
+      }
     } catch (IOException failed) {
       throw new NodeStartException(
           "Shard " + shard + " cannot be replaced by its snapshot: " + failed + ".", failed);
@@ -243,6 +274,7 @@ final class DiskEngines implements Engines {
 
   @Override
   public void close() {
+    marks.saveNewEpochs();
     storeResources.close();
     try {
       journal.close();

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -103,6 +104,11 @@ public final class LogRemains {
                 SegmentCursor.firstPreviousCrc(window),
                 0,
                 null);
+        long durable =
+            segment.number() == names.lastKey() ? DurableMark.read(directory, segment) : 0;
+        if (durable > segment.baseOffset()) { // also if none of its records can be read
+          epochEnds.put(segment.epoch(), durable);
+        }
         SegmentInfo next = segments.isEmpty() ? null : segments.get(0);
         SegmentCursor at = new SegmentCursor(window, segment, window.fileBytes());
         while ((next == null || at.nextOffset() < next.baseOffset()) && at.nextOrNull() != null) {}
@@ -149,7 +155,7 @@ public final class LogRemains {
       }
     }
     if (end > segment.baseOffset()) {
-      epochEnds.put(segment.epoch(), end);
+      epochEnds.merge(segment.epoch(), end, Math::max);
     }
   }
 
@@ -208,6 +214,11 @@ public final class LogRemains {
   /** The epoch of the last record; 0 if it is unknown. */
   public long lastEpoch() {
     return epochEnds.lastKey();
+  }
+
+  /** The end offset of each epoch that the log is known to have had. */
+  public Map<Long, Long> epochEnds() {
+    return Map.copyOf(epochEnds);
   }
 
   /** The newest readable record that begins an epoch. */

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.TestNodes;
+import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.History;
 import io.cairn.node.shard.StoreWriter;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MergeChange;
@@ -18,6 +21,7 @@ import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.journal.SharedJournal;
@@ -119,6 +123,19 @@ class SalvageDamageTest {
     assertThat(result.behind().ranges()).isEmpty();
     assertThat(CONFIRMED.keySet().stream().filter(key -> result.missing().contains(key(key))))
         .hasSizeBetween(1, 150);
+  }
+
+  @Test
+  void whatARepairHasSetAsideIsReadWhileTheNodeRuns() throws IOException {
+    flip(data, "shards/1.*cq4", "first");
+    try (DataDirectory running =
+        DataDirectory.open(
+            NodeConfigLoader.load(Map.of("data-dir", data.toString()), Map.of(), null).config())) {
+      new DamagedReplica(running, 1, CommitMark.NONE, CommitMark.NONE)
+          .maybeSetAside(new History(Map.of()));
+      salvage("set aside", data.resolve("shards/1.set-aside-1"));
+    }
+    assertThat(found).containsEntry("n1001", "later").containsEntry("n1005", "second");
   }
 
   @Test

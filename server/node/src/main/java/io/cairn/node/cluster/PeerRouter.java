@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import io.cairn.node.data.History;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
@@ -181,6 +182,11 @@ final class PeerRouter
   @Override
   public void copy(ShardMetadata shard, Consumer<RepairHost.Outcome> then) {
     Invariant.checkPresent(fetcher, "another node leads").fetchForRepair(shard, then);
+  }
+
+  @Override
+  public void askHistory(ShardMetadata shard, Consumer<@Nullable History> then) {
+    Invariant.checkPresent(fetcher, "other nodes hold the shard").fetchHistory(shard, then);
   }
 
   @Override

@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
  *   shards/N/scrub        how far the files were checked, and when
  *   shards/N.new          a folder that a split is filling
  *   shards/N.T.deleted    a folder that is being deleted, because other nodes hold the shard
+ *   shards/N.set-aside-K  the files of a {@link DamagedReplica}, until the operator removes them
  * </pre>
  */
 public final class ShardFolders {
@@ -270,6 +271,11 @@ public final class ShardFolders {
   /** Returns when a shard's folder was made, in milliseconds since 1970. */
   public long createdMillis(int shard) throws IOException {
     return Files.getLastModifiedTime(folder(shard).resolve(OWNER)).toMillis();
+  }
+
+  /** Returns the offset of the last {@link #note}; 0 if it is unknown. */
+  synchronized long noted(int shard) {
+    return ends.of(shard);
   }
 
   /** Notes that everything below the offset is committed and in the folder. */

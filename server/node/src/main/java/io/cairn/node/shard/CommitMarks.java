@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * <p>Two files are overwritten in turn and in place, which takes one force and no free space. An
  * entry has shard (4 bytes), epoch (8), end offset (8) and CRC32C (4), big-endian. Each intact
  * entry is true, however old. A lost one costs only memory.
+ *
+ * <p>The marks are also saved soon after an epoch begins. If a log is lost, they tell a repair to
+ * which epoch the offset of its store belongs.
  */
 public final class CommitMarks {
   private static final Logger LOG = LoggerFactory.getLogger(CommitMarks.class);
@@ -37,6 +40,8 @@ public final class CommitMarks {
   private final long stepBytes;
   private final Map<Integer, CommitMark> marks = new ConcurrentHashMap<>();
   private final AtomicLong unsavedBytes = new AtomicLong();
+
+  private volatile boolean hasNewEpoch;
 
   // Guarded by this
   private long saves;
@@ -88,7 +93,10 @@ public final class CommitMarks {
 
   /** Notes a batch that a store has taken. Waits for the disk if the marks are due. */
   public void onApplied(int shard, CommitMark mark, long memoryBytes) {
-    marks.put(shard, mark);
+    CommitMark before = marks.put(shard, mark);
+    if (before == null || before.epoch() != mark.epoch()) {
+      hasNewEpoch = true;
+    }
     if (unsavedBytes.addAndGet(memoryBytes) >= stepBytes) {
       maybeSave();
     }
@@ -98,6 +106,18 @@ public final class CommitMarks {
     if (unsavedBytes.get() < stepBytes) {
       return; // another thread has saved them
     }
+    save();
+  }
+
+  /** Saves the marks if a shard has reached another epoch since they were last saved. */
+  public synchronized void saveNewEpochs() {
+    if (hasNewEpoch) {
+      save();
+    }
+  }
+
+  private void save() {
+    hasNewEpoch = false;
     unsavedBytes.set(0);
     Path file = file(saves);
     try (FileChannel channel =

@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.placement.Placement;
@@ -49,6 +50,15 @@ public interface Engines extends AutoCloseable {
   default CommitMark commitMark(int shard) {
     return CommitMark.NONE;
   }
+
+  /** See {@link CommitMarks#saveNewEpochs}. Called regularly. */
+  default void saveNewEpochs() {}
+
+  /** Notes the epoch that a damaged replica has led, and its high watermark when it stopped. */
+  default void noteLed(int shard, CommitMark led) {}
+
+  /** See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}. */
+  default void maybeSetAside(int shard, History successor) throws IOException {}
 
   /**
    * Replaces the shard's log and store by a snapshot, if one was received completely. Called before

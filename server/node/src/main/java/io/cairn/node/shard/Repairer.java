@@ -1,18 +1,22 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.host.Repairs;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -31,6 +35,9 @@ public final class Repairer implements RepairHost {
     /** Does the job of {@link RepairHost#copy}, and reports its end from any thread. */
     void copy(ShardMetadata shard, Consumer<Outcome> then);
 
+    /** Reports from any thread what the shard's leader has, or null if it does not tell now. */
+    void askHistory(ShardMetadata shard, Consumer<@Nullable History> then);
+
     void proposeForRepair(IsrChange change);
   }
 
@@ -45,6 +52,9 @@ public final class Repairer implements RepairHost {
 
   /** The shards that have a copy which is not installed yet. */
   private final Set<Integer> copied = ConcurrentHashMap.newKeySet();
+
+  /** By shard, the last epoch in which its damaged replica led. */
+  private final Map<Integer, Long> ledEpochs = new ConcurrentHashMap<>();
 
   /**
    * @param advanceAll calls {@link #advance}, and then advances the adoption
@@ -65,6 +75,13 @@ public final class Repairer implements RepairHost {
   }
 
   void advance() {
+    for (int shard : damaged()) {
+      ReplicaStatus status = statusOrNull(shard);
+      long epoch = status == null ? 0 : status.epoch();
+      if (status != null && status.role() == ReplicaStatus.Role.LEADER) {
+        ledEpochs.put(shard, epoch);
+      }
+    }
     repairs.advance(System.nanoTime());
     damage.isKept(repairs.keepsDamage());
     repairs.kept().forEach(this::maybeStopNode);
@@ -98,8 +115,14 @@ public final class Repairer implements RepairHost {
     begin(
         number,
         () -> {
-          if (shard.isHeld() && !shard.slot().stopDamaged(shards.failStop())) {
-            return Outcome.FAILED;
+          if (shard.isHeld()) {
+            if (!shard.slot().stopDamaged(shards.failStop())) {
+              return Outcome.FAILED;
+            }
+            Long led = ledEpochs.remove(number);
+            if (led != null) {
+              shards.engines().noteLed(number, new CommitMark(led, shard.status().highWatermark()));
+            }
           }
           shards.closeDamaged(number);
           if (origin != null && shard.slot().hasNeverRun() && damage.ofOrNull(number) == null) {
@@ -138,10 +161,23 @@ public final class Repairer implements RepairHost {
 
   @Override
   public void discard(int shard) {
+    ClusterMetadata metadata = shards.table().metadata();
+    ShardMetadata agreed = metadata.shards().get(shard);
+    if (agreed == null) {
+      discard(shard, History.of(metadata, shard));
+    } else {
+      links.askHistory(agreed, successor -> thread.execute(() -> discard(shard, successor)));
+    }
+  }
+
+  private void discard(int shard, @Nullable History successor) {
     begin(
         shard,
         () -> {
-          shards.delete(shard);
+          if (successor == null) {
+            return Outcome.FAILED;
+          }
+          shards.delete(shard, successor);
           return Outcome.DONE;
         });
   }

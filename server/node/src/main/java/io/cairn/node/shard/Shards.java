@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
@@ -203,9 +204,21 @@ public final class Shards {
     }
   }
 
-  /** Closes and deletes a shard whose replica has withdrawn, or was stopped as damaged. */
+  /** Closes and deletes a shard whose replica has withdrawn. */
   void delete(int number) throws IOException {
+    delete(number, History.of(table().metadata(), number));
+  }
+
+  /**
+   * Closes and deletes a shard. The files of a damaged one may be set aside instead.
+   *
+   * @param successor what the other nodes are known to have of it
+   */
+  void delete(int number, History successor) throws IOException {
     shard(number).slot().leave();
+    if (damage.ofOrNull(number) != null) {
+      engines.maybeSetAside(number, successor);
+    }
     engines.delete(number);
     damage.onDeleted(number);
     metrics.forget(number);

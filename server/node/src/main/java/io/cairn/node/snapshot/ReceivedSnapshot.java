@@ -3,6 +3,7 @@ package io.cairn.node.snapshot;
 import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Properties;
 import java.util.Set;
 import java.util.function.Function;
@@ -26,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   snapshot/store      the files
- *   snapshot/complete   the position at which the log continues; written when all files are on disk
+ *   snapshot/complete   the position at which the log continues, and the copy's history; written
+ *                       when all files are on disk
  * </pre>
  *
  * A copy without {@code complete} is ignored. A complete copy replaces log and store, even after a
@@ -59,6 +62,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   private @Nullable String openName;
   private @Nullable FileChannel open;
   private long receivedBytes;
+  private String description = "";
 
   /** Deletes what an earlier copy left in the directory. Needs no free space. */
   public ReceivedSnapshot(Path directory, Check check) throws IOException {
@@ -86,6 +90,11 @@ public final class ReceivedSnapshot implements AutoCloseable {
       id = snapshotId;
     }
     position = known;
+  }
+
+  /** Notes what {@link #successorOrNull} needs. */
+  void describe(History history, boolean isRepair) {
+    description = "history=" + history.toText() + "\nrepair=" + isRepair + "\n";
   }
 
   /** The size of all that has arrived of the current copy. */
@@ -173,10 +182,11 @@ public final class ReceivedSnapshot implements AutoCloseable {
           "the copy ends at offset " + applied + ", not " + known.appliedOffset());
     }
     DurableFiles.forceDirectory(directory.resolve("store"));
-    complete(directory, known);
+    complete(directory, known, description);
   }
 
-  private static void complete(Path directory, Position position) throws IOException {
+  private static void complete(Path directory, Position position, String description)
+      throws IOException {
     CheckedText.write(
         directory.resolve(COMPLETE),
         "applied-offset="
@@ -185,7 +195,8 @@ public final class ReceivedSnapshot implements AutoCloseable {
             + position.previousCrc()
             + "\nprevious-epoch="
             + position.previousEpoch()
-            + "\n");
+            + "\n"
+            + description);
   }
 
   /**
@@ -202,21 +213,45 @@ public final class ReceivedSnapshot implements AutoCloseable {
             folder -> {
               Path snapshot = folder.resolve(directory.snapshot(shard).getFileName());
               DurableFiles.createUnforcedDirectory(snapshot);
-              complete(snapshot, copy.apply(snapshot.resolve("store")));
+              complete(snapshot, copy.apply(snapshot.resolve("store")), "");
             });
+  }
+
+  /**
+   * Returns the history of a complete copy that is about to replace a damaged replica. Null if
+   * there is none, or if {@link #install} has already replaced the store.
+   */
+  public static @Nullable History successorOrNull(DataDirectory directory, int shard)
+      throws IOException {
+    Path snapshot = directory.snapshot(shard);
+    Position at = completeOrNull(snapshot);
+    if (at == null || Files.notExists(snapshot.resolve("store"))) {
+      return null;
+    }
+    Properties properties = read(snapshot.resolve(COMPLETE));
+    if (!Boolean.parseBoolean(properties.getProperty("repair"))
+        && directory.shards().damageOrNull(shard) == null) {
+      return null;
+    }
+    String history = properties.getProperty("history");
+    return history == null
+        ? History.of(List.of(), at.previousEpoch(), at.appliedOffset())
+        : History.parse(history);
   }
 
   /**
    * Replaces a shard's log and store by its snapshot, if one was received completely. Neither may
    * be open. After a crash, or if the disk is full, the next call continues.
+   *
+   * @return the position of the new log; null if there was no snapshot
    */
-  public static void install(DataDirectory directory, int shard, Supplier<ReplicaLog> openLog)
-      throws IOException {
+  public static @Nullable Position install(
+      DataDirectory directory, int shard, Supplier<ReplicaLog> openLog) throws IOException {
     Path snapshot = directory.snapshot(shard);
     Position position = completeOrNull(snapshot);
     if (position == null) {
       DurableFiles.delete(snapshot); // the part of a copy that an earlier process has left
-      return;
+      return null;
     }
     Path received = snapshot.resolve("store");
     if (Files.exists(received)) { // first, because the old store may take the space for the rest
@@ -236,6 +271,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     DurableFiles.delete(snapshot.resolve(COMPLETE));
     DurableFiles.forceDirectory(snapshot); // else a later start would reset the log again
     DurableFiles.delete(snapshot);
+    return position;
   }
 
   private static ReplicaLog openOrRenew(Path log, Supplier<ReplicaLog> openLog) throws IOException {
@@ -253,9 +289,8 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (Files.notExists(file)) {
       return null;
     }
-    Properties properties = new Properties();
     try {
-      properties.load(new StringReader(CheckedText.read(file)));
+      Properties properties = read(file);
       return new Position(
           Long.parseLong(properties.getProperty("applied-offset")),
           Integer.parseInt(properties.getProperty("previous-crc")),
@@ -263,6 +298,12 @@ public final class ReceivedSnapshot implements AutoCloseable {
     } catch (CheckedText.DamagedException | IllegalArgumentException damaged) {
       throw new ReplicaLog.LogCorruptedException(file + " is damaged");
     }
+  }
+
+  private static Properties read(Path file) throws IOException {
+    Properties properties = new Properties();
+    properties.load(new StringReader(CheckedText.read(file)));
+    return properties;
   }
 
   @Override

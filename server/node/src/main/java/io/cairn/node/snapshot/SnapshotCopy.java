@@ -2,13 +2,18 @@ package io.cairn.node.snapshot;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Shard;
+import io.cairn.peer.v1.EpochStart;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotHeader;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.record.LogRecord;
 import io.cairn.storage.StoreCopies;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +31,8 @@ final class SnapshotCopy implements AutoCloseable {
   private final Shard.Copy made;
   private final List<String> files;
   private final long totalBytes;
+  private final List<EpochStart> history;
+  private final Map<Long, Integer> startCrcs = new TreeMap<>();
 
   private SnapshotCopy(
       String id, Shard shard, int receiver, Path directory, Shard.LogPin pin, Shard.Copy made)
@@ -36,6 +43,16 @@ final class SnapshotCopy implements AutoCloseable {
     this.directory = directory;
     this.pin = pin;
     this.made = made;
+    history =
+        shard.log().epochHistory().stream()
+            .map(
+                start ->
+                    EpochStart.newBuilder()
+                        .setEpoch(start.epoch())
+                        .setStartOffset(start.startOffset())
+                        .build())
+            .toList();
+    history.forEach(start -> noteCrc(shard.log(), start.getStartOffset()));
     long bytes = 0;
     try (Stream<Path> all = Files.walk(directory)) {
       List<Path> found = all.filter(Files::isRegularFile).sorted().toList();
@@ -45,6 +62,17 @@ final class SnapshotCopy implements AutoCloseable {
       files = found.stream().map(file -> directory.relativize(file).toString()).toList();
     }
     totalBytes = bytes;
+  }
+
+  private void noteCrc(ReplicaLog log, long offset) {
+    try (ReplicaLog.Reader reader = log.read(offset)) {
+      LogRecord first = reader.nextOrNull();
+      if (first != null && first.type() == LogRecord.Type.EPOCH_START) {
+        startCrcs.put(first.epoch(), first.crc());
+      }
+    } catch (ReplicaLog.OffsetOutOfRangeException | ReplicaLog.LogCorruptedException unreadable) {
+      // The receiver then compares only the offsets of this epoch.
+    }
   }
 
   /**
@@ -76,6 +104,8 @@ final class SnapshotCopy implements AutoCloseable {
         .setPreviousCrc(made.previousCrc())
         .setPreviousEpoch(made.previousEpoch())
         .setTotalBytes(totalBytes)
+        .addAllHistory(history)
+        .putAllEpochStartCrcs(startCrcs)
         .build();
   }
 

@@ -2,6 +2,7 @@ package io.cairn.node.snapshot;
 
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
+import io.cairn.node.data.History;
 import io.cairn.node.shard.Damage;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -210,6 +211,38 @@ public final class SnapshotFetcher implements AutoCloseable {
                 case A_PART, NOTHING -> RepairHost.Outcome.FAILED;
               });
         });
+  }
+
+  /** Asks the leader what it has of a shard. Reports null if it does not tell now. */
+  public void fetchHistory(ShardMetadata agreed, Consumer<@Nullable History> then) {
+    later(agreed.shard(), 0, () -> then.accept(historyOrNull(agreed)));
+  }
+
+  private @Nullable History historyOrNull(ShardMetadata agreed) throws InterruptedException {
+    Channel channel = agreed.hasLeader() ? channels.apply(agreed.leader()) : null;
+    if (channel == null) {
+      return null;
+    }
+    FetchSnapshotRequest request =
+        FetchSnapshotRequest.newBuilder()
+            .setFrom(hello.toBuilder().setToNodeId(agreed.leader()))
+            .setShard(agreed.shard())
+            .setWholeLog(true)
+            .setHeaderOnly(true)
+            .build();
+    Context before = context.attach();
+    BlockingClientCall<?, SnapshotPart> call =
+        PeerGrpc.newBlockingV2Stub(channel).fetchSnapshot(request);
+    try {
+      SnapshotPart first = call.read(silenceMillis, TimeUnit.MILLISECONDS);
+      return first == null ? null : SnapshotWriter.historyOf(first.getHeader());
+    } catch (StatusException | TimeoutException failed) {
+      LOG.debug("The leader of shard {} does not answer: {}", agreed.shard(), failed.toString());
+      return null;
+    } finally {
+      call.cancel("only the header is needed", null);
+      context.detach(before);
+    }
   }
 
   private boolean isInSync(int shard) {

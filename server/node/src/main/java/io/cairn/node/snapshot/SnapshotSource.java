@@ -118,6 +118,11 @@ public final class SnapshotSource implements AutoCloseable {
           node);
       await(receiver);
       receiver.onNext(SnapshotPart.newBuilder().setHeader(copy.header()).build());
+      if (request.getHeaderOnly()) {
+        receiver.onCompleted();
+        copy.close();
+        return;
+      }
       try (SnapshotChunks chunks = rest == null ? copy.all() : rest) {
         send(copy, chunks, receiver);
       }

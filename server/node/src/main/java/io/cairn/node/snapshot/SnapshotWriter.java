@@ -1,7 +1,9 @@
 package io.cairn.node.snapshot;
 
+import io.cairn.node.data.History;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.log.ReplicaLog;
 import java.io.IOException;
 
 /** Writes the parts of a snapshot to disk as they arrive in one call. */
@@ -35,6 +37,7 @@ final class SnapshotWriter {
             header.getSnapshotId(),
             new ReceivedSnapshot.Position(
                 header.getAppliedOffset(), header.getPreviousCrc(), header.getPreviousEpoch()));
+        snapshot.describe(historyOf(header), leastEpoch > 0);
       }
       case CHUNK -> {
         snapshot.write(
@@ -50,6 +53,16 @@ final class SnapshotWriter {
       }
       case PART_NOT_SET -> throw new IOException("an unknown part came");
     }
+  }
+
+  static History historyOf(SnapshotHeader header) {
+    return History.of(
+            header.getHistoryList().stream()
+                .map(start -> new ReplicaLog.EpochStart(start.getEpoch(), start.getStartOffset()))
+                .toList(),
+            header.getPreviousEpoch(),
+            header.getAppliedOffset())
+        .withStartCrcs(header.getEpochStartCrcsMap());
   }
 
   /**

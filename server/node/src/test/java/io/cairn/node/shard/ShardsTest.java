@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.cairn.node.data.History;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
@@ -54,6 +55,11 @@ class ShardsTest {
       new Repairer.Links() {
         @Override
         public void copy(ShardMetadata shard, Consumer<RepairHost.Outcome> then) {
+          throw new AssertionError("nothing is damaged");
+        }
+
+        @Override
+        public void askHistory(ShardMetadata shard, Consumer<@Nullable History> then) {
           throw new AssertionError("nothing is damaged");
         }
 

@@ -1,0 +1,174 @@
+package io.cairn.node.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.ReplicaChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files of a damaged replica are deleted only if another replica has all that they held. */
+@Tag("cluster")
+@Timeout(180)
+class LastCopyTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final String LATE = "confirmed by two nodes";
+
+  @TempDir Path directory;
+  private TestCluster cluster;
+
+  @BeforeEach
+  void start() {
+    cluster = new TestCluster(directory, 3, Map.of("cluster.failure-timeout", "500ms"));
+    cluster.startAll();
+    cluster.awaitInSync(3);
+    TestCalls.put(cluster, "early", "on all nodes");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void aRepairFromAnOlderCopyKeepsTheFilesUntilTheOperatorRemovesThem() throws IOException {
+    leaveTheLastCopyOnNode2();
+    damageStore(2);
+    cluster.start(2);
+    Path folder = awaitSetAside();
+    cluster.awaitInSync(3);
+
+    cluster.stop(2);
+    cluster.start(2);
+    assertThat(awaitSetAside()).isEqualTo(folder);
+    DurableFiles.delete(folder);
+    awaitNoProblem(2);
+  }
+
+  @Test
+  void aMoveKeepsADamagedLastCopy() throws IOException {
+    leaveTheLastCopyOnNode2();
+    damageStore(2);
+    moveFrom(2);
+    cluster.start(2);
+    awaitSetAside();
+  }
+
+  @Test
+  void ordinaryRepairsAndMovesLeaveNothing() throws IOException {
+    for (String part : List.of("store", "log", "log")) {
+      stopAsLeader(2);
+      if (part.equals("log")) {
+        DurableFiles.delete(shards(2).resolve("0/log"));
+      } else {
+        damageStore(2);
+      }
+      cluster.start(2);
+      cluster.awaitInSync(3);
+      awaitNoProblem(2);
+      assertThat(DurableFiles.list(shards(2))).containsExactly(shards(2).resolve("0"));
+    }
+    stopAsLeader(2);
+    damageStore(2);
+    moveFrom(2);
+    cluster.start(2);
+    await().atMost(PATIENCE).until(() -> DurableFiles.list(shards(2)).isEmpty());
+    awaitNoProblem(2);
+  }
+
+  /** The others then continue in a newer epoch. */
+  private void stopAsLeader(int node) {
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsInstanceOf(AssertionError.class)
+        .until(
+            () -> {
+              if (cluster.leader() != node) {
+                cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), node));
+              }
+              return cluster.leader() == node;
+            });
+    TestCalls.put(cluster, "key", "before");
+    cluster.stop(node);
+    cluster.awaitInSync(2);
+    TestCalls.put(cluster, "key", "after");
+  }
+
+  /** Node 1 leads from an older copy of its disk, and its offsets pass those of stopped node 2. */
+  private void leaveTheLastCopyOnNode2() throws IOException {
+    cluster.stop(3);
+    cluster.awaitInSync(2);
+    TestCalls.put(cluster, "early", "on two nodes");
+    Path older = cluster.copy(1);
+    TestCalls.put(cluster, "late", LATE);
+    long epoch = cluster.epoch();
+    cluster.stop(2);
+    cluster.stop(1);
+    cluster.wipe(1);
+    Files.move(older, cluster.dataDirectory(1));
+    cluster.start(1);
+    cluster.start(3);
+    await().atMost(PATIENCE).until(() -> cluster.leader() % 2 == 1 && cluster.epoch() > epoch);
+    for (int i = 0; i < 10; i++) {
+      TestCalls.put(cluster, "newer" + i, "in another epoch");
+    }
+  }
+
+  private void moveFrom(int node) {
+    cluster.startNew(4);
+    cluster.awaitAlive(4, true);
+    if (cluster.replicas().contains(node)) {
+      cluster.propose(new ReplicaChange.AddReplica(0, 4, node));
+    }
+    await().atMost(PATIENCE).until(() -> !cluster.replicas().contains(node));
+  }
+
+  private void damageStore(int node) throws IOException {
+    for (Path file : DurableFiles.list(shards(node).resolve("0/store"))) {
+      if (file.toFile().getName().startsWith("MANIFEST-")) {
+        Files.writeString(file, "not a manifest");
+      }
+    }
+  }
+
+  private Path awaitSetAside() throws IOException {
+    Path folder = shards(2).resolve("0.set-aside-1");
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(cluster.node(2).problems())
+                    .singleElement()
+                    .asString()
+                    .contains("cairn backup salvage", "--data-dir " + folder));
+    try (Stream<Path> files = Files.walk(folder)) {
+      assertThat(files.filter(file -> file.toString().endsWith(".cq4")))
+          .anySatisfy(file -> assertThat(file).content(ISO_8859_1).contains(LATE));
+    }
+    return folder;
+  }
+
+  private void awaitNoProblem(int node) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(cluster.node(node).problems()).isEmpty());
+  }
+
+  private Path shards(int node) {
+    return cluster.dataDirectory(node).resolve("shards");
+  }
+}
