@@ -28,10 +28,24 @@ final class Follower {
   /** The newest epoch in which an operator forced a leader, accepting data loss; 0 for none. */
   private long forcedEpoch;
 
-  /** The number of the newest Join. Only its answer counts. The numbering never restarts. */
+  /** The number of the newest Join. The numbering never restarts. */
   private long joinNumber;
 
+  /**
+   * The number of the last Join that described another log, or went to another leader. The answer
+   * to any later Join counts, because a round trip may take longer than the wait for an answer.
+   */
+  private long outdatedJoinNumber;
+
+  /**
+   * True once the log is known to be a prefix of the leader's. That holds for the rest of the
+   * epoch, so records are accepted even while a repeated Join waits for its answer.
+   */
   private boolean joined;
+
+  /** True if the leader has not been heard since the newest Join. */
+  private boolean isAsking;
+
   private long round;
   private long leaderHighWatermark;
   private int silentTicks;
@@ -67,6 +81,7 @@ final class Follower {
     this.status = context.status();
     this.log = context.log();
     this.joinNumber = joinNumber;
+    outdatedJoinNumber = joinNumber;
   }
 
   long joinNumber() {
@@ -88,6 +103,8 @@ final class Follower {
     metadataVersion = newMetadataVersion;
     if (newLeader == null || !newLeader.equals(leader)) {
       leader = newLeader;
+      joined = false;
+      outdatedJoinNumber = joinNumber;
       answerTicks = 1;
       joinAgain(effects);
     }
@@ -116,10 +133,10 @@ final class Follower {
     unheardTicks++;
     int silenceTicks = context.options().replication().silenceTicks() + restTicks;
     status.isolated(unheardTicks > 2 * silenceTicks);
-    boolean silent = silentTicks >= (joined ? silenceTicks : answerTicks);
+    boolean silent = silentTicks >= (isAsking ? answerTicks : silenceTicks);
     if (leader != null
         && (silent || (turnedAway && !isFarBehind() && !isDiskFull() && !isNodeFull()))) {
-      answerTicks = joined ? 1 : Math.min(2 * answerTicks, silenceTicks);
+      answerTicks = isAsking ? Math.min(2 * answerTicks, silenceTicks) : 1;
       joinAgain(effects);
     }
     if (joined) {
@@ -163,7 +180,7 @@ final class Follower {
   }
 
   private void joinAgain(Consumer<Effect> effects) {
-    joined = false;
+    isAsking = true;
     restTicks = 0;
     turnedAway = false;
     silentTicks = 0;
@@ -187,11 +204,11 @@ final class Follower {
   }
 
   void onJoinAnswer(ProcessId from, PeerMessage.JoinAnswer answer, Consumer<Effect> effects) {
-    if (!from.equals(leader) || joined || answer.number() != joinNumber) {
-      return; // the answer to an older Join, or from an older leader
+    if (!from.equals(leader) || answer.number() <= outdatedJoinNumber) {
+      return;
     }
-    silentTicks = 0;
-    unheardTicks = 0;
+    outdatedJoinNumber = joinNumber;
+    onLeaderHeard();
     if (answer.snapshotNeeded()) {
       rebuild("the leader has already deleted the records that come next", effects);
       return;
@@ -208,6 +225,12 @@ final class Follower {
     acknowledge(effects);
   }
 
+  private void onLeaderHeard() {
+    isAsking = false;
+    silentTicks = 0;
+    unheardTicks = 0;
+  }
+
   private void rebuild(String reason, Consumer<Effect> effects) {
     status.role(Role.REBUILDING);
     effects.accept(new Effect.Rebuild(reason, log.uncommitted()));
@@ -217,8 +240,7 @@ final class Follower {
     if (!from.equals(leader) || !joined) {
       return; // the sender is not known to lead yet, or this replica has not joined it
     }
-    silentTicks = 0;
-    unheardTicks = 0;
+    onLeaderHeard();
     restTicks = append.restTicks();
     boolean answer = append.records().isEmpty() || append.round() > round;
     round = Math.max(round, append.round());
@@ -262,6 +284,7 @@ final class Follower {
       return false;
     }
     log.appendReceived(record, effects);
+    outdatedJoinNumber = joinNumber;
     return true;
   }
 

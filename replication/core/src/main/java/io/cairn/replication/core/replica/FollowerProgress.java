@@ -12,10 +12,15 @@ import org.jspecify.annotations.Nullable;
  * The leader's view of one follower in this epoch: how much of the log the follower has, and which
  * records are on their way to it.
  *
+ * <p>A connection keeps the order of messages, and loses none unless it breaks. So silence is no
+ * reason to send records again: they may be crossing a slow link. The leader <b>probes</b> instead,
+ * with a heartbeat round. Records that the follower lacks when it acknowledges that round are lost.
+ *
  * <p>Holds at all times: acknowledged &lt;= next offset. The records in flight lie between the two.
  */
 final class FollowerProgress {
   private static final long NOT_READING = -1;
+  private static final long NO_PROBE = Long.MAX_VALUE;
 
   private final int nodeId;
   private final ReplicaOptions.Replication options;
@@ -67,6 +72,10 @@ final class FollowerProgress {
   private long readingFromOffset = NOT_READING;
 
   private int ticksWithoutProgress;
+
+  // The oldest unanswered probe: its round, or NO_PROBE, and the end of what was sent before it.
+  private long probeRound = NO_PROBE;
+  private long probeEndOffset;
 
   // The target is the leader's log end and heartbeat round at an earlier tick. A follower keeps up
   // if it reaches one target after the other.
@@ -153,6 +162,7 @@ final class FollowerProgress {
    *     leader's
    */
   void onJoin(ProcessId from, PeerMessage.Join join, long commonEndOffset) {
+    boolean isRepeated = joined && isProcess(from) && reopened == join.reopened();
     metadataVersion = join.metadataVersion();
     reopened = join.reopened();
     if (process == null || !process.equals(from)) {
@@ -170,7 +180,11 @@ final class FollowerProgress {
     ackedLogEndOffset = commonEndOffset;
     readingFromOffset = NOT_READING;
     ticksKeptUp = 0;
-    sendAgainFrom(commonEndOffset);
+    if (isRepeated && nextOffset > commonEndOffset) {
+      ticksWithoutProgress = options.resendTicks(); // the records in flight are probed at once
+    } else {
+      sendAgainFrom(commonEndOffset);
+    }
   }
 
   /**
@@ -212,6 +226,24 @@ final class FollowerProgress {
     inFlight = new OffsetQueue<>();
     inFlightBytes = 0;
     ticksWithoutProgress = 0;
+    probeRound = NO_PROBE;
+    readingFromOffset = NOT_READING;
+  }
+
+  /** True if records have been in flight for so long that a round should ask about them. */
+  boolean needsProbe() {
+    return joined && ticksWithoutProgress >= options.resendTicks();
+  }
+
+  /** Notes that a new heartbeat round is sent to the follower. */
+  void onRound(long round) {
+    if (needsProbe()) {
+      ticksWithoutProgress = 0;
+      if (probeRound == NO_PROBE) {
+        probeRound = round;
+        probeEndOffset = nextOffset;
+      }
+    }
   }
 
   void onAck(PeerMessage.Ack ack) {
@@ -226,6 +258,12 @@ final class FollowerProgress {
       inFlightBytes -= inFlight.removeFirst();
     }
     nextOffset = Math.max(nextOffset, ackedLogEndOffset);
+    if (ack.round() >= probeRound) {
+      probeRound = NO_PROBE;
+      if (ackedLogEndOffset < probeEndOffset) {
+        sendAgainFrom(ackedLogEndOffset);
+      }
+    }
   }
 
   /** True if the record is the next one to send, and may be sent now. */
@@ -280,10 +318,6 @@ final class FollowerProgress {
   void onTick(long logEndOffset, long round) {
     if (joined && nextOffset > ackedLogEndOffset) {
       ticksWithoutProgress++;
-      if (ticksWithoutProgress >= options.resendTicks()) {
-        readingFromOffset = NOT_READING;
-        sendAgainFrom(ackedLogEndOffset);
-      }
     }
     ticksSinceTarget++;
     if (joined && ackedOffset >= targetOffset && ackedRound >= targetRound) {

@@ -172,7 +172,11 @@ final class Followers {
 
   /** Begins to send the log to a follower that has joined. */
   void serve(FollowerProgress follower, Consumer<Effect> effects) {
-    send(follower, List.of(), effects);
+    if (follower.needsProbe()) {
+      sendRound(effects);
+    } else {
+      send(follower, List.of(), effects);
+    }
     maybeRead(follower, effects);
   }
 
@@ -233,6 +237,7 @@ final class Followers {
     ticksSinceRound = 0;
     for (FollowerProgress follower : byNode.values()) {
       if (follower.isJoined()) {
+        follower.onRound(round);
         send(follower, List.of(), effects);
       }
     }
@@ -253,7 +258,7 @@ final class Followers {
     boolean used = needed || sentHighWatermark != status.logEndOffset();
     unusedTicks = used ? 0 : Math.min(unusedTicks + 1, options.restTicks());
     int pause = isAtRest() ? options.restTicks() : isLeased ? 1 : options.quietRoundTicks();
-    boolean begins = needed || ticksSinceRound >= pause;
+    boolean begins = needed || ticksSinceRound >= pause || isAnyToBeProbed();
     if (begins) {
       sendRound(effects);
     }
@@ -266,6 +271,15 @@ final class Followers {
       if (follower.isJoined()
           && follower.lagTicks() <= options.isrRejoinTicks()
           && !inSync.contains(follower.process().member())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isAnyToBeProbed() {
+    for (FollowerProgress follower : byNode.values()) {
+      if (follower.needsProbe()) {
         return true;
       }
     }

@@ -54,7 +54,8 @@ public record ReplicaOptions(
    * @param isrRejoinTicks a replica comes back into the ISR after it has kept up for this time
    * @param silenceTicks a follower joins its leader again if it has heard nothing for this time
    * @param proposalTicks a proposed ISR that had no effect is proposed again after this time
-   * @param resendTicks records that were not acknowledged are sent again after this time
+   * @param resendTicks after this time without progress, the leader asks whether records in flight
+   *     were lost
    * @param maxInFlightBytes records that were sent to a follower and not acknowledged; beyond it
    *     the leader sends no more
    * @param readBytes size of one read from the log for a follower that is behind

@@ -88,6 +88,7 @@ class CatchUpTest {
     step(leader, fromTwo(new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(leader, new Input.Applied(1));
 
+    step(leader, new Input.PeerDisconnected(TWO));
     List<Effect> onOldJoin = step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
     step(leader, fromTwo(new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
@@ -110,6 +111,43 @@ class CatchUpTest {
             send ->
                 assertThat(((PeerMessage.Append) ((Effect.Send) send).message()).records())
                     .hasSize(1));
+  }
+
+  @Test
+  void recordsAreSentAgainOnlyWhenALaterRoundIsAcknowledgedWithoutThem() {
+    Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
+    LogRecord first =
+        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0)).get(0)).record();
+    step(leader, new Input.LogDurable(0, 1, 0));
+    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    step(leader, new Input.LogRead(TWO, 0, List.of(first)));
+
+    List<Effect> inSilence = new ArrayList<>();
+    for (int tick = 0; tick < 3 * OPTIONS.replication().resendTicks(); tick++) {
+      inSilence.addAll(step(leader, new Input.Tick(0)));
+    }
+    inSilence.addAll(step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1))));
+    inSilence.addAll(step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 0, 0, 0))));
+    Effect.Send probe = (Effect.Send) inSilence.get(inSilence.size() - 1);
+    long round = ((PeerMessage.Append) probe.message()).round();
+    List<Effect> onLaterRound = step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, round, 0, 0)));
+
+    assertThat(inSilence).noneMatch(Effect.ReadLog.class::isInstance);
+    assertThat(onLaterRound).contains(new Effect.ReadLog(TWO, 0, 1 << 20));
+  }
+
+  @Test
+  void theAnswerToAnEarlierJoinCountsUntilTheLogChanges() {
+    Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
+    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0));
+    step(follower, new Input.Tick(0)); // the second Join
+    step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
+    step(follower, new Input.PeerConnected(ONE)); // the third
+    step(follower, fromOne(new PeerMessage.Append(1, List.of(epochStart()), 0, 1, 0, 0)));
+
+    assertThat(step(follower, fromOne(new PeerMessage.JoinAnswer(1, 2, 0, false)))).isEmpty();
+    assertThat(step(follower, fromOne(new PeerMessage.JoinAnswer(1, 3, 0, false)))).isEmpty();
+    assertThat(follower.status().logEndOffset()).isEqualTo(1);
   }
 
   /**

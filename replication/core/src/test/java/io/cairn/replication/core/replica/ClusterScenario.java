@@ -52,12 +52,28 @@ final class ClusterScenario {
   private final List<String> output = new ArrayList<>();
   private final Queue<Runnable> events = new ArrayDeque<>();
   private final Map<Integer, Node> nodes = new TreeMap<>();
+  private final Map<Integer, ThinLink> linksTo = new TreeMap<>();
+  private final Map<Integer, ThinLink> linksFrom = new TreeMap<>();
   private ClusterMetadata metadata = TestMetadata.of(1, 1, 1, ALL, ALL);
   private long nowNanos;
   private int writes;
 
   ClusterScenario() {
-    ALL.forEach(process -> nodes.put(process.nodeId(), new Node(process)));
+    this(OPTIONS);
+  }
+
+  ClusterScenario(ReplicaOptions options) {
+    ALL.forEach(process -> nodes.put(process.nodeId(), new Node(process, options)));
+  }
+
+  /** Lets the messages to and from a node take these links. Otherwise they arrive at once. */
+  void connect(int nodeId, ThinLink inward, ThinLink outward) {
+    linksTo.put(nodeId, inward);
+    linksFrom.put(nodeId, outward);
+  }
+
+  ReplicaStatus status(int nodeId) {
+    return node(nodeId).replica.status();
   }
 
   /** Carries out one line, and returns what happens. */
@@ -148,6 +164,8 @@ final class ClusterScenario {
   private void tick(int times) {
     for (int i = 0; i < times; i++) {
       nowNanos += TICK_NANOS;
+      linksTo.values().forEach(link -> link.tick(events::add));
+      linksFrom.values().forEach(link -> link.tick(events::add));
       nodes.values().forEach(node -> node.hear(new Input.Tick(nowNanos)));
       runEvents();
     }
@@ -217,9 +235,9 @@ final class ClusterScenario {
     private long toldDurable;
     private String toldState = "";
 
-    Node(ProcessId process) {
+    Node(ProcessId process, ReplicaOptions options) {
       this.process = process;
-      replica = new Replica(process, 0, OPTIONS, Start.empty());
+      replica = new Replica(process, 0, options, Start.empty());
     }
 
     void hear(Input input) {
@@ -283,8 +301,14 @@ final class ClusterScenario {
 
     @Override
     public void onReadLog(Effect.ReadLog read) {
-      List<LogRecord> records =
-          log.stream().filter(record -> record.baseOffset() >= read.fromOffset()).toList();
+      List<LogRecord> records = new ArrayList<>();
+      long bytes = 0;
+      for (LogRecord record : log) {
+        if (record.baseOffset() >= read.fromOffset() && bytes < read.maxBytes()) {
+          records.add(record);
+          bytes += record.lengthBytes();
+        }
+      }
       hear(new Input.LogRead(read.to(), read.fromOffset(), records));
     }
 
@@ -303,12 +327,18 @@ final class ClusterScenario {
       if (!text.isEmpty()) {
         tell("to " + to.process.nodeId() + ": " + text);
       }
-      events.add(
+      Runnable delivery =
           () -> {
             if (!isolated && !to.isolated) {
               to.hear(new Input.Received(process, send.message()));
             }
-          });
+          };
+      ThinLink link = linksTo.getOrDefault(to.process.nodeId(), linksFrom.get(process.nodeId()));
+      if (link == null) {
+        events.add(delivery);
+      } else {
+        link.send(send.message(), delivery);
+      }
     }
 
     @Override
