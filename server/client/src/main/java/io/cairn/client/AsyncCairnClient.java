@@ -384,11 +384,6 @@ public final class AsyncCairnClient {
   }
 
   private <R extends @Nullable Object> CompletableFuture<R> start(Call<?, ?, R> call) {
-    if (!isOwn) {
-      return call.start(mayWait);
-    }
-    client.enter();
-    call.begin();
-    return call;
+    return isOwn ? call.startUrgently() : call.start(mayWait);
   }
 }

@@ -57,6 +57,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** True if the attempts belong to the {@link PatientCalls}. */
   private boolean isPatient;
 
+  /** True if the call must not wait behind others in this client, such as a lock's renewal. */
+  private boolean isUrgent;
+
   private @Nullable FailureStatus lastFailure;
   private @Nullable Node answeredBy;
 
@@ -96,6 +99,18 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   Call<Q, A, R> patient(boolean patient) {
     isPatient = patient;
     return this;
+  }
+
+  /** Starts a call that ignores the limit of outstanding calls, and overtakes those that wait. */
+  Call<Q, A, R> startUrgently() {
+    isUrgent = true;
+    client.enter();
+    begin();
+    return this;
+  }
+
+  boolean isUrgent() {
+    return isUrgent;
   }
 
   /**
@@ -220,6 +235,16 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     return Math.min(nanos, leftNanos());
   }
 
+  /**
+   * The time for an attempt together with its wait in the client's own queue. Ending that wait
+   * early would only put a retry at the back of the same queue.
+   */
+  long queuedTimeoutNanos() {
+    boolean isLast =
+        rpc.retryRule() == RetryRule.WRITE_ONCE || attempts >= client.options().maxAttempts();
+    return isLast ? timeoutNanos() : leftNanos();
+  }
+
   /** The time left until the call's deadline, at least 1 ns. */
   private long leftNanos() {
     return Math.max(1, deadlineNanos - client.timer().nanoTime());
@@ -259,6 +284,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     }
     if (Failures.isLost(failure) && !isDone()) {
       node.onLost();
+      client.detours().onLost(node.origin());
     }
     retryOrFail(node, failure, cause);
   }
@@ -305,8 +331,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
    */
   void leaveFormerLeader(ShardMap map) {
     Exchange current = exchange;
-    Node leader = map.leaderOrNull(route.shardIn(map));
-    if (current != null && leader != null && !leader.equals(current.node())) {
+    if (current != null && route.missesLeader(map)) {
       current.cancel("Another node leads the shard by now.");
     }
   }

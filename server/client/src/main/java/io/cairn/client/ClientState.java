@@ -48,6 +48,7 @@ final class ClientState implements AutoCloseable {
   private final Places places;
   private final Cluster cluster;
   private final WaitingCalls waiting;
+  private final Detours detours;
   private final Callbacks callbacks;
   private final Dependents dependents;
   private final Locks locks;
@@ -86,6 +87,7 @@ final class ClientState implements AutoCloseable {
     this.places = new Places(options.maxOutstanding());
     this.cluster = new Cluster(nodes, timer, this::describe, this::onMap);
     this.waiting = new WaitingCalls(this);
+    this.detours = new Detours(this);
   }
 
   /** A view of a {@link Relay}'s state, whose calls name the caller for whom they are made. */
@@ -101,6 +103,7 @@ final class ClientState implements AutoCloseable {
     places = shared.places;
     cluster = shared.cluster;
     waiting = shared.waiting;
+    detours = shared.detours;
     callbacks = shared.callbacks;
     dependents = shared.dependents;
     locks = shared.locks;
@@ -193,6 +196,10 @@ final class ClientState implements AutoCloseable {
 
   WaitingCalls waiting() {
     return waiting;
+  }
+
+  Detours detours() {
+    return detours;
   }
 
   Callbacks callbacks() {

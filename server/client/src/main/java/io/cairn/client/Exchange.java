@@ -7,8 +7,6 @@ package io.cairn.client;
  */
 interface Exchange {
 
-  Node node();
-
   /** Sends the request; called once. The exchange may end before this returns. */
   void start();
 
@@ -21,6 +19,6 @@ interface Exchange {
   /** True if the exchange has ended or timed out. */
   boolean isOver();
 
-  /** The deadline has passed. */
+  /** The deadline has passed. The exchange ends, or plans a later deadline. */
   void onTimeout();
 }

@@ -14,6 +14,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,13 @@ final class Node {
   private boolean closed; // guarded by this
 
   private final List<Node> siblings = new CopyOnWriteArrayList<>();
+
+  /** The same node as a way to other nodes; null until one is needed. */
+  private volatile @Nullable Node forwarder;
+
+  /** The node whose {@link #forwarder} this is; otherwise this node itself. */
+  private volatile Node origin = this;
+
   private final AtomicInteger watches = new AtomicInteger();
 
   /** The channels to former addresses, while they finish their calls. */
@@ -117,6 +126,30 @@ final class Node {
     return forwards;
   }
 
+  boolean hasForwarder() {
+    return address != null && !forwards;
+  }
+
+  /** Returns this node with a connection of its own, on which it is asked to pass requests on. */
+  synchronized Node forwarder() {
+    if (forwarder == null && address != null && !closed) {
+      Node made = new Node(address, true, timer);
+      made.origin = this;
+      forwarder = made;
+    }
+    return Objects.requireNonNullElse(forwarder, this);
+  }
+
+  /** Returns the node that the shard map has for this one, which may be its {@link #forwarder}. */
+  Node origin() {
+    return origin;
+  }
+
+  /** Returns the other connections to this node. */
+  private Stream<Node> twins() {
+    return Stream.concat(siblings.stream(), Stream.ofNullable(forwarder));
+  }
+
   /** Returns the headers for a new call. A node in this process never forwards. */
   Metadata headers(String principal) {
     Metadata headers = embeddedId == 0 ? Forwarding.headers(forwards) : new Metadata();
@@ -137,8 +170,9 @@ final class Node {
 
   /**
    * Creates the {@link Exchange} for one request, which the caller has to start. The request goes
-   * by the node's stream if the stream takes it, otherwise by a gRPC call of its own. For an
-   * embedded node, single calls are cheaper than a stream, and each thread does its own reads.
+   * by the node's stream if the stream takes it, otherwise by a gRPC call of its own. An urgent
+   * request overtakes the stream's queue in that way. For an embedded node, single calls are
+   * cheaper than a stream, and each thread does its own reads.
    */
   <Q, A> Exchange exchange(
       boolean pipelining, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
@@ -146,7 +180,9 @@ final class Node {
     if (pipelining && piped != null && embeddedId == 0) {
       NodeStream open = streamOrNull(((MessageLite) request).getSerializedSize());
       Capability needed = Capability.neededByOrNull(request);
-      if (open != null && (needed == null || handshake.allows(open.connectionOrNull(), needed))) {
+      if (open != null
+          && !(caller.isUrgent() && open.hasQueue())
+          && (needed == null || handshake.allows(open.connectionOrNull(), needed))) {
         return open.exchange(piped, request, timeoutNanos, caller);
       }
     }
@@ -277,7 +313,7 @@ final class Node {
   /** A call has failed in a way that a new address of the node's name would explain. */
   void onLost() {
     if (address != null) {
-      address.check(this::replaceChannel);
+      address.check(origin::replaceChannel);
     }
   }
 
@@ -285,7 +321,7 @@ final class Node {
    * @param endsCalls true if the calls under way are certainly at the wrong address
    */
   private void replaceChannel(boolean endsCalls) {
-    siblings.forEach(sibling -> sibling.replaceChannel(endsCalls));
+    twins().forEach(sibling -> sibling.replaceChannel(endsCalls));
     ManagedChannel old;
     synchronized (this) {
       old = channel;
@@ -305,7 +341,7 @@ final class Node {
   /** Takes no more calls. Those under way continue. */
   void retire() {
     ManagedChannel open = closeOrNull();
-    siblings.forEach(Node::retire);
+    twins().forEach(Node::retire);
     if (open != null) {
       shutDown(open);
     }
@@ -322,7 +358,7 @@ final class Node {
   /** Ends all calls. */
   void close() {
     ManagedChannel open = closeOrNull();
-    siblings.forEach(Node::close);
+    twins().forEach(Node::close);
     replaced.forEach(ManagedChannel::shutdownNow);
     if (open != null) {
       calls.forEach(call -> call.cancel("The client is closed.")); // some use no transport
@@ -342,7 +378,7 @@ final class Node {
   boolean isTerminated() {
     ManagedChannel open = channel;
     return (open == null || open.isTerminated())
-        && siblings.stream().allMatch(Node::isTerminated)
+        && twins().allMatch(Node::isTerminated)
         && replaced.stream().allMatch(ManagedChannel::isTerminated);
   }
 

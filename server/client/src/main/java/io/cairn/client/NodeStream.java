@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * are being delivered.
  *
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
- * wait here. Their number is limited by the client's limit of outstanding calls.
+ * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
+ * not time out while the node keeps answering those ahead of it.
  */
 final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -67,6 +68,11 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile @Nullable Attributes connection;
+  private volatile long heardNanos = System.nanoTime();
+
+  /** The id of an answered operation. All operations with lower ids have reached the node. */
+  private volatile long answeredId;
+
   private volatile boolean started;
   private volatile boolean retired;
   private volatile @Nullable End end;
@@ -98,6 +104,11 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     return connection;
   }
 
+  /** True if operations wait to be sent. */
+  boolean hasQueue() {
+    return outgoing.waiting().iterator().hasNext();
+  }
+
   /** True if a request of this size fits into a message. */
   boolean takes(int requestBytes) {
     return requestBytes <= maxMessageBytes / 2;
@@ -109,9 +120,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     PipelineOperation.Builder message = PipelineOperation.newBuilder();
     message.setId(lastId.incrementAndGet()); // never 0
     // The node's timeout ends just after the client's. The node's answer then frees the operation's
-    // share
-    // of the
-    // limit on unanswered bytes.
+    // share of the limit on unanswered bytes.
     message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + timeoutNanos / MILLI_NANOS));
     rpc.request().accept(message, request);
     message.setPrincipal(caller.principal());
@@ -123,7 +132,12 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     private final PipelineOperation message;
     private final long bytes;
-    private final long deadlineNanos;
+    private final long timeoutNanos;
+    private volatile long deadlineNanos;
+
+    /** The deadline is never extended beyond this time. */
+    private volatile long latestDeadlineNanos;
+
     private final Function<PipelineAnswer, @Nullable A> reader;
     private final Call<?, A, ?> caller;
     private volatile boolean departed;
@@ -136,14 +150,12 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
         Call<?, A, ?> caller) {
       this.message = message;
       this.bytes = Pipelining.bytesOf(message);
-      this.deadlineNanos = System.nanoTime() + timeoutNanos;
+      this.timeoutNanos = timeoutNanos;
+      long nowNanos = System.nanoTime();
+      this.deadlineNanos = nowNanos + timeoutNanos;
+      this.latestDeadlineNanos = nowNanos + caller.queuedTimeoutNanos();
       this.reader = reader;
       this.caller = caller;
-    }
-
-    @Override
-    public Node node() {
-      return node;
     }
 
     @Override
@@ -224,7 +236,16 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     @Override
     public void onTimeout() {
-      if (endNow()) {
+      long nowNanos = System.nanoTime();
+      long leftNanos =
+          Math.min(heardNanos + timeoutNanos - nowNanos, latestDeadlineNanos - nowNanos);
+      if (leftNanos > 0) {
+        deadlineNanos = nowNanos + leftNanos;
+        if (answeredId > message.getId()) { // it has reached the node by now
+          latestDeadlineNanos = deadlineNanos;
+        }
+        deadlines.watch(deadlineNanos);
+      } else if (endNow()) {
         caller.onFailure(node, Failures.noAnswer(node.name()), null, departed);
       }
     }
@@ -313,6 +334,11 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   @Override
   public void onMessage(PipelineResponse response) {
+    heardNanos = System.nanoTime();
+    int answers = response.getAnswersCount();
+    if (answers > 0) {
+      answeredId = Math.max(answeredId, response.getAnswers(answers - 1).getId());
+    }
     if (response.hasLimits()) {
       connection = call.getAttributes();
       loop = ThreadExecutorMap.currentExecutor();

@@ -65,6 +65,10 @@ final class Nodes implements AutoCloseable {
     return candidates.size();
   }
 
+  boolean hasEmbedded() {
+    return embedded != null;
+  }
+
   Node preferred() {
     return preferred;
   }

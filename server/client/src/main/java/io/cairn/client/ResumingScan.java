@@ -282,6 +282,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       onBroken(null, Failures.noLeader(shard), null);
       return;
     }
+    node = client.detours().to(node, failures);
     if (node.equals(brokenNode)) {
       node.reconnect();
     }
@@ -548,6 +549,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (Failures.isTheNodes(failure)) {
       if (node != null && (!isStrong() || Failures.isLost(failure))) {
         client.nodes().leave(node);
+      }
+      if (node != null && Failures.isLost(failure)) {
+        client.detours().onLost(node.origin());
+      } else if (node != null && node.name().equals(failure.metadata().get("leader"))) {
+        node.onLost(); // another node has answered at the leader's former IP address
       }
       if (isStrong()) {
         awaitMap();

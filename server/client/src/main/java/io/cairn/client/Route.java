@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * continues as soon as the map names another node, or another call has found the leader.
  *
  * <p>All other requests go to the preferred node (see {@link Nodes}), and to the next node if that
- * fails.
+ * fails. Calls for a node that only this client cannot reach take a {@linkplain Detours detour}.
  */
 final class Route {
 
@@ -38,11 +38,16 @@ final class Route {
   private final boolean toLeader;
 
   private @Nullable Node named;
+
+  /** The node that the attempt is meant for. On a detour it is sent to another. */
+  private volatile @Nullable Node meant;
+
   private @Nullable Node failed;
   private boolean awaitsLeader;
   private int soughtShard = NONE;
   private int redirections;
   private int lostNodes;
+  private int failedDetours;
   private int pauses;
 
   private Route(ClientState client, List<byte[]> keys, boolean toLeader) {
@@ -96,6 +101,12 @@ final class Route {
   @Nullable Node nextNodeOrNull() {
     awaitsLeader = false;
     soughtShard = NONE;
+    Node node = meantOrNull();
+    meant = node;
+    return node == null || keys.isEmpty() ? node : client.detours().to(node, failedDetours);
+  }
+
+  private @Nullable Node meantOrNull() {
     Node node = named;
     if (node != null) {
       named = null;
@@ -128,6 +139,10 @@ final class Route {
     if (!Failures.isTheNodes(failure)) {
       return backoffNanos(failure);
     }
+    if (node != null && !node.equals(meant)) {
+      failedDetours++;
+      return toLeader ? leaderFailedNanos(meant, failure) : nodeFailedNanos(meant, failure);
+    }
     if (failure.failure() == Failure.NOT_LEADER && node != null && !keys.isEmpty()) {
       return redirectedNanos(node, failure);
     }
@@ -141,6 +156,9 @@ final class Route {
         address == null
             ? map().nodeOrNull((int) number(hint.get("leader-node")))
             : client.nodes().namedOrNull(address, node);
+    if (node.equals(leader)) {
+      node.onLost(); // another node has answered at the leader's former IP address
+    }
     long epoch = number(hint.get("epoch"));
     long ofShard = number(hint.get("shard"));
     if (ofShard >= 0 && ofShard != shard()) {
@@ -206,6 +224,12 @@ final class Route {
   boolean goesElsewhere(ShardMap newer) {
     Node leader = newer.leaderOrNull(shardIn(newer));
     return leader != null && !leader.equals(failed);
+  }
+
+  /** True if the attempt under way goes to another node than the map's leader, if it has one. */
+  boolean missesLeader(ShardMap newer) {
+    Node leader = newer.leaderOrNull(shardIn(newer));
+    return leader != null && !leader.equals(meant);
   }
 
   /** Adds the leader at which this call failed, if any, to {@code nodes}. */

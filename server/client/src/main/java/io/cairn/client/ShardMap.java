@@ -62,6 +62,7 @@ final class ShardMap {
   private final Limits limits;
   private final int featureLevel;
   private final Map<Integer, Node> nodes;
+  private final List<Node> aliveNodes;
   private final KeyRanges ranges;
 
   /** True for several shards of release 149962e. Their ranges are those of {@link #placeOf}. */
@@ -94,6 +95,12 @@ final class ShardMap {
     this.limits = answer.getLimits();
     this.featureLevel = answer.getLevel();
     this.nodes = nodes;
+    aliveNodes =
+        answer.getNodesList().stream()
+            .filter(node -> answer.getController() != 0 && node.getAlive())
+            .map(node -> nodes.get(node.getNodeId()))
+            .filter(Objects::nonNull)
+            .toList();
     isHashed = isHashed(answer);
     List<ShardDescription> described = inKeyOrder(answer);
     ranges = KeyRanges.of(described.stream().map(shard -> shard.getStart().toByteArray()).toList());
@@ -276,6 +283,11 @@ final class ShardMap {
   List<Node> replicas(int shard) {
     Shard known = shardOrNull(shard);
     return known == null ? List.of() : known.replicas;
+  }
+
+  /** Returns the nodes that the controller counts as alive; none if there is no controller. */
+  List<Node> aliveNodes() {
+    return aliveNodes;
   }
 
   /** True if the cluster has this node and no other. */

@@ -76,11 +76,6 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   }
 
   @Override
-  public Node node() {
-    return node;
-  }
-
-  @Override
   public void start() {
     call.start(this, node.headers(caller.principal()));
     call.request(2); // the second is for the end of the stream

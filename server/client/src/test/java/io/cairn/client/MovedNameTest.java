@@ -4,6 +4,7 @@ import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.condition.OS.LINUX;
 
+import io.cairn.api.FailureStatus;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
@@ -26,7 +27,7 @@ class MovedNameTest {
   private static final String NAME = "movednod";
 
   @Test
-  void theClientFollowsWhetherTheOldAddressRefusesOrIsSilent(@TempDir Path folder)
+  void theClientFollowsWhetherTheOldAddressRefusesIsSilentOrHasAnotherNode(@TempDir Path folder)
       throws Exception {
     Path output = folder.resolve("output");
     Process program =
@@ -76,6 +77,14 @@ class MovedNameTest {
     serve(third, 4, port);
     client.put(bytes("key"), bytes("third"));
     assertThat(third.applied).isOne();
+
+    // Another node of the cluster now has the old address, as happens to pods.
+    FailureStatus askTheName = FakeCluster.hint(third.address, 1, 1);
+    third.faults.addAll(Collections.nCopies(1000, FakeNode.refuse(askTheName)));
+    FakeNode fourth = new FakeNode();
+    serve(fourth, 5, port);
+    client.put(bytes("key"), bytes("fourth"));
+    assertThat(fourth.applied).isOne();
   }
 
   /** Serves at 127.0.0.x, and gives the name that address. */

@@ -1,0 +1,115 @@
+package io.cairn.client;
+
+import static io.cairn.client.ClientFixture.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.cairn.v1.PipelineLimits;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.PutResponse;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Many calls wait in the client, for a node that takes one at a time. */
+class BusyStreamTest {
+  private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
+  private FakeNode node;
+  private CairnClient client;
+
+  @BeforeEach
+  void start() throws IOException {
+    node = new FakeNode();
+    node.limits =
+        PipelineLimits.newBuilder().setMaxUnansweredBytes(1).setMaxMessageBytes(1 << 20).build();
+    client =
+        CairnClient.builder()
+            .channel(() -> node.channel())
+            .deadline(Duration.ofSeconds(60))
+            .build();
+    client.put(bytes("first"), bytes("opens the stream"));
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    node.close();
+  }
+
+  private List<CompletableFuture<?>> queuePuts(int count, int heldCount) {
+    for (int i = 0; i < heldCount; i++) {
+      node.faults.add((apply, caller) -> held.add(() -> answer(apply, caller)));
+    }
+    return IntStream.range(0, count)
+        .<CompletableFuture<?>>mapToObj(i -> client.async().put(bytes("key" + i), bytes("value")))
+        .toList();
+  }
+
+  @SuppressWarnings("unchecked")
+  private static void answer(Runnable apply, StreamObserver<?> caller) {
+    apply.run();
+    ((StreamObserver<PutResponse>) caller).onNext(PutResponse.getDefaultInstance());
+  }
+
+  @Test
+  void theWaitInTheClientIsNoTimeoutWhileTheNodeAnswers() {
+    AtomicLong answeredNanos = new AtomicLong(System.nanoTime());
+    AtomicLong longestSilenceNanos = new AtomicLong();
+    List<CompletableFuture<?>> puts = queuePuts(60, 60);
+
+    await() // the last put waits for longer than the second that a first attempt has
+        .pollInterval(Duration.ofMillis(25))
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              Runnable next = held.poll();
+              if (next != null) {
+                next.run();
+                long nowNanos = System.nanoTime();
+                longestSilenceNanos.accumulateAndGet(
+                    nowNanos - answeredNanos.getAndSet(nowNanos), Math::max);
+              }
+              return puts.stream().allMatch(CompletableFuture::isDone);
+            });
+
+    assertThat(puts).noneMatch(CompletableFuture::isCompletedExceptionally);
+    assumeTrue(longestSilenceNanos.get() < 900_000_000, "the machine has not stalled the node");
+    assertThat(node.writeIds).hasSize(61).allMatch(id -> id.getAttempt() <= 1);
+  }
+
+  @Test
+  void aCallThatLaterOnesHaveOvertakenStillTimesOut() {
+    node.limits = node.limits.toBuilder().setMaxUnansweredBytes(1 << 20).build();
+    try (CairnClient other = CairnClient.builder().channel(() -> node.channel()).build()) {
+      other.put(bytes("first"), bytes("opens the stream"));
+      node.faults.add(node.silence());
+      CompletableFuture<?> stuck = other.async().put(bytes("key"), bytes("value"));
+
+      await().atMost(Duration.ofSeconds(60)).until(() -> other.exists(bytes("key")));
+
+      stuck.join();
+    }
+  }
+
+  @Test
+  void theCallsOfLocksAndKeptKeysOvertakeTheQueue() {
+    List<CompletableFuture<?>> puts = queuePuts(10, 1);
+
+    KeptKey kept = client.keep(bytes("kept"), bytes("value"), Duration.ofMinutes(1));
+
+    assertThat(puts).noneMatch(CompletableFuture::isDone);
+    assertThat(node.requests).filteredOn(PutRequest.class::isInstance).hasSize(3);
+    held.remove().run();
+    kept.close();
+  }
+}

@@ -1,0 +1,152 @@
+package io.cairn.client;
+
+import static io.cairn.client.ClientFixture.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.api.Failure;
+import io.cairn.api.Forwarding;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The client cannot reach a healthy leader, which the two other nodes reach. */
+class DetourTest {
+  private static final int LEADER = 2;
+
+  private final List<Server> servers = new ArrayList<>();
+  private final AtomicInteger forwardedCalls = new AtomicInteger();
+  private final AtomicInteger directPuts = new AtomicInteger();
+  private volatile boolean dropsCalls;
+  private FakeCluster cluster;
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = ClientFixture.cluster(3, 1);
+    cluster.leadAll(LEADER);
+    for (FakeNode node : cluster.nodes) {
+      InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+      ServerInterceptor network = cluster.leads(node, 0) ? new Firewall() : new Forwarder();
+      Server server = node.serve(NettyServerBuilder.forAddress(address).intercept(network));
+      node.address = "127.0.0.1:" + server.getPort();
+      servers.add(server);
+    }
+    setController(1);
+  }
+
+  @AfterEach
+  void stop() {
+    servers.forEach(Server::shutdownNow);
+    cluster.nodes.forEach(FakeNode::close);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anotherNodeForwardsUntilTheLeaderAnswersAgain(boolean pipelining) {
+    dropsCalls = true;
+    try (DistributedKVStore store =
+        DistributedKVStore.over(client().pipelining(pipelining).build())) {
+      store.put("a", "b");
+
+      assertThat(store.get("a")).isEqualTo("b");
+      assertThat(store.keys()).containsExactly("a");
+      assertThat(cluster.nodes.get(LEADER).applied).isOne();
+
+      dropsCalls = false;
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () -> {
+                store.client().put(bytes("large"), new byte[NodeStream.MAX_REQUEST_BYTES]);
+                return directPuts.get() > 0;
+              });
+    }
+  }
+
+  @Test
+  void aLeaderWhosePortIsClosedIsReachedToo() throws InterruptedException {
+    servers.get(LEADER).shutdownNow().awaitTermination();
+    try (CairnClient client = client().build()) {
+      client.put(bytes("a"), bytes("b"));
+    }
+
+    assertThat(cluster.nodes.get(LEADER).applied).isOne();
+  }
+
+  /** A forwarded write would wait for its deadline, and its outcome would then be unknown. */
+  @Test
+  void withoutAControllerNobodyKnowsThatTheLeaderRuns() throws InterruptedException {
+    setController(0);
+    servers.get(LEADER).shutdownNow().awaitTermination();
+    try (CairnClient client = client().deadline(Duration.ofSeconds(3)).build()) {
+      CairnException failed =
+          catchThrowableOfType(CairnException.class, () -> client.put(bytes("a"), bytes("b")));
+
+      assertThat(failed.reason()).isIn(Failure.UNREACHABLE, Failure.DEADLINE_EXCEEDED);
+      assertThat(failed.outcomeUnknown()).isFalse();
+    }
+    assertThat(forwardedCalls).hasValue(0);
+  }
+
+  private CairnClientBuilder client() {
+    return CairnClient.builder().endpoints(cluster.nodes.get(0).address);
+  }
+
+  private void setController(int nodeId) {
+    cluster.nodes.forEach(
+        node -> node.announced = node.announced.toBuilder().setController(nodeId).build());
+  }
+
+  /** Leaves calls without an answer. */
+  private final class Firewall implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      if (dropsCalls) {
+        return new ServerCall.Listener<>() {};
+      }
+      if ("Put".equals(call.getMethodDescriptor().getBareMethodName())) {
+        directPuts.incrementAndGet();
+      }
+      return next.startCall(call, headers);
+    }
+  }
+
+  /** Hands a call to the leader if the client asks for that. */
+  private final class Forwarder implements ServerInterceptor {
+    @Override
+    @SuppressWarnings("unchecked")
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      if (!Forwarding.ON.equals(headers.get(Forwarding.HEADER))) {
+        return next.startCall(call, headers);
+      }
+      forwardedCalls.incrementAndGet();
+      String method = call.getMethodDescriptor().getFullMethodName();
+      return cluster.nodes.get(LEADER).server.getServices().stream()
+          .map(service -> service.getMethod(method))
+          .filter(Objects::nonNull)
+          .map(found -> (ServerCallHandler<Q, A>) found.getServerCallHandler())
+          .findFirst()
+          .orElseThrow()
+          .startCall(call, headers);
+    }
+  }
+}
