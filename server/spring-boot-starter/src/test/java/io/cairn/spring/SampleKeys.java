@@ -89,7 +89,7 @@ final class SampleKeys {
     @Override
     public boolean equals(Object other) {
       return other instanceof Entity that
-          && (id == null || that.id == null ? name.equals(that.name) : id.equals(that.id));
+          && ((id == null || that.id == null) ? name.equals(that.name) : id.equals(that.id));
     }
 
     @Override
