@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.objenesis.ObjenesisStd;
@@ -94,32 +95,45 @@ final class KeyFields {
    * @param form gets a value, and the test of whether another object can take its place
    */
   String forms(BiFunction<Object, Predicate<@Nullable Object>, String> form) {
+    // Many entities compare their names if an id is null. Once the name is cleared, such an id can
+    // no longer pass for an ignored field, even if we know no other value of its type.
+    IntStream.range(0, values.length)
+        .boxed()
+        .sorted(Comparator.comparing(index -> anotherOrNull(values[index]) == null))
+        .forEachOrdered(this::simplify);
     StringBuilder forms = new StringBuilder();
     for (int i = 0; i < values.length; i++) {
       int index = i;
       Field field = shape.fields.get(i);
-      Object blank = Array.get(Array.newInstance(field.getType(), 1), 0); // null, 0 or false
-      Predicate<@Nullable Object> replace = other -> tryReplace(index, other);
       Object value = values[i];
-      if (value != null && !Objects.equals(blank, value)) {
-        simplify(value, blank, replace);
-        value = values[i];
-      }
-      if (value != null && !Objects.equals(blank, value)) {
+      if (value != null && !Objects.equals(blankOf(field), value)) {
         String name = field.getDeclaringClass().getName() + "." + field.getName();
-        forms.append(name).append('=').append(form.apply(value, replace));
+        forms.append(name).append('=').append(form.apply(value, other -> tryReplace(index, other)));
       }
     }
     return forms.toString();
   }
 
+  /** Returns null, 0 or false. */
+  private static @Nullable Object blankOf(Field field) {
+    return Array.get(Array.newInstance(field.getType(), 1), 0);
+  }
+
   /**
-   * Many entities compare their names if an id is null. So a blank alone does not prove that a
-   * field is ignored: another value must do as well.
+   * A blank alone does not prove that a field is ignored: another value must do as well. The
+   * exception is a remembered hash code, which {@code equals} may compare once it is computed.
    */
-  private static void simplify(
-      Object value, @Nullable Object blank, Predicate<@Nullable Object> replace) {
-    Object other = anotherOrNull(value);
+  private void simplify(int index) {
+    Field field = shape.fields.get(index);
+    Object value = values[index];
+    Object blank = blankOf(field);
+    if (value == null || Objects.equals(blank, value)) {
+      return;
+    }
+    Predicate<@Nullable Object> replace = other -> tryReplace(index, other);
+    boolean isHash =
+        field.getType() == int.class && field.getName().toLowerCase(Locale.ROOT).contains("hash");
+    Object other = isHash ? null : anotherOrNull(value);
     if (other == null || replace.test(other)) {
       if (replace.test(blank) || (value instanceof String && replace.test(""))) {
         return;
@@ -138,7 +152,7 @@ final class KeyFields {
     return !simpler.equals(value) && replace.test(simpler);
   }
 
-  private static @Nullable Object anotherOrNull(Object value) {
+  private static @Nullable Object anotherOrNull(@Nullable Object value) {
     if (value instanceof String text) {
       return "x" + text;
     } else if (value instanceof Long number) {

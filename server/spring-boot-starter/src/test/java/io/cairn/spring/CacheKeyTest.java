@@ -3,7 +3,10 @@ package io.cairn.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.util.ArrayDeque;
@@ -43,6 +46,20 @@ class CacheKeyTest {
     @Override
     public String toString() {
       return "account of " + numbers.all.length;
+    }
+  }
+
+  /** Compares by name until it has an id. */
+  record Customer(@Nullable Object id, String name) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Customer that
+          && (id == null || that.id == null ? name.equals(that.name) : id.equals(that.id));
+    }
+
+    @Override
+    public int hashCode() {
+      return 0;
     }
   }
 
@@ -143,6 +160,32 @@ class CacheKeyTest {
           .isEqualTo(CacheKey.of("", key.apply(1)))
           .isNotEqualTo(CacheKey.of("", key.apply(2)));
     }
+  }
+
+  @Test
+  void entitiesWithOneNameAreToldApartByAnIdOfAnyType() {
+    for (IntFunction<Object> id :
+        List.<IntFunction<Object>>of(
+            number -> new Pair(number, null),
+            number -> (short) number,
+            BigInteger::valueOf,
+            BigDecimal::valueOf,
+            DayOfWeek::of,
+            number -> URI.create("urn:" + number))) {
+      assertThat(CacheKey.of("", new Customer(id.apply(1), "Smith")))
+          .as("%s", id.apply(1))
+          .isEqualTo(CacheKey.of("", new Customer(id.apply(1), "Jones")))
+          .isNotEqualTo(CacheKey.of("", new Customer(id.apply(2), "Smith")));
+    }
+  }
+
+  /** The equals of a {@link ByteString} compares the hash codes if both are already computed. */
+  @Test
+  void aRememberedHashCodeDoesNotMoveTheEntry() {
+    ByteString key = ByteString.copyFromUtf8("tea");
+    CacheKey before = CacheKey.of("", key);
+    var unused = key.hashCode();
+    assertThat(CacheKey.of("", key)).isEqualTo(before);
   }
 
   @Test
