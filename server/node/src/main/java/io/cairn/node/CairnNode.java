@@ -7,7 +7,6 @@ import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
@@ -442,7 +441,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
       problems.addAll(chores.problems());
     }
     if (directory != null) {
-      problems.addAll(DamagedReplica.problems(directory));
+      problems.addAll(directory.setAside().problems());
     }
     ClusterNode opened = cluster;
     if (opened != null) {

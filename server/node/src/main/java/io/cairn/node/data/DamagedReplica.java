@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DamagedReplica {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedReplica.class);
-  private static final String SET_ASIDE = ".set-aside";
+  static final String SET_ASIDE = ".set-aside";
 
   private final DataDirectory directory;
   private final int shard;
@@ -133,29 +133,11 @@ public final class DamagedReplica {
       number++;
     }
     DurableFiles.move(draft, finished(number));
-    LOG.error("{}", problem(finished(number)));
+    directory.setAside().look();
+    LOG.error("{}", SetAsideFolders.problem(finished(number)));
   }
 
   private Path finished(int number) {
     return draft.resolveSibling(shard + SET_ASIDE + "-" + number);
-  }
-
-  /** Returns one sentence for each folder that was set aside, until the operator removes it. */
-  public static List<String> problems(DataDirectory directory) {
-    String[] names = directory.path().resolve("shards").toFile().list();
-    return List.of(names == null ? new String[0] : names).stream()
-        .filter(name -> name.matches("[0-9]+\\" + SET_ASIDE + "-[0-9]+"))
-        .sorted()
-        .map(name -> problem(directory.path().resolve("shards").resolve(name)))
-        .toList();
-  }
-
-  private static String problem(Path folder) {
-    return "Shard "
-        + folder.toFile().getName().replaceFirst("\\..*", "")
-        + " may lack confirmed writes that only a damaged replica on this node had, whose files were"
-        + " set aside: save their keys with `cairn backup salvage TARGET --data-dir "
-        + folder
-        + "`, restore those that you need, and then remove that folder.";
   }
 }

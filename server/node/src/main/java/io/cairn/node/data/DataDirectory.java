@@ -72,6 +72,7 @@ public final class DataDirectory implements AutoCloseable {
   private volatile NodeIdentity identity; // only its level and its random id change
   private final Starts starts;
   private final ShardFolders shards;
+  private final SetAsideFolders setAside;
   private final int firstShards;
 
   private DataDirectory(
@@ -89,6 +90,8 @@ public final class DataDirectory implements AutoCloseable {
     this.starts = starts;
     this.shards = shards;
     this.firstShards = firstShards;
+    setAside = new SetAsideFolders(path.resolve("shards"));
+    setAside.look();
   }
 
   /**
@@ -384,6 +387,10 @@ public final class DataDirectory implements AutoCloseable {
   /** The file in which a node outside the metadata quorum keeps the addresses of other nodes. */
   public Path knownNodes() {
     return path.resolve("known-nodes");
+  }
+
+  public SetAsideFolders setAside() {
+    return setAside;
   }
 
   /** The folders of the shards. */

@@ -65,10 +65,10 @@ public final class Upkeep {
     disk = new DiskWatch(shards.known(), shards.engines(), directory, config);
     probe = new DiskProbe(directory.path(), disk::folders);
     scrub = new Scrub(shards, directory.shards(), config.storage());
-    chores = table(config);
+    chores = table(config, directory);
   }
 
-  private List<Chore> table(NodeConfig config) {
+  private List<Chore> table(NodeConfig config, DataDirectory directory) {
     Flusher flusher = new Flusher();
     WriteMemory memory = new WriteMemory(config.storage().writeMemoryBytes());
     Reclaimer reclaimer = new Reclaimer();
@@ -84,6 +84,7 @@ public final class Upkeep {
         new Chore(On.USAGE, 1_000, 3, this::measure),
         new Chore(On.UPKEEP, 500, 10, () -> keyCounts.update(shards.held())),
         new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
+        new Chore(On.UPKEEP, 5_000, 1, directory.setAside()::look),
         new Chore(On.UPKEEP, 5_000, 1, () -> files.check(stores())),
         new Chore(
             On.RECLAIM,

@@ -180,6 +180,7 @@ class DamagedReplicaTest {
   private List<String> problemsAfter(History successor) throws IOException {
     new DamagedReplica(directory, 0, new CommitMark(2, 6), led)
         .maybeSetAside(History.parse(successor.toText()));
-    return DamagedReplica.problems(directory);
+    directory.setAside().look();
+    return directory.setAside().problems();
   }
 }
