@@ -5,6 +5,7 @@ import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.SortedChanges;
 import io.cairn.backup.files.StoredChange;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,9 @@ final class CutKeys implements AutoCloseable {
           "The cut cannot be copied to "
               + scratch
               + " ("
-              + failed.getMessage()
+              + (failed instanceof AccessDeniedException
+                  ? "permission denied"
+                  : failed.getMessage())
               + "), so the backup is read in several passes. A large restore is faster if"
               + " --scratch names a writable directory with space for twice the run's size.");
     }
