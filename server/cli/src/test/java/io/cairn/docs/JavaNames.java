@@ -47,6 +47,7 @@ final class JavaNames {
           "MAVEN_GPG_PASSPHRASE",
           "RegisterExtension",
           "SchedulerLock",
+          "allEntries",
           "multiGetAsList",
           "publishNotReadyAddresses",
           "thenApplyAsync");
