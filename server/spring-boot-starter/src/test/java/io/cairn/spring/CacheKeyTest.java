@@ -54,7 +54,7 @@ class CacheKeyTest {
     @Override
     public boolean equals(Object other) {
       return other instanceof Customer that
-          && (id == null || that.id == null ? name.equals(that.name) : id.equals(that.id));
+          && ((id == null || that.id == null) ? name.equals(that.name) : id.equals(that.id));
     }
 
     @Override

@@ -16,7 +16,7 @@ final class ThinLink {
   private final int bytesPerTick;
   private final int delayTicks;
   private final Queue<Message> underWay = new ArrayDeque<>();
-  private long nowTick;
+  private int nowTick;
   private double idleFromTick;
   private long sentBytes;
 
