@@ -118,6 +118,15 @@ class SimulationTest {
     };
   }
 
+  /** Two damaged replicas left the ISR at once, and only a wiped disk remained in it. */
+  @Test
+  void aDamagedLeaderDoesNotGiveWayToAReplicaThatHasLeft() {
+    Bias rot = Bias.NONE.with(Trait.BIT_ROT);
+
+    assertThat(new Simulation(16570689573894L, rot, new Parts(), Transcript.none()).run())
+        .containsKey(Event.REPAIRS);
+  }
+
   @Test
   void everyPromiseHoldsUnderBitRot() {
     int seeds = SEEDS / 25;

@@ -128,14 +128,22 @@ public final class Repairs {
     if (last != null && nowNanos - last < AGAIN_NANOS) {
       return;
     }
+    IsrChange transfer = transferOrNull(metadata, agreed, better);
+    if (transfer != null) {
+      handedOverNanos.put(agreed.shard(), nowNanos);
+      host.propose(transfer);
+    }
+  }
+
+  private static @Nullable IsrChange transferOrNull(
+      ClusterMetadata metadata, ShardMetadata agreed, List<Integer> better) {
     for (int node : better) {
       IsrChange transfer = new IsrChange.Transfer(agreed.shard(), agreed.epoch(), node);
       if (transfer.applyTo(metadata) instanceof ChangeResult.Applied) {
-        handedOverNanos.put(agreed.shard(), nowNanos);
-        host.propose(transfer);
-        return;
+        return transfer;
       }
     }
+    return null;
   }
 
   /** True if a damaged replica runs, because no other one could serve its clients better. */
@@ -191,7 +199,7 @@ public final class Repairs {
       host.reopen(agreed.shard());
       return;
     }
-    IsrChange change = changeOrNull(agreed, better);
+    IsrChange change = changeOrNull(metadata, agreed, better);
     if (change != null) {
       repair.nextStepNanos = nowNanos + AGAIN_NANOS;
       repair.proposedAtVersion = agreed.version();
@@ -206,14 +214,17 @@ public final class Repairs {
   }
 
   /** Returns the change that must come before a copy can be fetched, or null. */
-  private @Nullable IsrChange changeOrNull(ShardMetadata agreed, List<Integer> better) {
+  private @Nullable IsrChange changeOrNull(
+      ClusterMetadata metadata, ShardMetadata agreed, List<Integer> better) {
     if (!agreed.hasLeader()) {
       return null;
     }
     if (agreed.leader() == self.nodeId()) {
       // The other members may be on lost disks, which leaves this one as the last copy.
-      return better.isEmpty()
-          ? null
+      // A transfer is refused if its target has left the ISR meanwhile, but a resignation is not.
+      IsrChange transfer = transferOrNull(metadata, agreed, better);
+      return better.isEmpty() || transfer != null
+          ? transfer
           : new IsrChange.Resign(agreed.shard(), self.nodeId(), agreed.epoch());
     }
     if (agreed.memberOrNull(self.nodeId()) != null) {
