@@ -42,6 +42,8 @@ public final class ClusterTruth {
   /** The folders of each disk that the cluster may count on, by store id and shard. */
   private final Map<UUID, Map<Integer, FolderTruth>> disks = new LinkedHashMap<>();
 
+  private final List<Records> setAside = new ArrayList<>();
+
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private boolean checked = true;
 
@@ -106,6 +108,13 @@ public final class ClusterTruth {
     shards.values().forEach(ShardTruth::onDiskChange);
   }
 
+  /** A repair gives up a folder whose replica could not run, and keeps its files. */
+  public void onSetAside(FolderTruth folder) {
+    Records kept = new Records();
+    kept.setTo(folder.told);
+    setAside.add(kept);
+  }
+
   /** The disk is lost for good. */
   public void onWiped(UUID storeId) {
     disks.remove(storeId);
@@ -140,7 +149,7 @@ public final class ClusterTruth {
 
   /** See {@link CutOffTruth#requireNothingIsLost}. */
   public void requireNothingIsLost() {
-    List<Records> logs = new ArrayList<>();
+    List<Records> logs = new ArrayList<>(setAside);
     shards.values().forEach(shard -> logs.add(shard.committed()));
     disks.values().forEach(disk -> disk.values().forEach(folder -> logs.add(folder.told)));
     cutOff.requireNothingIsLost(history.operations(), logs);

@@ -15,7 +15,9 @@ import io.cairn.replication.simulator.world.Snapshot;
 import io.cairn.replication.simulator.world.World;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,9 @@ final class SimulatedRepairs implements RepairHost {
 
   /** The copies for shards that have no folder yet. */
   private final Map<Integer, Snapshot> firstCopies = new TreeMap<>();
+
+  /** The damaged shards whose replica was not running when its repair began. */
+  private final Set<Integer> neverRan = new TreeSet<>();
 
   SimulatedRepairs(SimulatedProcess process, Shards shards, Adoption adoption) {
     this.process = process;
@@ -96,7 +101,10 @@ final class SimulatedRepairs implements RepairHost {
           }
           world.countIf(!disk.folders.containsKey(shard), Event.SPLITS_OF_DAMAGED_SHARDS);
           disk.damaged.add(shard);
-          if (replica != null) {
+          if (replica == null) {
+            neverRan.add(shard);
+          } else {
+            neverRan.remove(shard);
             shards.close(shard);
             if (!process.cluster.parts.keepsDamagedFiles()) {
               replica.folder().install(Snapshot.EMPTY);
@@ -165,6 +173,7 @@ final class SimulatedRepairs implements RepairHost {
       hasEnded = true;
       Folder folder = disk.folders.get(agreed.shard());
       if (outcome == Outcome.DONE && folder != null) {
+        maybeSetAside(agreed.shard());
         folder.staged = made;
       } else if (outcome == Outcome.DONE && made != null) {
         firstCopies.put(agreed.shard(), made);
@@ -197,9 +206,18 @@ final class SimulatedRepairs implements RepairHost {
     job(
         shard,
         () -> {
+          maybeSetAside(shard);
           shards.deleteNow(shard);
           return Outcome.DONE;
         });
+  }
+
+  /** A replica that ran has handed over its uncommitted records. Otherwise the files are kept. */
+  private void maybeSetAside(int shard) {
+    Folder folder = disk.folders.get(shard);
+    if (folder != null && neverRan.contains(shard)) {
+      process.cluster.truth.onSetAside(folder.truth);
+    }
   }
 
   @Override
