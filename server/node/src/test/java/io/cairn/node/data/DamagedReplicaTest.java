@@ -162,7 +162,7 @@ class DamagedReplicaTest {
     assertThat(folder.resolveSibling("0.set-aside-2/shards/0/log/manifest")).exists();
   }
 
-  /** What is left in the shard's folder may no longer show why the files had to stay. */
+  /** After a crash, the remaining files alone may not show that they had to be kept. */
   @Test
   void anInterruptedMoveContinues() throws IOException {
     Path draft = folder.resolveSibling("0.set-aside");
