@@ -1,6 +1,7 @@
 package io.cairn.replication.core.metadata;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -53,6 +54,16 @@ public interface MetadataQuorum extends AutoCloseable {
    * remains or becomes the controller only if no other member can. Repeating a call has no effect.
    */
   default void standAside(boolean aside) {}
+
+  /** True while this node runs as a member, so that the other members should reach it. */
+  default boolean isVoting() {
+    return false;
+  }
+
+  /** Returns the members that have not answered this member on their metadata port for seconds. */
+  default Set<Integer> unreachedMembers() {
+    return Set.of();
+  }
 
   /** Fails the proposals that still wait, and no longer calls listeners. */
   @Override
