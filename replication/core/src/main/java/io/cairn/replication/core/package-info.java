@@ -5,6 +5,7 @@
  * <ul>
  *   <li>{@code record}: the format of the log's records
  *   <li>{@code log}: the interface to a log, and data structures about its records
+ *   <li>{@code link}: the measurements of the network between the nodes
  *   <li>{@code metadata}: what the nodes of a cluster agree on, and how it may change
  *   <li>{@code transaction}: the transactions over several shards, as one shard's log records them
  *   <li>{@code replica}: the state machine of a replica, which leads or follows

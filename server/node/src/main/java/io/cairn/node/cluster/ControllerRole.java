@@ -150,7 +150,7 @@ final class ControllerRole {
     }
     placement.onReport(from.nodeId(), heartbeat, metadata);
     detector.sickDisks().onReport(from.nodeId(), heartbeat.disk());
-    boolean standsAside = detector.sickDisks().standsAside(from.nodeId());
+    boolean standsAside = detector.standAside().standsAside(from.nodeId());
     if (standsAside) {
       placement.avoid(from.nodeId());
     }

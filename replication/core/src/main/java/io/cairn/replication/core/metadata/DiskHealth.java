@@ -1,8 +1,6 @@
 package io.cairn.replication.core.metadata;
 
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -118,7 +116,7 @@ public final class DiskHealth {
   /**
    * Amends a proposal of a leader on this disk, so that it keeps the followers whose lag the disk
    * explains. Otherwise a leader that cannot write or read its log would drop all who could replace
-   * it. This is safe: the leader counts the agreed members until it sees a newer version.
+   * it.
    *
    * @param lagMillis by node id, for the followers that are connected
    * @return null if nothing remains to be changed
@@ -127,22 +125,13 @@ public final class DiskHealth {
       AlterIsr change, ClusterMetadata metadata, Map<Integer, Long> lagMillis) {
     long wait = waitMillis;
     ShardMetadata shard = metadata.shards().get(change.shard());
-    if (wait < SLOW_MILLIS || shard == null || shard.version() != change.expectedVersion()) {
+    if (wait < SLOW_MILLIS || shard == null) {
       return change;
     }
-    List<ProcessId> isr = new ArrayList<>(change.isr());
-    for (IsrMember member : shard.isr()) {
-      if (isr.stream().noneMatch(kept -> kept.nodeId() == member.nodeId())
-          && metadata.isElectable(member)
-          && lagMillis.getOrDefault(member.nodeId(), Long.MAX_VALUE) <= EXCUSED_WAITS * wait) {
-        isr.add(new ProcessId(member.nodeId(), member.storeId(), AlterIsr.NOT_SEEN));
-      }
-    }
-    boolean isAgreed =
-        isr.size() == shard.isr().size()
-            && isr.stream().map(ProcessId::member).allMatch(shard.isr()::contains);
-    return isAgreed && isr.size() > change.isr().size()
-        ? null
-        : new AlterIsr(change.shard(), change.leader(), change.epoch(), shard.version(), isr);
+    return change.keepingOrNull(
+        shard,
+        member ->
+            metadata.isElectable(member)
+                && lagMillis.getOrDefault(member.nodeId(), Long.MAX_VALUE) <= EXCUSED_WAITS * wait);
   }
 }

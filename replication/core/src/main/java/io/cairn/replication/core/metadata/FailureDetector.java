@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 
 /**
  * Decides for the controller which nodes have failed and which are back. It also takes the
- * leadership from nodes with a full or {@linkplain SickDisks sick} disk, if another replica can
- * lead. A sick node counts as failed unless a shard needs it. A decision is a guess; a wrong one
- * costs an election, but never data. Reports about processes that are not registered are ignored.
+ * leadership from nodes that have a full disk or {@linkplain StandAside stand aside}, if another
+ * replica can lead. A decision is a guess; a wrong one costs an election, but never data. Reports
+ * about processes that are not registered are ignored.
  *
  * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
  * hints (reports of a suspected failure) that it receives. Time is in ticks, and passes only while
@@ -45,7 +45,7 @@ public final class FailureDetector {
   private final SortedMap<Integer, Long> leaderlessSince = new TreeMap<>();
 
   private final ReportedEnds reportedEnds = new ReportedEnds();
-  private final SickDisks sickDisks = new SickDisks();
+  private final StandAside standAside;
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private long now;
 
@@ -64,6 +64,7 @@ public final class FailureDetector {
         timeoutTicks);
     this.timeoutTicks = timeoutTicks;
     this.hintTicks = hintTicks;
+    standAside = new StandAside(timeoutTicks);
     proposeAgainTicks = Math.max(2, timeoutTicks / 2);
   }
 
@@ -81,6 +82,7 @@ public final class FailureDetector {
   public void onMetadata(ClusterMetadata newer) {
     metadata = newer;
     reportedEnds.onMetadata(newer);
+    standAside.onMetadata(newer);
     patience = newer.patience();
     processes.keySet().retainAll(newer.nodes().keySet());
     for (NodeMetadata node : newer.nodes().values()) {
@@ -148,17 +150,22 @@ public final class FailureDetector {
 
   /** Returns the comparison of the disks, to which the caller passes reports and ticks. */
   public SickDisks sickDisks() {
-    return sickDisks;
+    return standAside.disks();
+  }
+
+  public StandAside standAside() {
+    return standAside;
   }
 
   /**
    * A connection to the process was closed, or its port refused one.
    *
-   * @param reporter the node at the other end of the connection
+   * @param reporter the node at the other end of the connection. It is not believed while it is cut
+   *     off itself.
    */
   public void onHint(int reporter, int nodeId, UUID storeId, long incarnation) {
     WatchedProcess process = processes.get(nodeId);
-    if (process != null && process.is(storeId, incarnation)) {
+    if (process != null && process.is(storeId, incarnation) && !standAside.isCutOff(reporter)) {
       process.onHint(reporter);
     }
   }
@@ -173,8 +180,8 @@ public final class FailureDetector {
 
   /**
    * Returns the node that should stand for election at once, because all other nodes have reported
-   * that the controller may have failed. Only one node is chosen, because several candidates would
-   * split the vote. Works without ticks.
+   * that the controller may have failed, or because it is cut off. Only one node is chosen, because
+   * several candidates would split the vote. Works without ticks.
    *
    * @param controller the controller, or {@link NodeMetadata#NONE}
    * @param members the members of the metadata quorum
@@ -183,7 +190,7 @@ public final class FailureDetector {
   public int candidateOrNone(int controller, Collection<Integer> members) {
     WatchedProcess watched = processes.get(controller);
     if (watched == null || !watched.allOthersGaveAHint()) {
-      return NodeMetadata.NONE;
+      return standAside.successorOrNone(controller);
     }
     return processes.values().stream()
         .filter(process -> process.node.alive() && !process.isInDoubt())
@@ -214,9 +221,10 @@ public final class FailureDetector {
       leaderlessSince.clear();
     }
     List<MetadataChange> changes = new ArrayList<>();
+    boolean hearsMajority = hearsMajority();
     for (WatchedProcess process : processes.values()) {
-      process.mustLeave = sickDisks.mustLeave(process.node.nodeId(), metadata, this::mayTakeOver);
-      if (process.mustBeFailed() && process.maybePropose()) {
+      process.mustLeave = standAside.mustLeave(process.node.nodeId(), this::mayTakeOver);
+      if (process.mustBeFailed() && (hearsMajority || process.leaving) && process.maybePropose()) {
         changes.add(process.failed(knownEnds()));
       } else if (process.mayBeReady() && process.maybePropose()) {
         changes.add(process.ready(knownEnds()));
@@ -232,6 +240,18 @@ public final class FailureDetector {
     }
     changes.addAll(elections.size() > 1 ? List.of(new IsrBatch(List.of(), elections)) : elections);
     return changes;
+  }
+
+  /** A controller to which most members fall silent together should doubt its own link instead. */
+  private boolean hearsMajority() {
+    List<Integer> members = standAside.members();
+    long recently = Math.max(hintTicks, patience * timeoutTicks / 2);
+    long heard =
+        members.stream()
+            .map(processes::get)
+            .filter(process -> process != null && now - process.heardAt <= recently)
+            .count();
+    return members.isEmpty() || 2 * heard > members.size();
   }
 
   /**
@@ -272,11 +292,11 @@ public final class FailureDetector {
     return true;
   }
 
-  /** If the leader's disk is full or sick, an in-sync replica with a good one leads instead. */
+  /** If the leader has a full disk or stands aside, a fit in-sync replica leads instead. */
   private void maybeHandOver(ShardMetadata shard, List<MetadataChange> changes) {
     WatchedProcess leader = processes.get(shard.leader());
     if (leader == null
-        || !leader.hasBadDisk()
+        || !leader.isUnfit()
         || !leader.node.alive()
         || leader.hasFailed()
         || leader.mustLeave) {
@@ -328,7 +348,7 @@ public final class FailureDetector {
     private boolean leaving;
     private boolean diskFull;
 
-    /** True if its disk is sick, and the others can do without it. */
+    /** True if it stands aside, and the others can do without it. */
     private boolean mustLeave;
 
     private long proposedAt = NEVER;
@@ -425,12 +445,12 @@ public final class FailureDetector {
       return node.alive() && (hasFailed() || mustLeave);
     }
 
-    boolean hasBadDisk() {
-      return diskFull || sickDisks.standsAside(node.nodeId());
+    boolean isUnfit() {
+      return diskFull || standAside.standsAside(node.nodeId());
     }
 
     boolean mayTakeOver() {
-      return node.alive() && ready && !hasBadDisk() && !isInDoubt();
+      return node.alive() && ready && !isUnfit() && !isInDoubt();
     }
 
     LogEnd endOf(int shard) {
@@ -438,10 +458,7 @@ public final class FailureDetector {
     }
 
     boolean mayBeReady() {
-      return !node.alive()
-          && ready
-          && !isInDoubt()
-          && !sickDisks.mustStayAway(node.nodeId(), metadata);
+      return !node.alive() && ready && !isInDoubt() && !standAside.mustStayAway(node.nodeId());
     }
 
     boolean maybePropose() {

@@ -9,6 +9,7 @@ import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A change of the in-sync replicas of a shard (its ISR), or of its leader. */
@@ -71,6 +72,30 @@ public sealed interface IsrChange extends MetadataChange {
     public ChangeResult applyTo(ClusterMetadata before) {
       ChangeResult refusal = refusalOrNull(before);
       return refusal == null ? new Applied(before.withShard(shardAfter(before))) : refusal;
+    }
+
+    /**
+     * Returns this proposal with some of the members that it would remove, or null if nothing
+     * remains to be changed. This is safe: the leader counts the agreed members until it sees a
+     * newer version.
+     */
+    @Nullable AlterIsr keepingOrNull(ShardMetadata agreed, Predicate<IsrMember> stays) {
+      if (agreed.version() != expectedVersion) {
+        return this;
+      }
+      List<ProcessId> kept = new ArrayList<>(isr);
+      for (IsrMember member : agreed.isr()) {
+        if (isr.stream().noneMatch(named -> named.nodeId() == member.nodeId())
+            && stays.test(member)) {
+          kept.add(new ProcessId(member.nodeId(), member.storeId(), NOT_SEEN));
+        }
+      }
+      boolean isAgreed =
+          kept.size() == agreed.isr().size()
+              && kept.stream().map(ProcessId::member).allMatch(agreed.isr()::contains);
+      return isAgreed && kept.size() > isr.size()
+          ? null
+          : new AlterIsr(shard, leader, epoch, expectedVersion, kept);
     }
 
     @Nullable ChangeResult refusalOrNull(ClusterMetadata before) {

@@ -50,8 +50,9 @@ public interface MetadataQuorum extends AutoCloseable {
   void campaign();
 
   /**
-   * Makes a member whose disk is sick leave the controller's role to the others, or ends that. It
-   * remains or becomes the controller only if no other member can. Repeating a call has no effect.
+   * Makes a member that {@linkplain StandAside stands aside} leave the controller's role to the
+   * others, or ends that. It remains or becomes the controller only if no other member can.
+   * Repeating a call has no effect.
    */
   default void standAside(boolean aside) {}
 

@@ -5,13 +5,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
- * Compares the {@linkplain DiskHealth disks} of the nodes. A node <b>stands aside</b> if its disk
- * is sick, and most nodes have a much faster one. If most disks are slow, moving would gain
- * nothing.
+ * Compares the {@linkplain DiskHealth disks} of the nodes. A node {@linkplain StandAside stands
+ * aside} if its disk is sick, and most nodes have a much faster one. If most disks are slow, moving
+ * would gain nothing.
  *
  * <p>The comparison needs no metadata, because a controller with a sick disk cannot change that.
  * Not thread-safe.
@@ -60,45 +59,7 @@ public final class SickDisks {
     heard.values().removeIf(one -> now - one.atTick > REPORT_TICKS);
   }
 
-  /** True if the node should neither lead, nor be the controller, nor get replicas. */
-  public boolean standsAside(int nodeId) {
+  boolean isAtFault(int nodeId) {
     return aside.contains(nodeId);
-  }
-
-  /**
-   * True if a node that is alive should count as failed. Each shard in whose ISR it is must keep
-   * enough in-sync replicas for STRONG writes.
-   *
-   * @param mayTakeOver accepts the nodes that run, and are fit to lead
-   */
-  boolean mustLeave(int nodeId, ClusterMetadata metadata, IntPredicate mayTakeOver) {
-    return mustStayAway(nodeId, metadata)
-        && metadata.shards().values().stream()
-            .filter(shard -> shard.memberOrNull(nodeId) != null)
-            .allMatch(
-                shard ->
-                    shard.isr().stream()
-                            .filter(member -> metadata.isChecked(shard, member))
-                            .filter(member -> mayTakeOver.test(member.nodeId()))
-                            .count()
-                        >= metadata.minInsyncReplicas(shard.replicas().size()));
-  }
-
-  /** True if the node stands aside and no shard needs it. A slow shard is better than none. */
-  boolean mustStayAway(int nodeId, ClusterMetadata metadata) {
-    return standsAside(nodeId)
-        && !metadata.shards().isEmpty()
-        && metadata.shards().values().stream().noneMatch(shard -> needs(shard, nodeId, metadata));
-  }
-
-  private static boolean needs(ShardMetadata shard, int nodeId, ClusterMetadata metadata) {
-    long others =
-        metadata.nodes().values().stream()
-            .filter(node -> node.alive() && node.nodeId() != nodeId)
-            .filter(node -> shard.replicas().contains(node.nodeId()))
-            .count();
-    return (!shard.hasLeader() && shard.memberOrNull(nodeId) != null)
-        || (shard.replicas().contains(nodeId)
-            && others < metadata.minInsyncReplicas(shard.replicas().size()));
   }
 }

@@ -150,7 +150,7 @@ public final class Authority {
         from.nodeId(), from.storeId(), from.incarnation(), ready, ends, knownVersion);
     detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), diskFull);
     detector.sickDisks().onReport(from.nodeId(), disk);
-    placer.onHeartbeat(from.nodeId(), led, detector.sickDisks().standsAside(from.nodeId()));
+    placer.onHeartbeat(from.nodeId(), led, detector.standAside().standsAside(from.nodeId()));
     if (!isAway() && knownVersion < metadata.version()) {
       tell(process.node());
     }

@@ -1,0 +1,51 @@
+package io.cairn.replication.core.link;
+
+import java.util.List;
+
+/**
+ * A node's measurements of its links to the other nodes.
+ *
+ * @param votes true if the node runs as a member of the metadata quorum, so that its metadata port
+ *     should answer
+ * @param distant true if the operator wants the node in sync however slow its links are
+ * @param sentBytesPerSecond the rate at which it sends records and snapshots, to all nodes together
+ */
+public record LinkReport(
+    List<Link> links, boolean votes, boolean distant, long sentBytesPerSecond) {
+
+  public LinkReport {
+    links = List.copyOf(links);
+  }
+
+  /** The state of a link, as the reporter sees it. */
+  public enum State {
+    UP,
+    /** The reporter cannot reach the peer port of the peer. */
+    UNREACHABLE,
+    /** The peer answers, but its own probes do not reach the peer port of the reporter. */
+    UNHEARD,
+    /** The peer ports work, but the reporter cannot reach the metadata port of the peer. */
+    METADATA_UNREACHABLE
+  }
+
+  /**
+   * The link from the reporter to one peer.
+   *
+   * @param roundTripMicros 0 if it is not measured, as for a peer of release 0.4 or earlier
+   * @param losses how often a probe had to be retransmitted, or the connection broke, in the last
+   *     15 seconds
+   * @param backlogged true if records have waited for the link in the last seconds
+   */
+  public record Link(int peer, State state, long roundTripMicros, int losses, boolean backlogged) {}
+
+  /** True if a link's state or backlog differs, which the other nodes should learn at once. */
+  public boolean hasNewsSince(LinkReport earlier) {
+    boolean differs = links.size() != earlier.links.size() || votes != earlier.votes;
+    for (int i = 0; i < links.size() && !differs; i++) {
+      Link link = links.get(i);
+      Link before = earlier.links.get(i);
+      differs = link.state != before.state || link.backlogged != before.backlogged;
+    }
+    return differs;
+  }
+}

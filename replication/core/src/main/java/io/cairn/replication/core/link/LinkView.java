@@ -1,0 +1,158 @@
+package io.cairn.replication.core.link;
+
+import io.cairn.replication.core.link.LinkReport.Link;
+import io.cairn.replication.core.link.LinkReport.State;
+import java.util.Collection;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The links between all nodes, from the newest {@link LinkReport} of each. A link about which
+ * nobody reports counts as working. Time is in ticks of 50 ms. Not thread-safe.
+ */
+public final class LinkView {
+
+  /** Each node sends its report to all others at least this often. */
+  public static final int TICKS_PER_REPORT = 10;
+
+  private static final int EXPIRY_TICKS = 4 * TICKS_PER_REPORT;
+
+  /** The time in which the other members must find a member that has begun to vote. */
+  private static final int VOTING_TICKS = 100;
+
+  /**
+   * A loss stalls a connection for about 200 ms, and the probes see only a sample of the losses.
+   */
+  private static final long MICROS_PER_LOSS = 5_000;
+
+  /** From this rate on, a node's own records may fill the queues of its network. */
+  private static final long BULK_BYTES_PER_SECOND = 2 << 20;
+
+  private record Entry(LinkReport report, Map<Integer, Link> byPeer, long at, long votesSince) {}
+
+  private final SortedMap<Integer, Entry> entries = new TreeMap<>();
+  private long now;
+
+  /** Takes the report of a node, which may be this one. */
+  public void onReport(int nodeId, LinkReport report) {
+    Map<Integer, Link> byPeer = new TreeMap<>();
+    report.links().forEach(link -> byPeer.put(link.peer(), link));
+    Entry before = entries.get(nodeId);
+    long votesSince = before != null && before.report.votes() ? before.votesSince : now;
+    entries.put(nodeId, new Entry(report, byPeer, now, votesSince));
+  }
+
+  public void tick(int ticks) {
+    now += ticks;
+    entries.values().removeIf(entry -> now - entry.at > EXPIRY_TICKS);
+  }
+
+  /** Returns the reports of the last two seconds, by node. */
+  public SortedMap<Integer, LinkReport> reports() {
+    SortedMap<Integer, LinkReport> reports = new TreeMap<>();
+    entries.forEach((nodeId, entry) -> reports.put(nodeId, entry.report));
+    return reports;
+  }
+
+  public boolean hasReport(int nodeId) {
+    return entries.containsKey(nodeId);
+  }
+
+  /** True if the node has voted for so long that a silent metadata port is the network's fault. */
+  public boolean isVoter(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry != null && entry.report.votes() && now - entry.votesSince >= VOTING_TICKS;
+  }
+
+  /** True if the node reports, or answers a node that does. */
+  public boolean isRunning(int nodeId) {
+    return hasReport(nodeId)
+        || entries.values().stream()
+            .map(entry -> entry.byPeer.get(nodeId))
+            .anyMatch(link -> link != null && link.state() != State.UNREACHABLE);
+  }
+
+  /** True unless the two nodes reach each other in both directions, on all ports. */
+  public boolean isBroken(int a, int b) {
+    return isDown(linkOrNull(a, b)) || isDown(linkOrNull(b, a));
+  }
+
+  private static boolean isDown(@Nullable Link link) {
+    return link != null && link.state() != State.UP;
+  }
+
+  /**
+   * True if records and acknowledgements are known to cross the link promptly, so that the network
+   * does not explain why a replica lags.
+   */
+  public boolean isClear(int self, int peer) {
+    Link out = linkOrNull(self, peer);
+    if (out == null || !isClear(out)) {
+      return false;
+    }
+    Entry entry = entries.get(peer);
+    if (entry == null) {
+      return out.roundTripMicros() == 0; // a node of an earlier release
+    }
+    Link back = entry.byPeer.get(self);
+    return now - entry.at <= TICKS_PER_REPORT * 3 / 2 && back != null && isClear(back);
+  }
+
+  private static boolean isClear(Link link) {
+    return link.state() == State.UP && !link.backlogged();
+  }
+
+  /** Returns the round trip between two nodes plus a penalty for losses; 0 if it is unknown. */
+  public long delayMicros(int a, int b) {
+    long roundTrip = Long.MAX_VALUE;
+    long losses = 0;
+    for (Link link : new @Nullable Link[] {linkOrNull(a, b), linkOrNull(b, a)}) {
+      if (link != null && link.roundTripMicros() > 0) {
+        roundTrip = Math.min(roundTrip, link.roundTripMicros());
+        losses += link.losses();
+      }
+    }
+    return roundTrip == Long.MAX_VALUE ? 0 : roundTrip + losses * MICROS_PER_LOSS;
+  }
+
+  /**
+   * Returns the delay within which a node reaches enough others to form a majority of these nodes
+   * with them, or {@link Long#MAX_VALUE} if too few of its links are measured.
+   */
+  public long majorityDelayMicros(int nodeId, Collection<Integer> nodes) {
+    return nodes.stream()
+        .filter(other -> other != nodeId && !isBroken(nodeId, other))
+        .mapToLong(other -> delayMicros(nodeId, other))
+        .filter(delay -> delay > 0)
+        .sorted()
+        .skip(Math.max(0, nodes.size() / 2 - 1))
+        .findFirst()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * True if slow links are no reason to move work away from the node. Either the operator wants it
+   * in sync, or it sends far more than any other node: the delay is then probably its own queue,
+   * which would move with its leaders.
+   */
+  public boolean maySlowOthers(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    if (entry == null) {
+      return false;
+    }
+    long sent = entry.report.sentBytesPerSecond();
+    return entry.report.distant()
+        || (sent >= BULK_BYTES_PER_SECOND
+            && entries.values().stream()
+                    .filter(other -> 2 * other.report.sentBytesPerSecond() > sent)
+                    .count()
+                == 1);
+  }
+
+  private @Nullable Link linkOrNull(int from, int to) {
+    Entry entry = entries.get(from);
+    return entry == null ? null : entry.byPeer.get(to);
+  }
+}

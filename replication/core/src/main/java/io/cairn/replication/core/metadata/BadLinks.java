@@ -1,0 +1,187 @@
+package io.cairn.replication.core.metadata;
+
+import io.cairn.replication.core.link.HealthySet;
+import io.cairn.replication.core.link.LinkView;
+import io.cairn.replication.core.metadata.StandAside.Reason;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the links of the nodes, as {@link SickDisks} compares their disks. A node is at fault
+ * once it has been outside the {@link HealthySet} for a while. It is cleared after a quiet period,
+ * which grows with each relapse of its process. Not thread-safe.
+ */
+final class BadLinks {
+
+  /** A link is slow from this delay on, if the best majority is {@link #TIMES_SLOWER} as quick. */
+  private static final long SLOW_MICROS = 20_000;
+
+  private static final int TIMES_SLOWER = 4;
+
+  /** The quiet period after the first fault, the second, and so on: from a second to a minute. */
+  private static final List<Integer> QUIET_TICKS = List.of(20, 200, 400, 800, 1_200);
+
+  /** A fault after two good minutes is no relapse. */
+  private static final int RELAPSE_TICKS = 2_400;
+
+  private static final int SLOW_AFTER_TICKS = 40;
+
+  private final LinkView view;
+  private final SickDisks disks;
+  private final Map<Integer, Probation> probations = new TreeMap<>();
+
+  /** The largest set without a broken link; empty if no majority of the members is connected. */
+  private SortedSet<Integer> connected = new TreeSet<>();
+
+  BadLinks(LinkView view, SickDisks disks) {
+    this.view = view;
+    this.disks = disks;
+  }
+
+  /**
+   * @param timeoutTicks how long a node must be outside the set before it is at fault. Reports
+   *     arrive one by one, and the first may point to the wrong end of a link.
+   */
+  void tick(int ticks, int timeoutTicks, ClusterMetadata metadata, StandAside.Quorum quorum) {
+    probations.keySet().retainAll(metadata.nodes().keySet());
+    for (NodeMetadata node : metadata.nodes().values()) {
+      Probation known = probations.get(node.nodeId());
+      if (known == null || !known.process.equals(node.process())) {
+        probations.put(node.nodeId(), new Probation(node.process()));
+      }
+    }
+    // Ties are broken by facts that all nodes share, so that they agree and little has to move.
+    List<Integer> running =
+        metadata.nodes().values().stream()
+            .filter(node -> view.isRunning(node.nodeId()))
+            .sorted(
+                Comparator.comparing((NodeMetadata node) -> disks.isAtFault(node.nodeId()))
+                    .thenComparing(node -> node.nodeId() != quorum.controller())
+                    .thenComparing(node -> !node.alive()))
+            .map(NodeMetadata::nodeId)
+            .toList();
+    connected = HealthySet.of(running, quorum.members(), view::isBroken);
+    Set<Integer> quick =
+        quickOf(running.stream().filter(connected::contains).toList(), metadata, quorum.members());
+    probations.forEach(
+        (nodeId, probation) -> {
+          if (isCutOff(nodeId)) {
+            probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
+          } else if (!quick.isEmpty() && !quick.contains(nodeId) && !view.maySlowOthers(nodeId)) {
+            probation.onOutside(
+                Reason.SLOW_LINK, ticks, Math.max(SLOW_AFTER_TICKS, 2 * timeoutTicks));
+          } else {
+            probation.onInside(ticks);
+          }
+        });
+    recallWhereNeeded(quorum.members());
+  }
+
+  /** Returns the largest set without a slow link; empty if every majority has one. */
+  private Set<Integer> quickOf(
+      List<Integer> nodes, ClusterMetadata metadata, List<Integer> members) {
+    Map<Integer, Long> delays = new TreeMap<>();
+    nodes.forEach(node -> delays.put(node, view.majorityDelayMicros(node, nodes)));
+    long best = delays.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
+    if (best == Long.MAX_VALUE) {
+      return Set.of();
+    }
+    long limit = Math.max(SLOW_MICROS, TIMES_SLOWER * best);
+    // Of a slow link's two ends, the one whose other links are worse is more likely its cause.
+    List<Integer> preferred =
+        nodes.stream()
+            .sorted(
+                Comparator.comparing((Integer node) -> isAlive(node, metadata) ? 0 : 1)
+                    .thenComparing(node -> delays.getOrDefault(node, best) - best >= limit / 5))
+            .toList();
+    return HealthySet.of(
+        preferred,
+        members,
+        (a, b) -> view.delayMicros(a, b) >= (isSlow(a) || isSlow(b) ? limit * 2 / 3 : limit));
+  }
+
+  private static boolean isAlive(int nodeId, ClusterMetadata metadata) {
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    return node != null && node.alive();
+  }
+
+  private boolean isSlow(int nodeId) {
+    return faultOrNull(nodeId) == Reason.SLOW_LINK;
+  }
+
+  /** Ends quiet periods early if the other members would be no majority. */
+  private void recallWhereNeeded(List<Integer> members) {
+    long sound = members.stream().filter(member -> faultOrNull(member) == null).count();
+    for (int member : members) {
+      Probation probation = probations.get(member);
+      if (2 * sound <= members.size()
+          && probation != null
+          && probation.fault != null
+          && probation.outsideTicks == 0) {
+        probation.fault = null;
+        sound++;
+      }
+    }
+  }
+
+  @Nullable Reason faultOrNull(int nodeId) {
+    Probation probation = probations.get(nodeId);
+    return probation == null ? null : probation.fault;
+  }
+
+  /** True if the node is outside the set right now, if only for a moment so far. */
+  boolean isOutside(int nodeId) {
+    Probation probation = probations.get(nodeId);
+    return probation != null && probation.outsideTicks > 0;
+  }
+
+  boolean isConnected(int nodeId) {
+    return connected.contains(nodeId);
+  }
+
+  /** True if a majority is connected right now, but without this node. */
+  boolean isCutOff(int nodeId) {
+    return !connected.isEmpty() && !connected.contains(nodeId);
+  }
+
+  /** The recent faults of one process. */
+  private static final class Probation {
+    private final ProcessId process;
+    private @Nullable Reason fault;
+    private int faults;
+    private long outsideTicks;
+    private long insideTicks;
+
+    Probation(ProcessId process) {
+      this.process = process;
+    }
+
+    void onOutside(Reason reason, int ticks, int limitTicks) {
+      outsideTicks += ticks;
+      if (outsideTicks >= limitTicks) {
+        faults = fault == null ? Math.min(faults + 1, QUIET_TICKS.size()) : faults;
+        fault = reason;
+      }
+      if (fault != null) {
+        insideTicks = 0;
+      }
+    }
+
+    void onInside(int ticks) {
+      outsideTicks = 0;
+      insideTicks += ticks;
+      if (fault != null && insideTicks >= QUIET_TICKS.get(faults - 1)) {
+        fault = null;
+      }
+      if (insideTicks >= RELAPSE_TICKS) {
+        faults = 0;
+      }
+    }
+  }
+}

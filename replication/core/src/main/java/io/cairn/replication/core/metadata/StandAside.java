@@ -1,0 +1,179 @@
+package io.cairn.replication.core.metadata;
+
+import io.cairn.replication.core.link.LinkView;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import java.util.List;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which nodes <b>stand aside</b>, because their links or their disk would hold up the
+ * others. Such a node gives up its leaders and the controller's role. Unless a shard needs it, it
+ * counts as failed, and so leaves the in-sync replicas. It keeps following as well as it can.
+ *
+ * <p>Every node decides this from the same reports, because a controller that is at fault may be
+ * unable to. It is a matter of availability only: every choice is safe. Not thread-safe.
+ */
+public final class StandAside {
+
+  /** The reason why a node stands aside. */
+  public enum Reason {
+    BROKEN_LINK,
+    SLOW_LINK,
+    SICK_DISK
+  }
+
+  /**
+   * The metadata quorum, as far as this node knows.
+   *
+   * @param controller {@link NodeMetadata#NONE} if it is unknown
+   */
+  public record Quorum(int controller, List<Integer> members) {}
+
+  private final int timeoutTicks;
+  private final LinkView view = new LinkView();
+  private final SickDisks disks = new SickDisks();
+  private final BadLinks links = new BadLinks(view, disks);
+  private ClusterMetadata metadata = ClusterMetadata.empty();
+  private int patience = 1;
+  private Quorum quorum = new Quorum(NodeMetadata.NONE, List.of());
+
+  StandAside(int timeoutTicks) {
+    this.timeoutTicks = timeoutTicks;
+  }
+
+  /** Returns the view to which the caller passes the nodes' reports about their links. */
+  public LinkView view() {
+    return view;
+  }
+
+  SickDisks disks() {
+    return disks;
+  }
+
+  List<Integer> members() {
+    return quorum.members;
+  }
+
+  void onMetadata(ClusterMetadata newer) {
+    metadata = newer;
+    patience = newer.patience();
+  }
+
+  /** Returns the silence after which a link counts as broken. */
+  public int timeoutTicks() {
+    return patience * timeoutTicks;
+  }
+
+  /**
+   * Judges the links anew. Call it on every node.
+   *
+   * @param ticks the time that has passed, without pauses of this process
+   */
+  public void tick(int ticks, Quorum newest) {
+    quorum = newest;
+    view.tick(ticks);
+    links.tick(ticks, timeoutTicks(), metadata, newest);
+  }
+
+  /** Returns why the node should neither lead, nor be the controller, nor get replicas. */
+  public @Nullable Reason reasonOrNull(int nodeId) {
+    return disks.isAtFault(nodeId) ? Reason.SICK_DISK : links.faultOrNull(nodeId);
+  }
+
+  public boolean standsAside(int nodeId) {
+    return reasonOrNull(nodeId) != null;
+  }
+
+  /** True if the node stands aside, or will if its links stay as they are. */
+  boolean isSuspect(int nodeId) {
+    return standsAside(nodeId) || links.isOutside(nodeId);
+  }
+
+  /** True if the node stands aside because of a link that is still broken. */
+  public boolean isCutOff(int nodeId) {
+    return links.faultOrNull(nodeId) == Reason.BROKEN_LINK && links.isCutOff(nodeId);
+  }
+
+  /**
+   * Returns the member that should stand for election because the controller is cut off, which the
+   * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}.
+   */
+  int successorOrNone(int controller) {
+    if (!isCutOff(controller)) {
+      return NodeMetadata.NONE;
+    }
+    return quorum.members.stream()
+        .filter(member -> view.hasReport(member) && !isSuspect(member))
+        .min(Integer::compare)
+        .orElse(NodeMetadata.NONE);
+  }
+
+  /**
+   * Amends the proposal of a leader on this node, so that its own view of the network never takes
+   * the in-sync replicas below a majority. The leader may be the one that is cut off, and would
+   * then leave nobody to replace it. If all followers are behind slow links, writes wait for them.
+   *
+   * @return null if nothing remains to be changed
+   */
+  public @Nullable AlterIsr keepMajorityOrNull(AlterIsr change) {
+    ShardMetadata shard = metadata.shards().get(change.shard());
+    if (shard == null || change.isr().size() >= ShardMetadata.majority(shard.replicas().size())) {
+      return change;
+    }
+    boolean allowsWrites = change.isr().size() >= metadata.smallestIsr(shard);
+    return change.keepingOrNull(shard, member -> !mayDrop(change.leader(), member, allowsWrites));
+  }
+
+  private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites) {
+    int nodeId = member.nodeId();
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    if (node == null || !node.holds(member) || view.isClear(leader, nodeId)) {
+      return true; // the network is not the cause
+    }
+    return links.isConnected(leader)
+        && (node.alive() ? allowsWrites && standsAside(nodeId) : isSuspect(nodeId));
+  }
+
+  /**
+   * True if a node that is alive should count as failed. Each shard in whose ISR it is must keep
+   * enough in-sync replicas for STRONG writes.
+   *
+   * @param mayTakeOver accepts the nodes that run, and are fit to lead
+   */
+  boolean mustLeave(int nodeId, IntPredicate mayTakeOver) {
+    return standsAside(nodeId)
+        && isDispensable(nodeId)
+        && metadata.shards().values().stream()
+            .filter(shard -> shard.memberOrNull(nodeId) != null)
+            .allMatch(
+                shard ->
+                    shard.isr().stream()
+                            .filter(member -> metadata.isChecked(shard, member))
+                            .filter(member -> mayTakeOver.test(member.nodeId()))
+                            .count()
+                        >= metadata.minInsyncReplicas(shard.replicas().size()));
+  }
+
+  /** True if a node that counts as failed should not become ready yet. */
+  boolean mustStayAway(int nodeId) {
+    return isSuspect(nodeId) && isDispensable(nodeId);
+  }
+
+  /** True if no shard needs the node. A slow shard is better than none. */
+  private boolean isDispensable(int nodeId) {
+    return !metadata.shards().isEmpty()
+        && metadata.shards().values().stream().noneMatch(shard -> needs(shard, nodeId));
+  }
+
+  private boolean needs(ShardMetadata shard, int nodeId) {
+    long others =
+        metadata.nodes().values().stream()
+            .filter(node -> node.alive() && node.nodeId() != nodeId)
+            .filter(node -> shard.replicas().contains(node.nodeId()))
+            .count();
+    return (!shard.hasLeader() && shard.memberOrNull(nodeId) != null)
+        || (shard.replicas().contains(nodeId)
+            && others < metadata.minInsyncReplicas(shard.replicas().size()));
+  }
+}
