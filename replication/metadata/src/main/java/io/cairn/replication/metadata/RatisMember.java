@@ -21,7 +21,9 @@ import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -32,6 +34,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
+import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.LifeCycle;
@@ -42,11 +45,8 @@ import org.slf4j.LoggerFactory;
 /** One run of Ratis on the member's directory: its server, and its connections to other members. */
 final class RatisMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisMember.class);
-  private static final long RECONNECT_MILLIS = 1_000;
+  private static final long TICK_MILLIS = 1_000;
   private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  /** A candidate reconnects only at one of so many checks: a new connection delays its votes. */
-  private static final int CANDIDATE_CHECKS = 5;
 
   private final ClientId clientId;
   private final AtomicLong callIds;
@@ -55,6 +55,8 @@ final class RatisMember implements AutoCloseable {
   private final RaftServer.Division division;
   private final RaftClientRpc rpc;
   private final Succession succession;
+  private final QuorumWatch watch;
+  private final @Nullable GrpcTlsConfig tls;
 
   /**
    * The members' addresses that this Ratis server uses, by node id. A member without an entry has
@@ -71,11 +73,8 @@ final class RatisMember implements AutoCloseable {
             return thread;
           });
 
-  private @Nullable ScheduledFuture<?> reconnecting;
+  private @Nullable ScheduledFuture<?> ticking;
   private volatile boolean closing;
-
-  /** The checks in a row that found no leader. Used only by the thread that reconnects. */
-  private int leaderlessChecks;
 
   /**
    * @param known addresses of the members, which override those on disk
@@ -95,7 +94,10 @@ final class RatisMember implements AutoCloseable {
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
     DurableAcks acks = new DurableAcks(() -> forcedIndex(machine), this::term);
-    Parameters parameters = RatisSettings.parameters(options, standsAside, machine::onTerm, acks);
+    watch = new QuorumWatch(options.self().nodeId());
+    BooleanSupplier declinesRole = () -> standsAside.getAsBoolean() || watch.isCutOff();
+    Parameters parameters = RatisSettings.parameters(options, declinesRole, machine::onTerm, acks);
+    tls = GrpcConfigKeys.TLS.conf(parameters);
     server =
         RaftServer.newBuilder()
             .setServerId(RatisSettings.peerId(options.self().nodeId()))
@@ -124,9 +126,10 @@ final class RatisMember implements AutoCloseable {
    */
   void start(ScheduledExecutorService timer, Runnable restart) throws IOException {
     server.start();
-    reconnecting =
+    watch.start(this::members, member -> new RatisConnections(member, division, rpc, tls, aside));
+    ticking =
         timer.scheduleWithFixedDelay(
-            () -> tick(restart), RECONNECT_MILLIS, RECONNECT_MILLIS, TimeUnit.MILLISECONDS);
+            () -> tick(restart), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private long forcedIndex(MetadataStateMachine machine) {
@@ -144,22 +147,11 @@ final class RatisMember implements AutoCloseable {
       return;
     }
     maybeHandOver();
-    maybeReconnect();
+    RatisSettings.endFirstElection(server.getProperties());
   }
 
-  /**
-   * Reconnects if there has been no leader for two checks. Otherwise Ratis could not ask a
-   * returning member for its vote, because gRPC pauses up to two minutes before it connects again.
-   */
-  private void maybeReconnect() {
-    RatisSettings.endFirstElection(server.getProperties());
-    leaderlessChecks = division.getInfo().getLeaderId() == null ? leaderlessChecks + 1 : 0;
-    if (leaderlessChecks > 1
-        && (!division.getInfo().isCandidate() || leaderlessChecks % CANDIDATE_CHECKS == 0)) {
-      for (RaftPeer peer : division.getRaftConf().getAllPeers()) {
-        reconnect(peer.getId(), "there is no leader");
-      }
-    }
+  QuorumWatch watch() {
+    return watch;
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
@@ -184,7 +176,10 @@ final class RatisMember implements AutoCloseable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void campaign() {
-    aside(succession::campaign).exceptionally(RatisMember::notElected);
+    // This election has no pre-vote, so even a hopeless one would depose the others' leader.
+    if (!watch.isCutOff()) {
+      aside(succession::campaign).exceptionally(RatisMember::notElected);
+    }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
@@ -291,13 +286,15 @@ final class RatisMember implements AutoCloseable {
 
   /**
    * Reconnects after a failure, because the stream to that member stays closed. Closing the
-   * connection may take seconds, so neither the calling thread nor the proposal waits for it.
+   * connection may take seconds, so neither the calling thread nor the proposal waits for it. A
+   * timeout leaves the stream open, and {@link MemberWatch} finds out whether it is dead.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   private void maybeReconnect(RaftPeerId leader, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause != null
         && !closing
+        && !(cause instanceof TimeoutIOException)
         && !(cause instanceof NotLeaderException)
         && !(cause instanceof LeaderNotReadyException)) {
       aside(() -> rpc.handleException(leader, cause, true)).exceptionally(RatisMember::logged);
@@ -321,8 +318,9 @@ final class RatisMember implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    if (reconnecting != null) {
-      reconnecting.cancel(false);
+    watch.close();
+    if (ticking != null) {
+      ticking.cancel(false);
     }
     try {
       rpc.close();

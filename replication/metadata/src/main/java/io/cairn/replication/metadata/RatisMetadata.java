@@ -8,6 +8,7 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.metadata.RatisOptions.Peer;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -220,6 +221,19 @@ public final class RatisMetadata implements MetadataQuorum {
   @Override
   public void standAside(boolean aside) {
     supervisor.standAside(aside);
+  }
+
+  /** Becomes true 3 s after Ratis has started as a member, when the others have noticed that. */
+  @Override
+  public boolean isVoting() {
+    RatisMember running = supervisor.memberOrNull();
+    return running != null && running.watch().isVoting();
+  }
+
+  @Override
+  public Set<Integer> unreachedMembers() {
+    RatisMember running = supervisor.memberOrNull();
+    return running == null ? Set.of() : running.watch().unreached();
   }
 
   /** True if this member stands aside and another should lead. Its metadata may be old then. */

@@ -4,10 +4,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -39,6 +41,27 @@ final class RecipientCheck implements ServerInterceptor {
     this.group = group;
   }
 
+  /**
+   * Returns a request that is addressed to nobody. A member refuses it here, before Ratis sees it,
+   * and names itself. Members of earlier releases do the same, so the wording must stay.
+   */
+  static RequestVoteRequestProto probe(RaftGroupMemberId from) {
+    return RequestVoteRequestProto.newBuilder()
+        .setPreVote(true)
+        .setServerRequest(
+            RaftRpcRequestProto.newBuilder()
+                .setRequestorId(from.getPeerId().toByteString())
+                .setRaftGroupId(
+                    RaftGroupIdProto.newBuilder().setId(from.getGroupId().toByteString())))
+        .build();
+  }
+
+  /** True if a {@link #probe} that ended with this status has reached the given member. */
+  static boolean isAnswerOf(RaftPeerId member, Status status) {
+    return status.getCode() == Status.Code.FAILED_PRECONDITION
+        && String.valueOf(status.getDescription()).startsWith("node " + member + " is here,");
+  }
+
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -50,7 +73,7 @@ final class RecipientCheck implements ServerInterceptor {
         RaftRpcRequestProto request = requestOrNull(message);
         String problem = request == null ? null : problemOrNull(request);
         if (message instanceof StartLeaderElectionRequestProto && standsAside.getAsBoolean()) {
-          problem = "node " + self + " stands aside, because its disk is sick.";
+          problem = "node " + self + " stands aside, because of its disk or its links.";
         }
         if (problem == null) {
           onTerm.accept(termOf(message));

@@ -49,7 +49,7 @@ class RatisFaultsTest {
   private static final Timing SHORT =
       new Timing(Duration.ofMillis(150), Duration.ofMillis(300), Duration.ofMillis(700));
   private static final Path CERTIFICATES = Path.of("src/test/resources/tls");
-  private static final Tls TLS = tls();
+  static final Tls TLS = tls();
 
   @TempDir Path directory;
 

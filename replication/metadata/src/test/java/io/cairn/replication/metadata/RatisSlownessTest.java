@@ -39,7 +39,7 @@ class RatisSlownessTest {
   }
 
   /** The options of a member that reaches the others through their slow links. */
-  private static RatisOptions through(Map<Integer, Peer> slow, RatisOptions own) {
+  static RatisOptions through(Map<Integer, Peer> slow, RatisOptions own) {
     Map<Integer, Peer> others = new HashMap<>(slow);
     others.remove(own.self().nodeId());
     return own.at(others);

@@ -8,7 +8,9 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -22,6 +24,8 @@ final class SlowLink implements AutoCloseable {
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private final ExecutorService readers = Executors.newCachedThreadPool();
   private final ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor();
+  private final Set<Socket> forgotten = ConcurrentHashMap.newKeySet();
+  private volatile boolean blocked;
 
   SlowLink(int port, Duration delay) throws IOException {
     readers.submit(
@@ -29,6 +33,9 @@ final class SlowLink implements AutoCloseable {
           while (true) {
             Socket caller = entrance.accept();
             sockets.add(caller);
+            if (blocked) {
+              continue;
+            }
             try {
               Socket called = new Socket(InetAddress.getLoopbackAddress(), port);
               sockets.add(called);
@@ -45,12 +52,29 @@ final class SlowLink implements AutoCloseable {
     return entrance.getLocalPort();
   }
 
+  /** Silently drops all that the present connections carry, like a firewall that has lost them. */
+  void forget() {
+    forgotten.addAll(sockets);
+  }
+
+  /** Forgets the present connections, and all that are made before {@link #open}. */
+  void block() {
+    blocked = true;
+    forget();
+  }
+
+  void open() {
+    blocked = false;
+  }
+
   private void forward(Socket from, Socket to, Duration delay) {
     byte[] buffer = new byte[1 << 16];
     try {
       for (int count; (count = from.getInputStream().read(buffer)) > 0; ) {
         byte[] bytes = Arrays.copyOf(buffer, count);
-        later(delay, () -> to.getOutputStream().write(bytes));
+        if (!forgotten.contains(from)) {
+          later(delay, () -> to.getOutputStream().write(bytes));
+        }
       }
     } catch (IOException broken) {
       throw new UncheckedIOException(broken);
