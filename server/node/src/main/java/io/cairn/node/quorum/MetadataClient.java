@@ -15,9 +15,11 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.MetadataUnavailableException;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.metadata.LearnedMetadata;
 import io.cairn.replication.metadata.MetadataCodec;
 import io.cairn.replication.metadata.MetadataFormatException;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -26,22 +28,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The metadata on a node outside the metadata quorum. A member of the quorum streams it to this
- * node. If that member fails, this node asks the other nodes that it knows in turn, because the
- * members may have changed. Nodes that are not members refuse the call.
+ * node. If that member fails, falls silent or loses the controller, this node asks the other nodes
+ * that it knows in turn, because the members may have changed. Nodes that are not members refuse
+ * the call.
  */
 public final class MetadataClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataClient.class);
   private static final long AGAIN_MILLIS = 200;
   private static final long PROPOSE_SECONDS = 5;
 
-  /** How long to wait for the first metadata after asking a node. A member sends it at once. */
-  private static final long ANSWER_MILLIS = 5_000;
+  /** Waits are counted in checks, so that a pause of this process does not count. */
+  private static final long CHECK_MILLIS = 500;
+
+  private static final int PING_CHECKS = 2;
+  private static final int SILENT_CHECKS = 6;
+
+  /** A member that knows no controller for so long is probably cut off from the others. */
+  private static final int LEADERLESS_CHECKS = 3;
 
   private final DataDirectory directory;
   private final String clusterId;
@@ -54,6 +64,9 @@ public final class MetadataClient implements AutoCloseable {
   private String address; // of the node being asked; guarded by this
   private ManagedChannel channel; // to that address; guarded by this
   private volatile boolean closed;
+
+  /** True if the last node was silent. The next gets twice the time, as all links may be slow. */
+  private volatile boolean patient;
 
   /**
    * @param members the configured members of the metadata quorum
@@ -102,7 +115,7 @@ public final class MetadataClient implements AutoCloseable {
     }
     List<String> known = nodes.addresses();
     address = known.get((known.indexOf(address) + 1) % known.size());
-    channel.shutdownNow();
+    channel.shutdown();
     channel = newChannel.apply(address);
   }
 
@@ -110,35 +123,56 @@ public final class MetadataClient implements AutoCloseable {
     if (closed) {
       return;
     }
-    ManagedChannel asked = channel();
-    Watch watch = new Watch(asked);
-    PeerGrpc.newStub(asked)
-        .watchMetadata(WatchMetadataRequest.newBuilder().setClusterId(clusterId).build(), watch);
-    later(watch::expectAnswer, ANSWER_MILLIS);
+    new Watch(channel()).begin();
   }
 
-  /** Receives the versions of the metadata from one node, until that node ends the call. */
+  /** Receives the versions of the metadata from one node, for as long as that node is of use. */
   private final class Watch implements StreamObserver<MetadataVersion> {
     private final ManagedChannel asked;
+    private final Context.CancellableContext call = Context.ROOT.withCancellation();
+    private final AtomicInteger silentChecks = new AtomicInteger();
+    private int leaderlessChecks; // used only by check()
     private volatile boolean answered;
 
     Watch(ManagedChannel asked) {
       this.asked = asked;
     }
 
-    /**
-     * Switches to the next node if no answer has arrived, because another program may have the
-     * address now and stay silent.
-     */
-    void expectAnswer() {
-      if (!answered) {
-        leave(asked); // which ends this call
+    void begin() {
+      WatchMetadataRequest request =
+          WatchMetadataRequest.newBuilder().setClusterId(clusterId).build();
+      call.run(() -> PeerGrpc.newStub(asked).watchMetadata(request, this));
+      later(this::check, CHECK_MILLIS);
+    }
+
+    private void check() {
+      if (call.isCancelled()) {
+        return;
+      }
+      int silent = silentChecks.incrementAndGet();
+      boolean leaderless = answered && metadata.controllerOrNone() == NodeMetadata.NONE;
+      leaderlessChecks = leaderless ? leaderlessChecks + 1 : 0;
+      if (silent >= (patient ? 2 * SILENT_CHECKS : SILENT_CHECKS)) {
+        LOG.info("Asks another node for the metadata: {} is silent", asked.authority());
+        patient = true;
+        call.close();
+        asked.shutdownNow();
+      } else if (leaderlessChecks >= LEADERLESS_CHECKS) {
+        LOG.debug("Asks another node for the metadata: {} knows no controller", asked.authority());
+        call.close(); // proposals go on, because this may be an ordinary election
+      } else {
+        if (answered && silent == PING_CHECKS) {
+          Ping.send(asked, () -> silentChecks.set(0));
+        }
+        later(this::check, CHECK_MILLIS);
       }
     }
 
     @Override
     public void onNext(MetadataVersion version) {
+      silentChecks.set(0);
       answered = true;
+      patient = false;
       if (!LevelCheck.passes(version.getLevel(), failStop)) {
         return;
       }
@@ -153,7 +187,10 @@ public final class MetadataClient implements AutoCloseable {
 
     @Override
     public void onError(Throwable failed) {
-      LOG.info("Asks another node for the metadata: {}", failed.getMessage());
+      if (!call.isCancelled()) {
+        LOG.info("Asks another node for the metadata: {}", failed.getMessage());
+        asked.shutdownNow();
+      }
       watchAnother();
     }
 
@@ -163,7 +200,7 @@ public final class MetadataClient implements AutoCloseable {
     }
 
     private void watchAnother() {
-      answered = true; // no answer is expected now
+      call.close();
       leave(asked);
       later(MetadataClient.this::watch, AGAIN_MILLIS);
     }
@@ -201,6 +238,7 @@ public final class MetadataClient implements AutoCloseable {
               @Override
               public void onError(Throwable failed) {
                 leave(asked); // a member that is cut off from the others learns nothing new either
+                asked.shutdownNow();
                 result.completeExceptionally(
                     new MetadataUnavailableException(String.valueOf(failed.getMessage()), failed));
               }

@@ -26,9 +26,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * on the threads of the network and never waits. The callers have been checked.
  */
 public final class QuorumAnswers {
-  /** Sends a node outside the quorum to another member. One with a hung disk learns nothing. */
+  /** Sends a node outside the quorum to another member, because this one may learn nothing. */
   private static final Status ASIDE =
-      Status.UNAVAILABLE.withDescription("the disk of this member of the metadata quorum is sick");
+      Status.UNAVAILABLE.withDescription("this member of the metadata quorum stands aside");
 
   private final RatisMetadata metadata;
   private final QuorumFounding founding;

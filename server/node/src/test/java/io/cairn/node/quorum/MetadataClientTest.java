@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,21 +30,47 @@ import org.junit.jupiter.api.io.TempDir;
 class MetadataClientTest {
   private static final int CONTROLLER = 3;
 
+  private volatile boolean firstIsSilent;
+
   /** Another program may have the address that a node had, and accept the connection. */
   @Test
   void anotherNodeIsAskedWhenTheFirstStaysSilent(@TempDir Path temporary) throws IOException {
+    leaves(observer -> {}, temporary);
+  }
+
+  @Test
+  void anotherNodeIsAskedWhenTheFirstKnowsNoController(@TempDir Path temporary) throws IOException {
+    leaves(observer -> observer.onNext(version(0)), temporary);
+  }
+
+  @Test
+  void anotherNodeIsAskedWhenTheFirstFallsSilent(@TempDir Path temporary) throws IOException {
+    leaves(
+        observer -> {
+          firstIsSilent = true;
+          observer.onNext(version(2));
+        },
+        temporary);
+  }
+
+  private static MetadataVersion version(int controller) {
+    return MetadataVersion.newBuilder()
+        .setController(controller)
+        .setMetadata(ByteString.copyFrom(MetadataCodec.encode(ClusterMetadata.empty())))
+        .build();
+  }
+
+  private void leaves(Answers first, Path temporary) throws IOException {
     String run = InProcessServerBuilder.generateName();
-    Server silent = serve(run + "silent:1", observer -> {});
+    Executor unlessSilent =
+        task -> {
+          if (!firstIsSilent) {
+            task.run();
+          }
+        };
+    Server silent = serve(run + "silent:1", unlessSilent, first);
     Server member =
-        serve(
-            run + "member:1",
-            observer ->
-                observer.onNext(
-                    MetadataVersion.newBuilder()
-                        .setController(CONTROLLER)
-                        .setMetadata(
-                            ByteString.copyFrom(MetadataCodec.encode(ClusterMetadata.empty())))
-                        .build()));
+        serve(run + "member:1", Runnable::run, observer -> observer.onNext(version(CONTROLLER)));
     ScheduledExecutorService timer = new HastyTimer();
     try (DataDirectory directory = directory(temporary);
         MetadataClient client =
@@ -66,8 +93,9 @@ class MetadataClientTest {
     void to(StreamObserver<MetadataVersion> observer);
   }
 
-  private static Server serve(String name, Answers answers) throws IOException {
+  private static Server serve(String name, Executor executor, Answers answers) throws IOException {
     return InProcessServerBuilder.forName(name)
+        .executor(executor)
         .addService(
             new PeerGrpc.PeerImplBase() {
               @Override
