@@ -60,6 +60,9 @@
 # The node's failure domain, such as its rack or data centre. The replicas of a shard are in different zones if there are enough. Empty: no zone.
 #cluster.zone: ""
 
+# Keeps this node in sync however slow its links are, so that every STRONG write waits for it. For a replica at another site.
+#cluster.distant: false
+
 # After this time without a word from a node, it is taken to have failed: others take over what it leads. Up to 8 times as long for nodes with hundreds of shards.
 # 200ms to 10m
 #cluster.failure-timeout: 1s

@@ -321,6 +321,12 @@ public final class ClusterNode implements AutoCloseable {
     return started == null ? Placement.Plan.NONE : started.placementPlan();
   }
 
+  /** Returns the links of the cluster, as this node sees them. Any thread. */
+  public LinkStatus links() {
+    Membership started = membership;
+    return started != null ? started.links() : isAlone() ? LinkStatus.ALONE : LinkStatus.UNKNOWN;
+  }
+
   /** The address at which clients call a node, or null if it is unknown. */
   public @Nullable String clientAddressOrNull(int nodeId) {
     NodeMetadata node = quorum.current().nodes().get(nodeId);

@@ -13,6 +13,7 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.HashMap;
@@ -45,6 +46,7 @@ final class ControllerRole {
   private static final long LEVEL_TICKS = TimeUnit.HOURS.toMillis(24) / Shards.TICK_MILLIS;
 
   private static final long LEVEL_AGAIN_TICKS = 5_000 / Shards.TICK_MILLIS;
+  private static final int CAMPAIGN_AGAIN_TICKS = 60;
 
   private final int self;
   private final List<Integer> members;
@@ -63,7 +65,9 @@ final class ControllerRole {
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private boolean wasController;
   private boolean creating;
-  private boolean campaigning;
+
+  /** The ticks until this node may campaign again for the same reason. */
+  private int campaignTicks;
 
   /**
    * @param members ids of the configured members of the metadata quorum, which hold the shards at
@@ -110,6 +114,10 @@ final class ControllerRole {
     return placement.plan();
   }
 
+  StandAside standAside() {
+    return detector.standAside();
+  }
+
   /** Handles the heartbeat of another process. */
   void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
     if (heartbeat.leaving()) {
@@ -153,6 +161,9 @@ final class ControllerRole {
     boolean standsAside = detector.standAside().standsAside(from.nodeId());
     if (standsAside) {
       placement.avoid(from.nodeId());
+      if (!heartbeat.disk().sick()) {
+        placement.onFollowing(from.nodeId(), ends, metadata);
+      }
     }
     if (from.nodeId() == self) {
       quorum.standAside(standsAside);
@@ -184,11 +195,13 @@ final class ControllerRole {
   void maybeCampaign() {
     int controller = quorum.controllerOrNone();
     boolean candidate = detector.candidateOrNone(controller, quorum.memberIds()) == self;
-    if (candidate && !campaigning) {
-      LOG.info("All others have lost the controller, node {}: this one takes over", controller);
+    if (!candidate) {
+      campaignTicks = 0;
+    } else if (campaignTicks == 0) {
+      LOG.info("The others have lost the controller, node {}: this one takes over", controller);
+      campaignTicks = CAMPAIGN_AGAIN_TICKS;
       quorum.campaign();
     }
-    campaigning = candidate;
   }
 
   /**
@@ -211,6 +224,10 @@ final class ControllerRole {
     wasController = controller;
     if (elapsedTicks > 0) {
       detector.sickDisks().tick();
+      campaignTicks = Math.max(0, campaignTicks - 1);
+      if (standAside().isCutOff(quorum.controllerOrNone())) {
+        maybeCampaign();
+      }
     }
     FeatureLevel.Raise raise = levelRise.tick(elapsedTicks);
     ticksUntilLevelRises = levelRise.remainingTicks();

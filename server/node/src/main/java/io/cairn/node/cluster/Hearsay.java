@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata and the controller, as that controller has told them to this node. A member of the
+ * The metadata and the controller, as other nodes have told them to this node. A member of the
  * quorum whose syncs hang, or whose port is blocked, learns nothing by itself, and would keep its
  * clients from the new leaders. Only the cluster's thread writes; any thread reads.
  */
@@ -26,6 +26,11 @@ final class Hearsay {
   ClusterMetadata onTold(int nodeId, ByteString encoded) {
     heardAtNanos = System.nanoTime();
     controller = nodeId;
+    return onRelayed(nodeId, encoded);
+  }
+
+  /** Takes agreed metadata from any node, and returns the newest that was told. */
+  ClusterMetadata onRelayed(int nodeId, ByteString encoded) {
     try {
       if (!encoded.isEmpty()) {
         metadata = newerOr(MetadataCodec.decodeMetadata(encoded.toByteArray()));

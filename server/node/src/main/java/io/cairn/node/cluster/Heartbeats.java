@@ -12,6 +12,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.MetadataCodec;
 import java.util.HashMap;
@@ -61,6 +62,9 @@ final class Heartbeats {
   private final Map<Integer, Long> knownToLaggards = new HashMap<>();
 
   private final Map<Integer, Integer> heartbeatsBehind = new HashMap<>();
+
+  /** The nodes to which the metadata was relayed in this period of the heartbeats to all. */
+  private final Set<Integer> relayed = new HashSet<>();
 
   private boolean diskFull;
   private int ticksUntilDue;
@@ -161,6 +165,7 @@ final class Heartbeats {
             || heartbeat.disk().sick();
     if (isNews || ticksUntilDueToAll == 0) {
       ticksUntilDueToAll = TICKS_PER_HEARTBEAT_TO_ALL;
+      relayed.clear();
       listeners.addAll(members);
       listeners.addAll(quorum.memberIds()); // members may be newer than this node's configuration
     }
@@ -206,12 +211,25 @@ final class Heartbeats {
                   + " is not the same here: run the same version of Cairn on all nodes, and"
                   + " report this as a bug"));
     }
+    StandAside standAside = controllerRole.standAside();
+    if (standAside.isCutOff(from.nodeId()) && standAside.view().hasReport(from.nodeId())) {
+      maybeRelay(from, heartbeat.knownVersion());
+    }
     if (heartbeat.disk().sick() || staysBehind(from.nodeId(), heartbeat)) {
       knownToLaggards.put(from.nodeId(), heartbeat.knownVersion());
     } else {
       knownToLaggards.remove(from.nodeId());
     }
     controllerRole.onHeartbeat(from, heartbeat);
+  }
+
+  /** Passes each new version on to a node that may hear neither Raft nor the controller. */
+  private void maybeRelay(ProcessId to, long knownVersion) {
+    ClusterMetadata newest = quorum.current();
+    if (network != null && newest.version() > knownVersion && relayed.add(to.nodeId())) {
+      network.send(
+          to, PeerMessage.newBuilder().setRelayedMetadata(newerThan(knownVersion, newest)).build());
+    }
   }
 
   /** True if the node can be elected, but would not learn of it. */

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import com.google.protobuf.ByteString;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
@@ -14,9 +15,9 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LevelRise;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -28,11 +29,9 @@ import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -65,7 +64,6 @@ final class Membership {
   /** The log has that problem once it has lasted this long. */
   private static final long NOT_TAKEN_IN_TICKS = 15_000 / TICK_MILLIS;
 
-  private static final int BATCH_TICKS = 5;
   private static final long LEVEL_AGAIN_MILLIS = 1_000;
 
   /** The longest time that a stop waits for earlier writes to be committed. */
@@ -98,6 +96,7 @@ final class Membership {
   private final NodeThread thread;
   private final ControllerRole controllerRole;
   private final Heartbeats heartbeats;
+  private final @Nullable Links links;
   private final Registration registration;
   private final AddressBook addresses; // used only by the cluster's thread
 
@@ -122,14 +121,8 @@ final class Membership {
 
   private final Adopter adopter;
 
-  /**
-   * ISR proposals for the next batch, by shard. They are sent when an earlier batch is answered, or
-   * after {@link #BATCH_TICKS}.
-   */
-  private final Map<Integer, AlterIsr> gathered = new TreeMap<>();
-
-  private int unansweredBatches;
-  private int ticksSinceBatch;
+  private final IsrProposals isrProposals =
+      new IsrProposals((batch, then) -> propose(batch, result -> then.run()));
   private long unregisteredTicks;
   private long lastTickNanos = System.nanoTime();
 
@@ -167,6 +160,10 @@ final class Membership {
         new ControllerRole(
             self.nodeId(), members, timeoutTicks, quorum, this::propose, failStop, cluster == null);
     heartbeats = new Heartbeats(self, members, firstStarts, controllerRole, around);
+    links =
+        cluster == null || network == null
+            ? null
+            : new Links(self.nodeId(), cluster, network, quorum, controllerRole.standAside(), rest);
     registration =
         new Registration(self, directory.earlierStarts(), PATIENCE_TIMEOUTS * timeoutTicks);
   }
@@ -196,26 +193,16 @@ final class Membership {
   void proposeIsr(AlterIsr change) {
     thread.execute(
         () -> {
-          gathered.compute(
-              change.shard(), (shard, older) -> upkeep.disk().excuseOrNull(change, metadata));
-          if (unansweredBatches == 0) {
-            maybeProposeGathered();
-          }
+          AlterIsr excused = upkeep.disk().excuseOrNull(change, metadata);
+          isrProposals.propose(
+              change.shard(),
+              excused == null || links == null ? excused : links.keepMajorityOrNull(excused));
         });
   }
 
-  private void maybeProposeGathered() {
-    if (!gathered.isEmpty()) {
-      unansweredBatches++;
-      ticksSinceBatch = 0;
-      propose(
-          new IsrBatch(List.copyOf(gathered.values()), List.of()),
-          result -> {
-            unansweredBatches--;
-            maybeProposeGathered();
-          });
-      gathered.clear();
-    }
+  /** Any thread may call it. */
+  LinkStatus links() {
+    return links == null ? LinkStatus.ALONE : links.status();
   }
 
   /** True if the cluster has registered this process, as far as this node knows. */
@@ -262,6 +249,9 @@ final class Membership {
             hear(quorum.hearsay().onTold(from.nodeId(), heartbeat.agreed()));
           }
           heartbeats.onHeartbeat(from, heartbeat);
+          if (links != null) {
+            links.onHeartbeat(from.nodeId());
+          }
         });
     if (heartbeat.hasNews()) {
       rest.disturb();
@@ -269,6 +259,21 @@ final class Membership {
     if (!rest.isResting()) {
       thread.execute(this::takeReports);
     }
+  }
+
+  /** The report waits for the next tick. That of a second process with the same id is ignored. */
+  void onLinks(ProcessId from, LinkReport report) {
+    reports.add(
+        () -> {
+          NodeMetadata node = metadata.nodes().get(from.nodeId());
+          if (node == null || !node.alive() || node.process().equals(from)) {
+            controllerRole.standAside().view().onReport(from.nodeId(), report);
+          }
+        });
+  }
+
+  void onRelayed(ProcessId from, ByteString encoded) {
+    report(() -> hear(quorum.hearsay().onRelayed(from.nodeId(), encoded)));
   }
 
   private void report(Runnable report) {
@@ -428,8 +433,9 @@ final class Membership {
         LOG.warn(NOT_TAKEN_IN);
       }
     }
-    if (++ticksSinceBatch >= BATCH_TICKS) {
-      maybeProposeGathered();
+    isrProposals.tick();
+    if (links != null) {
+      links.tick(ticks, metadata);
     }
     if (heartbeats.tick(ticks)) {
       sendHeartbeat();

@@ -2,6 +2,7 @@ package io.cairn.node.cluster;
 
 import io.cairn.node.data.History;
 import io.cairn.node.kv.commit.Commits;
+import io.cairn.node.peer.LinkCodec;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.QuorumMember;
@@ -13,6 +14,7 @@ import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -215,6 +217,19 @@ final class PeerRouter
       return;
     }
     Membership joined = membership;
+    if (message.hasProbe()) {
+      tellMeter(from, LinkMeter::onHeard);
+      if (joined != null && message.getProbe().hasReport()) {
+        joined.onLinks(from, LinkCodec.decode(message.getProbe().getReport()));
+      }
+      return;
+    }
+    if (message.hasRelayedMetadata()) {
+      if (joined != null) {
+        joined.onRelayed(from, message.getRelayedMetadata());
+      }
+      return;
+    }
     if (joined != null) {
       joined.onSignOfLife(from);
     }
@@ -228,6 +243,7 @@ final class PeerRouter
   @Override
   public void onClosed(ProcessId from) {
     callers.remove(from.nodeId());
+    tellMeter(from, LinkMeter::onInterrupted); // before a leader blames its follower
     eachShard(shard -> shard.onDisconnected(from));
     Commits atWork = commits;
     if (atWork != null) {
@@ -266,6 +282,13 @@ final class PeerRouter
     Membership started = membership;
     if (started != null) {
       started.onUnreachable(nodeId);
+    }
+  }
+
+  private void tellMeter(ProcessId peer, Consumer<LinkMeter> event) {
+    PeerNetwork peers = network;
+    if (peers != null) {
+      peers.tellMeter(peer.nodeId(), event);
     }
   }
 

@@ -24,18 +24,14 @@ import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.peer.v1.WatchMetadataRequest;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
-import io.cairn.replication.core.record.CorruptRecordException;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Answers the calls of other nodes. Runs on the threads of the network and never waits. */
 final class PeerService extends PeerGrpc.PeerImplBase {
-  private static final Logger LOG = LoggerFactory.getLogger(PeerService.class);
 
   /** Receives the messages of other nodes. */
   interface Inbox {
@@ -55,8 +51,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   private final String clusterId;
   private final ProcessId self;
-  private final Supplier<Hello> ownHello;
-  private final Inbox inbox;
+  private final IncomingStreams streams;
   private final PlannedMoves metadata;
   private final @Nullable QuorumAnswers quorum;
   private final SnapshotSource snapshots;
@@ -76,8 +71,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       Exchanges exchanges) {
     this.clusterId = directory.identity().clusterId();
     this.self = directory.process();
-    this.ownHello = ownHello;
-    this.inbox = inbox;
+    streams = new IncomingStreams(ownHello, inbox, this::problemOrNull);
     this.metadata = metadata;
     this.quorum = quorum;
     this.snapshots = snapshots;
@@ -87,94 +81,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public StreamObserver<PeerMessage> stream(StreamObserver<Hello> answers) {
-    return new Incoming((ServerCallStreamObserver<Hello>) answers);
-  }
-
-  /** One stream from another node. */
-  private final class Incoming implements StreamObserver<PeerMessage> {
-    private final ServerCallStreamObserver<Hello> answers;
-    private @Nullable ProcessId from;
-    private @Nullable Heartbeat heartbeat;
-    private boolean ended;
-
-    Incoming(ServerCallStreamObserver<Hello> answers) {
-      this.answers = answers;
-      answers.setOnCancelHandler(this::end);
-    }
-
-    @Override
-    public void onNext(PeerMessage message) {
-      if (ended) {
-        return;
-      }
-      ProcessId known = from;
-      if (known == null) {
-        greet(message);
-        return;
-      }
-      try {
-        if (message.hasBatch()) {
-          message.getBatch().getMessagesList().forEach(each -> deliver(known, each));
-        } else {
-          deliver(known, message);
-        }
-      } catch (CorruptRecordException damaged) {
-        LOG.warn("A message of {} cannot be read: {}", known, damaged.getMessage());
-        end();
-        answers.onError(
-            Status.DATA_LOSS
-                .withDescription("The message cannot be read: " + damaged.getMessage())
-                .asRuntimeException());
-      }
-    }
-
-    private void deliver(ProcessId sender, PeerMessage message) {
-      if (!message.hasHeartbeat()) {
-        inbox.onMessage(sender, message);
-        return;
-      }
-      if (!message.getHeartbeat().getUnchanged()) {
-        heartbeat = Heartbeat.of(sender.nodeId(), message.getHeartbeat());
-      }
-      if (heartbeat == null) {
-        throw new CorruptRecordException("it repeats a heartbeat that was never sent");
-      }
-      inbox.onHeartbeat(sender, heartbeat);
-    }
-
-    private void greet(PeerMessage message) {
-      String problem = problemOrNull(message.getHello());
-      if (problem != null) {
-        LOG.warn("Another node is refused: {}", problem);
-        ended = true;
-        refuse(problem, answers);
-        return;
-      }
-      Hello hello = message.getHello();
-      from = PeerCodec.process(hello.getNodeId(), hello.getStoreId(), hello.getIncarnation());
-      answers.onNext(ownHello.get());
-      inbox.onHello(hello);
-    }
-
-    @Override
-    public void onError(Throwable failed) {
-      end();
-    }
-
-    @Override
-    public void onCompleted() {
-      end();
-      answers.onCompleted();
-    }
-
-    private void end() {
-      if (!ended) {
-        ended = true;
-        if (from != null) {
-          inbox.onClosed(from);
-        }
-      }
-    }
+    return streams.accept((ServerCallStreamObserver<Hello>) answers);
   }
 
   /** Returns the reason why the sender of this Hello is refused, or null. */
@@ -300,7 +207,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     return quorum;
   }
 
-  private static void refuse(String problem, StreamObserver<?> observer) {
+  static void refuse(String problem, StreamObserver<?> observer) {
     observer.onError(Status.FAILED_PRECONDITION.withDescription(problem).asRuntimeException());
   }
 

@@ -5,6 +5,7 @@ import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -55,6 +56,10 @@ final class PlacementRole {
   private final Set<Integer> busy = new HashSet<>();
   private final Set<Integer> full = new HashSet<>();
   private final Map<Integer, Long> awaySince = new HashMap<>();
+
+  /** For each node that stands aside, the commits that it has to reach next, by shard. */
+  private final Map<Integer, Map<Integer, Placement.ShardUsage>> targets = new HashMap<>();
+
   private final Map<Integer, Led> leaders = new HashMap<>();
 
   /** By shard, the tick since which it has had no writes and almost no reads. */
@@ -90,6 +95,7 @@ final class PlacementRole {
     busy.clear();
     full.clear();
     awaySince.clear();
+    targets.clear();
     leaders.clear();
     unusedSince.clear();
     repaired.clear();
@@ -125,6 +131,28 @@ final class PlacementRole {
   void avoid(int nodeId) {
     full.add(nodeId);
     disks.put(nodeId, Usage.UNKNOWN.disk());
+  }
+
+  /**
+   * Notes the log ends of a node that stands aside because of its links. Its absence begins anew
+   * each time that it has caught up with an earlier moment, so a node that keeps up is not
+   * replaced.
+   */
+  void onFollowing(int nodeId, List<LogEnd> ends, ClusterMetadata metadata) {
+    Map<Integer, Long> reached = new HashMap<>();
+    ends.forEach(end -> reached.put(end.shard(), end.durableEndOffset()));
+    Map<Integer, Placement.ShardUsage> target =
+        targets.computeIfAbsent(nodeId, id -> Map.copyOf(shards));
+    for (ShardMetadata shard : metadata.shards().values()) {
+      Placement.ShardUsage led = target.get(shard.shard());
+      if (led != null
+          && shard.replicas().contains(nodeId)
+          && reached.getOrDefault(shard.shard(), 0L) < led.committed()) {
+        return;
+      }
+    }
+    targets.remove(nodeId);
+    awaySince.replace(nodeId, now);
   }
 
   private static void note(Set<Integer> nodes, int nodeId, boolean isOne) {
@@ -172,6 +200,7 @@ final class PlacementRole {
 
   private void note(ClusterMetadata metadata) {
     awaySince.keySet().retainAll(metadata.nodes().keySet());
+    targets.keySet().retainAll(awaySince.keySet());
     unusedSince.keySet().retainAll(metadata.shards().keySet());
     shards.keySet().retainAll(metadata.shards().keySet());
     leaders.keySet().retainAll(metadata.shards().keySet());

@@ -20,6 +20,7 @@ import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -185,6 +186,16 @@ final class PlannedMoves implements MetadataQuorum {
   @Override
   public void standAside(boolean aside) {
     quorum.standAside(aside);
+  }
+
+  @Override
+  public boolean isVoting() {
+    return quorum.isVoting();
+  }
+
+  @Override
+  public Set<Integer> unreachedMembers() {
+    return quorum.unreachedMembers();
   }
 
   @Override

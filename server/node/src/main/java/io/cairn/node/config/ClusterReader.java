@@ -72,7 +72,8 @@ final class ClusterReader {
       reader.problem(
           Settings.PEER_LISTEN, "must have the port that the other nodes find in cluster.members");
     }
-    return new NodeConfig.Cluster(name, members, peerListen, reader.text(Settings.ZONE));
+    return new NodeConfig.Cluster(
+        name, members, peerListen, reader.text(Settings.ZONE), reader.flag(Settings.DISTANT));
   }
 
   /** The gRPC inside of Ratis cannot call such a host. */

@@ -201,7 +201,7 @@ final class ConfigReader {
     }
   }
 
-  private boolean flag(Setting setting) {
+  boolean flag(Setting setting) {
     String text = text(setting);
     if (!text.equals("true") && !text.equals("false")) {
       problem(setting, "must be true or false");

@@ -69,8 +69,10 @@ public record NodeConfig(
    * @param members the nodes that agree on the metadata
    * @param peerListen address at which other nodes call this one
    * @param zone the node's failure domain, such as its rack; empty for none
+   * @param distant true if the node stays in sync however slow its links are
    */
-  public record Cluster(String name, List<Member> members, Address peerListen, String zone) {
+  public record Cluster(
+      String name, List<Member> members, Address peerListen, String zone, boolean distant) {
     public Cluster {
       members = List.copyOf(members);
     }

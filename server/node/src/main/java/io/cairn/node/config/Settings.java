@@ -140,6 +140,14 @@ public final class Settings {
           "",
           "The node's failure domain, such as its rack or data centre. The replicas of"
               + " a shard are in different zones if there are enough. Empty: no zone.");
+  public static final Setting DISTANT =
+      text(
+          "cluster.distant",
+          Kind.SWITCH,
+          "false",
+          "Keeps this node in sync however slow its links are, so that every STRONG"
+              + " write waits for it. For a replica at another site.");
+
   public static final Setting FAILURE_TIMEOUT =
       duration(
           "cluster.failure-timeout",

@@ -8,6 +8,8 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -15,6 +17,7 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the channels on which this node calls other nodes. Thread-safe. */
@@ -43,11 +46,17 @@ final class PeerChannels implements AutoCloseable {
   }
 
   /** The same, but all its work is done on this loop. */
-  ManagedChannel open(EventLoop loop, String address, ClientInterceptor... interceptors) {
-    return builder(address, interceptors)
-        .eventLoopGroup(loop)
-        .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
-        .build();
+  PeerConnection open(EventLoop loop, String address, ClientInterceptor... interceptors) {
+    AtomicReference<@Nullable Channel> newest = new AtomicReference<>();
+    ChannelFactory<Channel> sockets =
+        () -> {
+          Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
+          newest.set(socket);
+          return socket;
+        };
+    return new PeerConnection(
+        builder(address, interceptors).eventLoopGroup(loop).channelFactory(sockets).build(),
+        newest::get);
   }
 
   synchronized EventLoopGroup loops() {

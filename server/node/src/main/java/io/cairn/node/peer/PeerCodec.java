@@ -218,7 +218,7 @@ public final class PeerCodec {
               wire.getSliceAck().getEpoch(),
               wire.getSliceAck().getNumber());
       case STALE_EPOCH -> new PeerMessage.StaleEpoch(epoch);
-      case HELLO, HEARTBEAT, COMMIT, BATCH ->
+      case HELLO, HEARTBEAT, COMMIT, BATCH, PROBE, RELAYED_METADATA ->
           throw new CorruptRecordException("a " + wire.getMessageCase() + " belongs to no shard");
       case MESSAGE_NOT_SET ->
           throw new CorruptRecordException(
@@ -260,6 +260,7 @@ public final class PeerCodec {
                 .setNewestLevel(release.newestLevel()))
         .setTakesBatches(true)
         .setTakesUnchanged(true)
+        .setTakesProbes(true)
         .setClusterId(clusterId)
         .setNodeId(process.nodeId())
         .setStoreId(text(process.storeId()))

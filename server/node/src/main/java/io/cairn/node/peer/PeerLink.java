@@ -2,49 +2,40 @@ package io.cairn.node.peer;
 
 import io.cairn.client.tls.Handshakes;
 import io.cairn.node.thread.Round;
-import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
+import io.cairn.peer.v1.Probe;
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.link.LinkMeter;
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import io.grpc.stub.StreamObserver;
-import java.net.ConnectException;
-import java.net.UnknownHostException;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream on which this node sends to another one. It reconnects until the link is closed.
- * Messages sent while it is disconnected are dropped, as the protocol allows. Any thread may send.
+ * The link on which this node sends to another one. It reconnects until it is closed. Messages sent
+ * while it is disconnected are dropped, as the protocol allows. Any thread may send.
  *
- * <p>An address is only a hint. If nobody or another node answers there, the link tries the next
- * one.
- *
- * <p>Heartbeats have a second stream on the same connection, so that they do not wait behind large
- * records. The two streams end together.
- *
- * <p>The {@link Outbox} limits what is queued for a slow receiver. Heartbeats are dropped while
- * their stream is not ready.
+ * <p>A connected link has a {@link PeerSession} with two streams, which end together.
  */
 final class PeerLink implements AutoCloseable {
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
+
   private static final long RECONNECT_MILLIS = 100;
   private static final long LAST_WORDS_MILLIS = 100;
 
@@ -54,41 +45,28 @@ final class PeerLink implements AutoCloseable {
    */
   private static final long GREETING_MILLIS = 5_000;
 
-  /** As much as the pending writes may take, whose bytes most waiting messages share. */
-  private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 6;
-
-  private static final PeerMessage UNCHANGED =
-      PeerMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setUnchanged(true)).build();
+  private static final String NO_GREETING = "nobody has answered for " + GREETING_MILLIS + " ms";
 
   private final int nodeId;
-  private final Function<String, ManagedChannel> newChannel;
+  private final PeerAddresses addresses;
+  private final Function<String, PeerConnection> newConnection;
   private final Executor loop;
   private final Runnable wakeLoop = this::wakeLoop;
-  private boolean isDrainPlanned; // guarded by this
   private final Runnable drain = this::drain;
-  private final BooleanSupplier isReady = this::isReady;
   private final Hello hello;
   private final ScheduledExecutorService timer;
   private final PeerNetwork.Listener listener;
 
-  private List<String> addresses; // guarded by this
-  private String address; // the one being used, perhaps no longer listed; guarded by this
-  private ManagedChannel channel; // to the address; guarded by this
-
-  private @Nullable ClientCallStreamObserver<PeerMessage> stream; // guarded by this
-  private @Nullable ClientCallStreamObserver<PeerMessage> heartbeats; // guarded by this
-  private @Nullable ProcessId peer; // guarded by this
-  private final Outbox outbox = new Outbox(MAX_WAITING_BYTES); // guarded by this
-  private boolean takesBatches; // guarded by this
-  private boolean takesUnchanged; // guarded by this
-  private @Nullable PeerMessage lastHeartbeat; // guarded by this
-  private boolean closed; // guarded by this
-  private boolean nobodyThere; // guarded by this
-  private @Nullable String stranger; // guarded by this
-  private boolean hasLoggedOutage; // guarded by this
-
-  /** The reason for the last failure, by address. */
-  private final Map<String, String> problems = new LinkedHashMap<>(); // guarded by this
+  // Guarded by this
+  private final LinkMeter meter;
+  private @Nullable Attempt attempt;
+  private @Nullable PeerSession session;
+  private Hello lastAnswer = Hello.getDefaultInstance();
+  private long measuredIncarnation;
+  private long attempts;
+  private boolean isDrainPlanned;
+  private boolean closed;
+  private boolean hasLoggedOutage;
 
   /**
    * @param addresses possible addresses of the node, the likeliest first; at least one
@@ -97,69 +75,44 @@ final class PeerLink implements AutoCloseable {
   PeerLink(
       int nodeId,
       List<String> addresses,
-      Function<String, ManagedChannel> newChannel,
+      Function<String, PeerConnection> newConnection,
       Executor loop,
       Hello hello,
       ScheduledExecutorService timer,
       PeerNetwork.Listener listener) {
     this.nodeId = nodeId;
-    this.addresses = List.copyOf(addresses);
-    this.newChannel = newChannel;
+    this.addresses = new PeerAddresses(nodeId, addresses, newConnection);
+    this.newConnection = newConnection;
     this.loop = loop;
     this.hello = hello;
     this.timer = timer;
     this.listener = listener;
-    address = addresses.get(0);
-    channel = newChannel.apply(address);
+    meter = new LinkMeter(nodeId);
   }
 
-  synchronized String address() {
-    return address;
+  PeerAddresses addresses() {
+    return addresses;
   }
 
-  synchronized ManagedChannel channel() {
-    return channel;
-  }
-
-  /** Replaces the possible addresses of the node. An open connection stays. */
-  synchronized void mayBeAt(List<String> newer) {
-    addresses = List.copyOf(newer);
-    problems.keySet().retainAll(newer);
+  /** Returns 0 if the node has never answered, or is no member of the metadata quorum. */
+  synchronized int metadataPort() {
+    return lastAnswer.getMetadataPort();
   }
 
   void connect() {
-    Attempt attempt;
+    Attempt next;
     synchronized (this) {
       if (closed) {
         return;
       }
-      attempt = new Attempt(address, channel);
+      next = new Attempt(++attempts);
+      attempt = next;
     }
-    attempt.open(attempt);
-    later(attempt::expectGreeting, GREETING_MILLIS);
+    PeerGrpc.newStub(next.on.channel()).stream(next).onNext(next.greeting);
+    later(next::expectGreeting, GREETING_MILLIS);
   }
 
-  /**
-   * Switches to the next address.
-   *
-   * @return true if all have been tried
-   */
-  private synchronized boolean tryNextAddress() {
-    int next = addresses.indexOf(address) + 1;
-    boolean triedAll = next == addresses.size();
-    String other = addresses.get(triedAll ? 0 : next);
-    if (!closed && !other.equals(address)) {
-      try {
-        ManagedChannel made = newChannel.apply(other);
-        channel.shutdownNow();
-        address = other;
-        channel = made;
-      } catch (RuntimeException notMade) { // for example because gRPC rejects the address
-        problems.put(other, String.valueOf(notMade.getMessage()));
-      }
-    }
-    return triedAll;
-  }
+  // Sending
 
   /** Returns false if there is no open stream to this process. */
   boolean send(ProcessId to, PeerMessage message) {
@@ -172,10 +125,10 @@ final class PeerLink implements AutoCloseable {
   }
 
   private synchronized boolean queue(@Nullable ProcessId to, PeerMessage message) {
-    if (stream == null || (to != null && !to.equals(peer))) {
+    if (session == null || (to != null && !to.equals(session.peer))) {
       return false;
     }
-    outbox.add(message);
+    session.send(message);
     Round.atEnd(wakeLoop); // each time, so that no sender depends on the round of another
     return true;
   }
@@ -189,121 +142,126 @@ final class PeerLink implements AutoCloseable {
 
   private synchronized void drain() {
     isDrainPlanned = false;
-    if (stream != null) {
-      outbox.drain(takesBatches, isReady, stream::onNext);
-    } else {
-      outbox.clear();
+    if (session != null) {
+      session.drain();
     }
   }
 
-  /** The last messages of a closed link do not wait. */
-  private synchronized boolean isReady() {
-    return closed || (stream != null && stream.isReady());
-  }
-
   synchronized boolean isCongested() {
-    return outbox.isCongested();
+    return session != null && session.isCongested();
   }
 
   /** Drops the heartbeat if earlier ones still wait, or if no process is connected. */
   synchronized void sendHeartbeat(PeerMessage message) {
-    if (heartbeats != null && heartbeats.isReady()) {
-      heartbeats.onNext(
-          takesUnchanged && Objects.equals(message, lastHeartbeat) ? UNCHANGED : message);
-      lastHeartbeat = message;
+    if (session != null) {
+      session.control.sendHeartbeat(message);
     }
   }
 
-  /** The reasons why the link is not connected, one sentence for each address. */
-  synchronized List<String> problems() {
-    return problems.entrySet().stream()
-        .map(
-            problem ->
-                "Node "
-                    + nodeId
-                    + " at "
-                    + problem.getKey()
-                    + " cannot be reached: "
-                    + problem.getValue())
-        .toList();
+  // Measuring
+
+  /** Advances the time, and replaces the connections if one of them is dead. */
+  void tick(int ticks) {
+    Attempt current;
+    PeerSession open;
+    synchronized (this) {
+      meter.tick(ticks);
+      current = attempt;
+      open = session;
+    }
+    if (current != null
+        && open != null
+        && (current.on.isDead() || open.control.connection().isDead())) {
+      current.abandon("its machine acknowledges no packets");
+    }
   }
 
-  /** True if no process listens at the address tried last, or its host name is unknown. */
-  synchronized boolean isNobodyThere() {
-    return nobodyThere;
-  }
-
-  /** Returns the refusal if a node of another cluster is at the address tried last, or null. */
-  synchronized @Nullable String strangerOrNull() {
-    return stranger;
-  }
-
-  /**
-   * True if the connection was refused or the host is unknown. A connection that hangs or breaks
-   * does not count: the process may still be there.
-   */
-  private static boolean isNobodyThere(Throwable failed) {
-    for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnknownHostException
-          || (cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException))) {
-        return true;
+  synchronized void probe(Probe.Builder probe, boolean withMarker) {
+    PeerSession open = session;
+    if (open != null && meter.maybeProbe()) {
+      open.control.send(
+          PeerMessage.newBuilder().setProbe(probe.setSentNanos(System.nanoTime())).build());
+      if (withMarker && open.maybeMark()) {
+        wakeLoop();
       }
     }
-    return false;
+  }
+
+  synchronized void tellMeter(Consumer<LinkMeter> event) {
+    event.accept(meter);
+  }
+
+  synchronized LinkReport.Link measurement(int timeoutTicks, boolean reachesMetadata) {
+    return meter.report(timeoutTicks, reachesMetadata);
+  }
+
+  synchronized long takeSentBytes() {
+    return session == null ? 0 : session.takeSentBytes();
   }
 
   @Override
   public void close() {
-    List<ClientCallStreamObserver<PeerMessage>> open;
-    ManagedChannel last;
+    PeerSession open;
     synchronized (this) {
       closed = true;
-      drain();
-      open = Stream.of(stream, heartbeats).filter(Objects::nonNull).toList();
-      stream = null;
-      heartbeats = null;
-      last = channel;
+      open = session;
+      session = null;
     }
-    open.forEach(StreamObserver::onCompleted);
+    List<ManagedChannel> channels = new ArrayList<>(List.of(addresses.connection().channel()));
+    if (open != null) {
+      open.complete();
+      channels.add(open.control.connection().channel());
+    }
     // Lets the last messages arrive, such as the notice that this node leaves.
-    last.shutdown();
+    channels.forEach(ManagedChannel::shutdown);
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LAST_WORDS_MILLIS);
     try {
-      last.awaitTermination(LAST_WORDS_MILLIS, TimeUnit.MILLISECONDS);
+      for (ManagedChannel channel : channels) {
+        channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    last.shutdownNow();
+    channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  private final class Attempt implements ClientResponseObserver<PeerMessage, Hello> {
-    private final String at;
-    private final ManagedChannel on;
+  /** One attempt to connect, until its session ends. The next begins only after that. */
+  private final class Attempt
+      implements ClientResponseObserver<PeerMessage, Hello>, ControlStream.Listener {
+    private final String at = addresses.address();
+    private final PeerConnection on = addresses.connection();
+    private final PeerMessage greeting;
     private volatile boolean greeted;
     private @Nullable ClientCallStreamObserver<PeerMessage> requests;
+    private @Nullable PeerSession opened; // guarded by the link
 
-    Attempt(String at, ManagedChannel on) {
-      this.at = at;
-      this.on = on;
-    }
-
-    ClientCallStreamObserver<PeerMessage> open(StreamObserver<Hello> answers) {
-      StreamObserver<PeerMessage> opened = PeerGrpc.newStub(on).stream(answers);
-      opened.onNext(PeerMessage.newBuilder().setHello(hello).build());
-      return (ClientCallStreamObserver<PeerMessage>) opened;
+    Attempt(long number) {
+      greeting = PeerMessage.newBuilder().setHello(hello.toBuilder().setAttempt(number)).build();
     }
 
     void expectGreeting() {
       if (!greeted) {
-        cancel("nobody has answered for " + GREETING_MILLIS + " ms");
+        requests().cancel(NO_GREETING, null);
       }
     }
 
-    /** Ends this attempt, so that the link reconnects. */
-    private void cancel(String reason) {
-      ClientCallStreamObserver<PeerMessage> made = requests;
-      if (made != null) {
-        made.cancel(reason, null);
+    private ClientCallStreamObserver<PeerMessage> requests() {
+      return Invariant.checkPresent(requests, "the stream was opened");
+    }
+
+    private boolean isOpen() {
+      return opened != null && opened == session;
+    }
+
+    /** Ends the session, so that the link reconnects. */
+    void abandon(String reason) {
+      synchronized (PeerLink.this) {
+        if (!isOpen()) {
+          return;
+        }
+        session = null; // a send on a cancelled stream would throw
       }
+      requests().cancel(reason, null);
     }
 
     @Override
@@ -314,46 +272,80 @@ final class PeerLink implements AutoCloseable {
 
     @Override
     public void onNext(Hello answer) {
+      if (!greeted) {
+        onGreeting(answer);
+        return;
+      }
+      synchronized (PeerLink.this) {
+        if (opened != null) {
+          opened.onMarkerEcho();
+        }
+      }
+    }
+
+    private void onGreeting(Hello answer) {
       ProcessId process;
       try {
         process =
             PeerCodec.process(answer.getNodeId(), answer.getStoreId(), answer.getIncarnation());
       } catch (IllegalArgumentException malformed) {
-        cancel("its greeting is malformed: " + malformed.getMessage());
+        requests().cancel("its greeting is malformed: " + malformed.getMessage(), null);
         return;
       }
       greeted = true;
+      ControlStream control;
       synchronized (PeerLink.this) {
         if (closed) {
           return;
         }
-        outbox.clear(); // they were meant for the previous connection
-        takesBatches = answer.getTakesBatches();
-        takesUnchanged = answer.getTakesUnchanged();
-        lastHeartbeat = null;
-        stream = requests;
-        heartbeats = open(new HeartbeatAnswers());
-        peer = process;
-        problems.clear();
-        nobodyThere = false;
-        stranger = null;
+        control = new ControlStream(newConnection.apply(at), answer, this);
+        opened = new PeerSession(process, requests(), answer.getTakesBatches(), control, meter);
+        session = opened;
+        lastAnswer = answer;
         hasLoggedOutage = false;
+        addresses.onConnected();
+        control.open(greeting);
       }
+      later(
+          () -> {
+            if (!control.isGreeted()) {
+              abandon(NO_GREETING);
+            }
+          },
+          GREETING_MILLIS);
       LOG.info("Connected to {} at {}", process, at);
       listener.onConnected(process, at, answer);
     }
 
     @Override
-    public void onError(Throwable failed) {
-      Status status = Status.fromThrowable(failed);
+    public void onControlOpen() {
       synchronized (PeerLink.this) {
-        nobodyThere = isNobodyThere(failed);
-        stranger = StrangerCheck.isRefusal(failed) ? status.getDescription() : null;
+        if (isOpen()) {
+          meter.onConnected(
+              lastAnswer.getIncarnation() != measuredIncarnation, lastAnswer.getTakesProbes());
+          measuredIncarnation = lastAnswer.getIncarnation();
+        }
       }
+    }
+
+    @Override
+    public void onEcho(long roundTripMicros, boolean retransmitted) {
+      tellMeter(link -> link.onEcho(roundTripMicros, retransmitted));
+    }
+
+    @Override
+    public void onControlEnded(String reason) {
+      abandon(reason);
+    }
+
+    @Override
+    public void onError(Throwable failed) {
+      addresses.onError(failed);
       String handshake = Handshakes.failureOrNull(failed);
       ended(
           handshake == null ? String.valueOf(failed.getMessage()) : handshake,
-          handshake != null || status.getCode() == Status.Code.FAILED_PRECONDITION);
+          handshake != null
+              || Status.fromThrowable(failed).getCode() == Status.Code.FAILED_PRECONDITION);
     }
 
     @Override
@@ -366,63 +358,45 @@ final class PeerLink implements AutoCloseable {
      */
     private void ended(String reason, boolean isRefusal) {
       greeted = true; // no greeting is expected now
-      ProcessId lost;
+      PeerSession lost;
       boolean isNew;
+      boolean triedAll = false;
       synchronized (PeerLink.this) {
-        lost = peer;
-        peer = null;
-        stream = null;
-        outbox.clear();
-        if (heartbeats != null) {
-          heartbeats.cancel(reason, null);
-          heartbeats = null;
-        }
-        boolean hasChanged = !reason.equals(problems.put(at, reason));
+        lost = opened;
+        opened = null;
+        session = null;
+        meter.onDisconnected();
+        boolean hasChanged = addresses.onProblem(at, reason);
         isNew = !hasLoggedOutage || (isRefusal && hasChanged);
         hasLoggedOutage = true;
         if (closed) {
+          if (lost != null) {
+            lost.control.connection().channel().shutdown(); // its last messages may still leave
+          }
           return;
         }
+        if (lost != null) {
+          addresses.connectAnew(at); // gRPC would reuse a connection that is dead
+        } else {
+          triedAll = addresses.tryNext();
+        }
+      }
+      if (on.equals(addresses.connection())) {
+        on.channel().resetConnectBackoff();
+      } else {
+        on.channel().shutdownNow();
       }
       if (lost != null) {
-        LOG.warn("The connection to {} at {} is lost: {}", lost, at, reason);
-        listener.onDisconnected(lost);
-      } else {
-        if (isNew) {
-          LOG.info("Node {} at {} cannot be reached: {}", nodeId, at, reason);
-        }
-        if (tryNextAddress()) {
-          listener.onUnreachable(nodeId);
-        }
+        lost.control.connection().channel().shutdownNow();
+        LOG.warn("The connection to {} at {} is lost: {}", lost.peer, at, reason);
+        listener.onDisconnected(lost.peer);
+      } else if (isNew) {
+        LOG.info("Node {} at {} cannot be reached: {}", nodeId, at, reason);
       }
-      channel().resetConnectBackoff();
+      if (triedAll) {
+        listener.onUnreachable(nodeId);
+      }
       later(PeerLink.this::connect, RECONNECT_MILLIS);
-    }
-
-    /** Ends the attempt when its stream of heartbeats ends. */
-    private final class HeartbeatAnswers implements StreamObserver<Hello> {
-      @Override
-      public void onNext(Hello alreadyKnown) {}
-
-      @Override
-      public void onError(Throwable failed) {
-        abandon(String.valueOf(failed.getMessage()));
-      }
-
-      @Override
-      public void onCompleted() {
-        abandon("it closed the connection");
-      }
-
-      private void abandon(String reason) {
-        synchronized (PeerLink.this) {
-          if (stream != requests) {
-            return;
-          }
-          stream = null; // a send on a cancelled stream would throw
-        }
-        cancel(reason);
-      }
     }
   }
 

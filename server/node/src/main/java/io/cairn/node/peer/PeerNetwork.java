@@ -6,11 +6,16 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
+import io.cairn.peer.v1.Probe;
+import io.cairn.replication.core.link.LinkMeter;
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.io.IOException;
@@ -22,6 +27,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +72,7 @@ public final class PeerNetwork implements AutoCloseable {
   private final ScheduledExecutorService timer;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
+  private final AnswerBytes answerBytes = new AnswerBytes();
 
   /**
    * The greeting sent to other nodes: this process's identity, and the address at which they can
@@ -108,6 +117,7 @@ public final class PeerNetwork implements AutoCloseable {
               .permitKeepAliveTime(1, TimeUnit.SECONDS)
               .permitKeepAliveWithoutCalls(true)
               .addService(service)
+              .addStreamTracerFactory(answerBytes)
               .intercept(strangers)
               .build()
               .start();
@@ -158,7 +168,7 @@ public final class PeerNetwork implements AutoCloseable {
         (nodeId, places) -> {
           PeerLink known = links.get(nodeId);
           if (known != null) {
-            known.mayBeAt(places);
+            known.addresses().mayBeAt(places);
             return;
           }
           EventLoop loop = channels.loops().next();
@@ -207,7 +217,63 @@ public final class PeerNetwork implements AutoCloseable {
   /** The channel to a node, for calls outside the stream of messages; null if there is none. */
   public @Nullable Channel channelOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
-    return link == null ? null : link.channel();
+    return link == null ? null : link.addresses().connection().channel();
+  }
+
+  /** The address at which a node has answered, or is being looked for; null if it is unknown. */
+  public @Nullable String addressOrNull(int nodeId) {
+    PeerLink link = links.get(nodeId);
+    return link == null ? null : link.addresses().address();
+  }
+
+  /** Advances the time of the links' measurements, and replaces dead connections. */
+  public void tick(int ticks) {
+    links.values().forEach(link -> link.tick(ticks));
+  }
+
+  /**
+   * Sends a {@linkplain LinkMeter probe} to each node.
+   *
+   * @param report travels with the probes, unless it is null
+   */
+  public void probe(@Nullable LinkReport report, boolean withMarkers) {
+    Probe.Builder probe = Probe.newBuilder();
+    if (report != null) {
+      probe.setReport(LinkCodec.encode(report));
+    }
+    links.values().forEach(link -> link.probe(probe, withMarkers));
+  }
+
+  /** Passes an event of a node's connection to this one to the meter of their link. */
+  public void tellMeter(int nodeId, Consumer<LinkMeter> event) {
+    PeerLink link = links.get(nodeId);
+    if (link != null) {
+      link.tellMeter(event);
+    }
+  }
+
+  /** Returns {@link LinkMeter#report} of each link, in the order of the node ids. */
+  public List<LinkReport.Link> measurements(int timeoutTicks, IntPredicate reachesMetadata) {
+    return new TreeMap<>(links)
+        .entrySet().stream()
+            .map(
+                link ->
+                    link.getValue().measurement(timeoutTicks, reachesMetadata.test(link.getKey())))
+            .toList();
+  }
+
+  /** Returns the bytes that were sent to other nodes since the last call. */
+  public long takeSentBytes() {
+    return answerBytes.sum.getAndSet(0)
+        + links.values().stream().mapToLong(PeerLink::takeSentBytes).sum();
+  }
+
+  /** The metadata port of each member that has answered. */
+  public Map<Integer, Integer> metadataPorts() {
+    Map<Integer, Integer> ports = new TreeMap<>();
+    links.forEach((nodeId, link) -> ports.put(nodeId, link.metadataPort()));
+    ports.values().removeIf(port -> port == 0);
+    return ports;
   }
 
   /** The nodes at whose address no process listens. */
@@ -215,7 +281,7 @@ public final class PeerNetwork implements AutoCloseable {
     Set<Integer> absent = new HashSet<>();
     links.forEach(
         (nodeId, link) -> {
-          if (link.isNobodyThere()) {
+          if (link.addresses().isNobodyThere()) {
             absent.add(nodeId);
           }
         });
@@ -225,13 +291,14 @@ public final class PeerNetwork implements AutoCloseable {
   /** Returns why the node at this one's address is of another cluster, or null. */
   public @Nullable String strangerOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
-    return link == null ? null : link.strangerOrNull();
+    return link == null ? null : link.addresses().strangerOrNull();
   }
 
   /** The nodes that cannot be reached, one sentence for each address. */
   public Map<String, Integer> unreachable() {
     Map<String, Integer> problems = new TreeMap<>();
-    links.forEach((nodeId, link) -> link.problems().forEach(one -> problems.put(one, nodeId)));
+    links.forEach(
+        (nodeId, link) -> link.addresses().problems().forEach(one -> problems.put(one, nodeId)));
     return problems;
   }
 
@@ -256,5 +323,20 @@ public final class PeerNetwork implements AutoCloseable {
   /** Call it after {@link #close}, when nobody uses a link's channel any more. */
   public void endThreads() {
     channels.close();
+  }
+
+  /** Counts the bytes of this server's answers, which are mostly snapshots. */
+  private static final class AnswerBytes extends ServerStreamTracer.Factory {
+    private final AtomicLong sum = new AtomicLong();
+
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+      return new ServerStreamTracer() {
+        @Override
+        public void outboundWireSize(long bytes) {
+          sum.addAndGet(bytes);
+        }
+      };
+    }
   }
 }

@@ -9,7 +9,6 @@ import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -45,7 +44,7 @@ class PeerLinkTest {
         new PeerLink(
             2,
             List.of("two:7401"),
-            address -> InProcessChannelBuilder.forName(name).build(),
+            address -> connectionTo(name),
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
@@ -53,7 +52,7 @@ class PeerLinkTest {
       link.connect();
       await().until(() -> streams.get() > 1);
       assertThat(unreachable).hasPositiveValue();
-      assertThat(link.problems())
+      assertThat(link.addresses().problems())
           .singleElement()
           .asString()
           .startsWith("Node 2 at two:7401 cannot be reached: ")
@@ -71,13 +70,13 @@ class PeerLinkTest {
         InProcessServerBuilder.forName(name).addService(new OtherNode(List.of())).build().start();
     ScheduledExecutorService timer = new HastyTimer();
     AtomicInteger failures = new AtomicInteger();
-    Function<String, ManagedChannel> channels =
+    Function<String, PeerConnection> channels =
         address -> {
           if (address.equals("new:7401") && failures.incrementAndGet() < 3) {
             throw new IllegalStateException("The address is rejected.");
           }
           String there = address.equals("new:7401") ? name : "nobody";
-          return InProcessChannelBuilder.forName(there).build();
+          return connectionTo(there);
         };
     try (PeerLink link =
         new PeerLink(
@@ -107,13 +106,15 @@ class PeerLinkTest {
         new PeerLink(
             2,
             List.of("two:7401"),
-            address -> InProcessChannelBuilder.forName(name).build(),
+            address -> connectionTo(name),
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
             new Listener())) {
       link.connect();
-      await().until(() -> link.problems().toString().contains("its greeting is malformed"));
+      await()
+          .until(
+              () -> link.addresses().problems().toString().contains("its greeting is malformed"));
     } finally {
       timer.shutdownNow();
       server.shutdownNow();
@@ -133,7 +134,7 @@ class PeerLinkTest {
         new PeerLink(
             2,
             List.of("two:7401"),
-            address -> InProcessChannelBuilder.forName(name).build(),
+            address -> connectionTo(name),
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
@@ -177,7 +178,7 @@ class PeerLinkTest {
         new PeerLink(
             2,
             List.of("two:7401"),
-            address -> InProcessChannelBuilder.forName(name).build(),
+            address -> connectionTo(name),
             timer,
             hello,
             timer,
@@ -198,6 +199,10 @@ class PeerLinkTest {
       timer.shutdownNow();
       server.shutdownNow();
     }
+  }
+
+  private static PeerConnection connectionTo(String name) {
+    return new PeerConnection(InProcessChannelBuilder.forName(name).build(), () -> null);
   }
 
   /** Reads each stream only up to its first message of a shard. */

@@ -1,0 +1,29 @@
+package io.cairn.node.cluster;
+
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.metadata.StandAside;
+import java.util.Map;
+
+/**
+ * The links of the cluster, as one node sees them.
+ *
+ * @param reports the recent report of each node that is heard, this one included
+ * @param aside the running nodes that stand aside
+ * @param metadataPorts by member of the metadata quorum
+ * @param hearsController true if this node is the controller, or has heard it in the last seconds
+ * @param reachesMajority true if this node reaches a majority of the members, counting itself
+ */
+public record LinkStatus(
+    Map<Integer, LinkReport> reports,
+    Map<Integer, StandAside.Reason> aside,
+    Map<Integer, Integer> metadataPorts,
+    boolean hearsController,
+    boolean reachesMajority) {
+
+  /** The status of a standalone node. */
+  public static final LinkStatus ALONE = new LinkStatus(Map.of(), Map.of(), Map.of(), true, true);
+
+  /** The status of a node that has not measured its links yet. */
+  public static final LinkStatus UNKNOWN =
+      new LinkStatus(Map.of(), Map.of(), Map.of(), false, false);
+}

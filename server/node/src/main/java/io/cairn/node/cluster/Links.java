@@ -1,0 +1,172 @@
+package io.cairn.node.cluster;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.shard.Rest;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.link.LinkView;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.StandAside;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes this node's links, exchanges the reports with the other nodes, and passes all of them to
+ * {@link StandAside}. Used only by the cluster's thread.
+ */
+final class Links {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Links.class);
+
+  /** The controller counts as heard for this many failure timeouts, which outlasts a failover. */
+  private static final int CONTROLLER_TIMEOUTS = 3;
+
+  private static final int LEAST_CONTROLLER_TICKS = 60;
+
+  /** The rate of sent bytes is a moving average over about this time. */
+  private static final long RATE_MILLIS = 2_000;
+
+  private final int self;
+  private final NodeConfig.Cluster config;
+  private final PeerNetwork network;
+  private final MetadataQuorum quorum;
+  private final StandAside standAside;
+  private final Rest rest;
+
+  private LinkReport sent = new LinkReport(List.of(), false, false, 0);
+  private long sentBytesPerSecond;
+  private long now;
+  private long probedAt;
+  private long reportedAt;
+  private long hearsControllerUntil;
+  private volatile LinkStatus status = LinkStatus.UNKNOWN;
+
+  Links(
+      int self,
+      NodeConfig.Cluster config,
+      PeerNetwork network,
+      MetadataQuorum quorum,
+      StandAside standAside,
+      Rest rest) {
+    this.self = self;
+    this.config = config;
+    this.network = network;
+    this.quorum = quorum;
+    this.standAside = standAside;
+    this.rest = rest;
+  }
+
+  /** Any thread may call it. */
+  LinkStatus status() {
+    return status;
+  }
+
+  void onHeartbeat(int nodeId) {
+    if (nodeId == quorum.controllerOrNone()) {
+      hearsControllerUntil =
+          now + Math.max(LEAST_CONTROLLER_TICKS, CONTROLLER_TIMEOUTS * standAside.timeoutTicks());
+    }
+  }
+
+  /** See {@link StandAside#keepMajorityOrNull}. */
+  @Nullable AlterIsr keepMajorityOrNull(AlterIsr change) {
+    measure(); // a leader reacts to a broken connection sooner than the next tick
+    return standAside.keepMajorityOrNull(change);
+  }
+
+  /**
+   * Probes each peer with each heartbeat, and at rest only with each report.
+   *
+   * @param ticks the time that has passed, without pauses of this process
+   */
+  void tick(int ticks, ClusterMetadata metadata) {
+    now += ticks;
+    int elapsed = (int) (now - probedAt);
+    if (elapsed < Heartbeats.TICKS_PER_HEARTBEAT) {
+      return;
+    }
+    probedAt = now;
+    network.tick(elapsed);
+    long expected = sentBytesPerSecond * elapsed * Shards.TICK_MILLIS;
+    sentBytesPerSecond += Math.floorDiv(1_000 * network.takeSentBytes() - expected, RATE_MILLIS);
+
+    LinkReport own = measure();
+    boolean hasNews = own.hasNewsSince(sent);
+    if (hasNews) {
+      rest.disturb();
+    }
+    if (hasNews || now - reportedAt >= LinkView.TICKS_PER_REPORT) {
+      reportedAt = now;
+      sent = own;
+      network.probe(own, !rest.isResting());
+    } else if (!rest.isResting()) {
+      network.probe(null, true);
+    }
+
+    List<Integer> members = members();
+    standAside.tick(elapsed, new StandAside.Quorum(quorum.controllerOrNone(), members));
+    onHeartbeat(self);
+    publish(own, members, metadata);
+  }
+
+  private LinkReport measure() {
+    LinkView view = standAside.view();
+    Set<Integer> unreached = view.isVoter(self) ? quorum.unreachedMembers() : Set.of();
+    List<LinkReport.Link> links =
+        network.measurements(
+            standAside.timeoutTicks(), peer -> !unreached.contains(peer) || !view.isVoter(peer));
+    LinkReport own = new LinkReport(links, quorum.isVoting(), config.distant(), sentBytesPerSecond);
+    view.onReport(self, own);
+    return own;
+  }
+
+  private List<Integer> members() {
+    List<Integer> agreed = quorum.memberIds();
+    return agreed.isEmpty()
+        ? config.members().stream().map(NodeConfig.Member::nodeId).toList()
+        : agreed;
+  }
+
+  private void publish(LinkReport own, List<Integer> members, ClusterMetadata metadata) {
+    Map<Integer, StandAside.Reason> aside = new TreeMap<>();
+    for (int nodeId : metadata.nodes().keySet()) {
+      StandAside.Reason reason = standAside.reasonOrNull(nodeId);
+      StandAside.Reason before = status.aside().get(nodeId);
+      if (reason != null && standAside.view().isRunning(nodeId)) {
+        aside.put(nodeId, reason);
+        if (reason != before) {
+          LOG.warn("Node {} stands aside, because {}", nodeId, words(reason));
+        }
+      } else if (reason == null && before != null) {
+        LOG.info("Node {} may take part again", nodeId);
+      }
+    }
+    Map<Integer, Integer> ports = network.metadataPorts();
+    config.members().forEach(member -> ports.putIfAbsent(member.nodeId(), member.metadataPort()));
+    long reached =
+        own.links().stream()
+            .filter(link -> link.state() != LinkReport.State.UNREACHABLE)
+            .filter(link -> members.contains(link.peer()))
+            .count();
+    boolean reachesMajority = 2 * (reached + (members.contains(self) ? 1 : 0)) > members.size();
+    status =
+        new LinkStatus(
+            standAside.view().reports(), aside, ports, now < hearsControllerUntil, reachesMajority);
+  }
+
+  private static String words(StandAside.Reason reason) {
+    return switch (reason) {
+      case BROKEN_LINK -> "one of its links is broken, or was a moment ago";
+      case SLOW_LINK -> "one of its links is slow or loses packets";
+      case SICK_DISK -> "its disk is sick";
+    };
+  }
+}
