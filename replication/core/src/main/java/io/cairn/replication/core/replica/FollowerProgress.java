@@ -325,7 +325,7 @@ final class FollowerProgress {
       targetOffset = logEndOffset;
       targetRound = round;
       ticksSinceTarget = 0;
-    } else if (ticksSinceTarget > options.isrRejoinTicks()) {
+    } else if (ticksSinceTarget > Math.max(options.isrRejoinTicks(), options.isrLagTicks() / 2)) {
       ticksKeptUp = 0;
     }
   }

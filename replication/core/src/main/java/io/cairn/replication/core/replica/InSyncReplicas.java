@@ -35,6 +35,9 @@ final class InSyncReplicas {
   private ShardMetadata agreed;
   private List<IsrMember> maximal;
 
+  /** Followers that keep up, and may enter as soon as they have reached the high watermark. */
+  private List<IsrMember> approaching = List.of();
+
   /**
    * True if this leader has proposed an ISR change since {@link #agreed} got its current version.
    */
@@ -68,6 +71,16 @@ final class InSyncReplicas {
   /** Returns every replica that may be elected next, this one included. */
   List<IsrMember> maximal() {
     return maximal;
+  }
+
+  /**
+   * Returns the offset below which the log may be committed, as far as the followers are concerned.
+   * Commits also wait for a follower that is about to enter. Under steady writes, a follower that
+   * is farther away than the others would otherwise never reach the high watermark.
+   */
+  long ackedOffset() {
+    long acked = followers.ackedOffset(maximal);
+    return approaching.isEmpty() ? acked : Math.min(acked, followers.ackedOffset(approaching));
   }
 
   void onMetadata(ShardMetadata shard) {
@@ -152,11 +165,17 @@ final class InSyncReplicas {
         }
       }
     }
+    List<IsrMember> behind = new ArrayList<>();
     for (FollowerProgress follower : followers.all()) {
       if (mayAdmit && mayComeIn(follower, metadata)) {
-        wanted.add(follower.process());
+        if (hasCommitted(follower)) {
+          wanted.add(follower.process());
+        } else {
+          behind.add(follower.process().member());
+        }
       }
     }
+    approaching = behind;
     PendingMembership pending = agreed.pending();
     if (pending != null && leavesTooFew(wanted, pending, metadata)) {
       wanted.removeIf(process -> process.nodeId() == pending.adding());
@@ -239,8 +258,7 @@ final class InSyncReplicas {
     return node != null
         && node.alive()
         && node.process().equals(follower.process())
-        && follower.hasKeptUp()
-        && hasCommitted(follower);
+        && follower.hasKeptUp();
   }
 
   /**

@@ -191,7 +191,7 @@ final class Leader {
     if (!writes.mayConfirm()) {
       return;
     }
-    long highWatermark = Math.min(status.durableEndOffset(), followers.ackedOffset(isr.maximal()));
+    long highWatermark = Math.min(status.durableEndOffset(), isr.ackedOffset());
     if (highWatermark > status.highWatermark()) {
       log.raiseHighWatermark(highWatermark, effects);
       waiting.completeCommittedReads(highWatermark, effects);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A follower catches up over a slow link, which carries each record about once. */
 class ThinLinkTest {
@@ -31,5 +32,24 @@ class ThinLinkTest {
 
     assertThat(cluster.status(3).durableEndOffset()).isEqualTo(cluster.status(1).logEndOffset());
     assertThat(inward.sentBytes()).isBetween((long) missedBytes, (long) (1.1 * missedBytes));
+  }
+
+  /** Such a follower is always a round trip behind the commits of the others. */
+  @ParameterizedTest(name = "round trips of {0} ms")
+  @ValueSource(ints = {100, 300})
+  void aDistantFollowerComesBackInSyncWhileWritesContinue(int roundTripMillis) {
+    cluster.run("start");
+    cluster.run("isolate 3");
+    int delayTicks = roundTripMillis * TICKS_PER_SECOND / 2000;
+    cluster.connect(3, new ThinLink(1 << 20, delayTicks), new ThinLink(1 << 20, delayTicks));
+    cluster.run("return 3");
+    assertThat(cluster.status(1).isr()).containsExactly(1, 2);
+
+    for (int i = 0; i < 5 * TICKS_PER_SECOND; i++) {
+      cluster.run("put 1 k v");
+      cluster.run("ticks 1");
+    }
+
+    assertThat(cluster.status(1).isr()).containsExactly(1, 2, 3);
   }
 }
