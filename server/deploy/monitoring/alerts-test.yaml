@@ -190,3 +190,51 @@ tests:
       - expr: count by (job) (ALERTS{alertname="CairnRestoreUnfinished", alertstate="firing"})
         eval_time: 35m
         exp_samples: [{labels: '{job="cairn"}', value: 1}]
+
+  # Node 3 is down, though another cluster has a node 3. Later the link between nodes 1 and 2 breaks.
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_node_id{job="cairn", instance="a"}', values: 1x9}
+      - {series: 'cairn_node_id{job="cairn", instance="b"}', values: 2x9}
+      - {series: 'cairn_node_id{job="cairn-2", instance="z"}', values: 3x9}
+      - {series: 'cairn_link_up{job="cairn", instance="a", peer="3"}', values: 0x9}
+      - {series: 'cairn_link_up{job="cairn", instance="a", peer="2"}', values: 1x4 0x4}
+      - {series: 'cairn_link_up{job="cairn", instance="b", peer="1"}', values: 1x4 0x4}
+    alert_rule_test: [{alertname: CairnLinkBroken, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="CairnLinkBroken", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{job="cairn"}', value: 1}]
+
+  # Single losses, and then steady ones.
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_link_losses{job="cairn", instance="a", peer="2"}', values: 0 2 0 1 0x5 6x14}
+    alert_rule_test: [{alertname: CairnLinkLossy, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="CairnLinkLossy", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{job="cairn"}', value: 1}]
+
+  # The link of node a flaps, node b stands aside once, and node c has a sick disk.
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_standing_aside{job="cairn", instance="a", cause="slow_link"}', values: 0x4 1 1 0 1 1 0 1 1}
+      - {series: 'cairn_standing_aside{job="cairn", instance="b", cause="broken_link"}', values: 0 1 1 0x9}
+      - {series: 'cairn_standing_aside{job="cairn", instance="c", cause="sick_disk"}', values: 1x12}
+    alert_rule_test: [{alertname: CairnNodeStandsAside, eval_time: 6m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CairnNodeStandsAside", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+
+  # Node a is cut off, and node b restarts.
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_serving{job="cairn", instance="a"}', values: 1x3 0x5}
+      - {series: 'cairn_serving{job="cairn", instance="b"}', values: 1 0 0 1x6}
+    alert_rule_test: [{alertname: CairnNodeNotServing, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CairnNodeNotServing", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]

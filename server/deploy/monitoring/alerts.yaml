@@ -139,3 +139,37 @@ groups:
         annotations:
           summary: A restore into {{ $labels.job }} is unfinished, so keys may be missing.
           description: Unless it still runs, repeat it. To give it up, run `cairn backup dismiss restore`.
+
+      - alert: CairnLinkBroken
+        # Only links to peers that run, and one alert for all links: a bad host has many.
+        expr: count by (job) (cairn_link_up == 0 and on (job, peer) count_values by (job) ("peer", cairn_node_id))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Running nodes of {{ $labels.job }} cannot reach each other.
+          description: Check firewalls and routes. `cairn cluster status` names the nodes and the port.
+
+      - alert: CairnLinkLossy
+        expr: count by (job) (avg_over_time(cairn_link_losses[5m]) > 2)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Packets are lost between nodes of {{ $labels.job }}.
+          description: Look for a bad cable or a congested link. The metric cairn_link_losses names the nodes.
+
+      - alert: CairnNodeStandsAside
+        # A sick disk has its own alert. The range bridges the short returns of a node whose link flaps.
+        expr: max by (job, instance) (max_over_time(cairn_standing_aside{cause!="sick_disk"}[2m])) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} stands aside because its links are broken, slow or lossy."
+          description: Its shards have one in-sync replica fewer. `cairn cluster status` names the links.
+
+      - alert: CairnNodeNotServing
+        expr: cairn_serving == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs, but cannot serve calls."
+          description: Its /servez says why. Usually it reaches no majority of the members.

@@ -56,6 +56,7 @@ spec:
         - {name: metrics, containerPort: 7480}
       startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, failureThreshold: 900}
       livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
+      # Not /servez: this probe also paces rolling updates and evictions. It fails whenever /servez does.
       readinessProbe: {httpGet: {path: "/readyz?strict", port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
       resources: {{ toJson .Values.resources }}
       volumeMounts:

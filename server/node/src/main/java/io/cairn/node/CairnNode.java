@@ -28,6 +28,7 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.NetworkStatus;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import io.grpc.ChannelCredentials;
@@ -76,8 +77,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private final Transport transport;
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
-  private final HealthBoard healthBoard =
-      new HealthBoard(failStop, this::shards, isStrict -> cluster().waitedForBecause(isStrict));
+  private final HealthBoard healthBoard = new HealthBoard(failStop, this::shards, this::cluster);
   private final Admission admission;
   private final NodeMetrics metrics;
   private final CountDownLatch terminated = new CountDownLatch(1);
@@ -185,6 +185,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     chores.start();
     opened.noteStart();
     new NodeGauges(metrics).register(this, all, chores, admission);
+    NetworkGauges.register(metrics, this, healthBoard);
     NodeServices.Started started =
         services.start(this, opened, secured, joined, all, chores, parts);
     parts.add(joined::disconnect);
@@ -235,6 +236,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
               NodeThread.factory("cairn-metrics", failStop),
               metrics::scrape,
               healthBoard::deadBecause,
+              healthBoard::cannotServeBecause,
               healthBoard::unreadyBecause);
       metricsServer = started;
       parts.add(started::close);
@@ -272,6 +274,14 @@ public final class CairnNode implements NodeView, AutoCloseable {
   @Override
   public SecurityStatus securityStatus() {
     return Objects.requireNonNull(security, "not started").status();
+  }
+
+  @Override
+  public NetworkStatus networkStatus() {
+    return cluster().isAlone()
+        ? NetworkStatus.getDefaultInstance()
+        : NetworkDescription.of(
+            identity().nodeId(), cluster().links(), metadataQuorum().current().version());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.log.LogSpace;
@@ -11,14 +12,15 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The health of a node, for its status and its probes. grpc.health.v1 reports it for the whole node
- * (the empty name) and for each service.
+ * The health of a node, for its status and its probes. grpc.health.v1 reports readiness for the
+ * whole node (the empty name) and for each service. Under the name {@code servez} it reports
+ * whether the node can serve calls.
  */
 final class HealthBoard {
+  private static final String SERVEZ = "servez";
   private static final List<String> NAMES =
       List.of(
           HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
@@ -29,17 +31,15 @@ final class HealthBoard {
   private final AtomicBoolean isOver = new AtomicBoolean();
   private final FailStop failStop;
   private final Supplier<List<Shard>> held;
-  private final Function<Boolean, List<String>> waitedForBecause;
+  private final Supplier<ClusterNode> cluster;
   private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
 
   /** The suppliers are asked only after {@link #onServing}. */
-  HealthBoard(
-      FailStop failStop,
-      Supplier<List<Shard>> held,
-      Function<Boolean, List<String>> waitedForBecause) {
+  HealthBoard(FailStop failStop, Supplier<List<Shard>> held, Supplier<ClusterNode> cluster) {
     this.failStop = failStop;
     this.held = held;
-    this.waitedForBecause = waitedForBecause;
+    this.cluster = cluster;
+    manager.setStatus(SERVEZ, ServingStatus.NOT_SERVING);
   }
 
   BindableService service() {
@@ -65,18 +65,39 @@ final class HealthBoard {
     return failure == null ? List.of() : List.of(failure.reason());
   }
 
+  /** Returns why the next node must not be restarted yet. */
   List<String> unreadyBecause(boolean isStrict) {
-    NodeHealth now = health();
-    if (now != NodeHealth.NODE_HEALTH_SERVING && now != NodeHealth.NODE_HEALTH_READ_ONLY) {
-      return List.of("The node is " + now.name().substring("NODE_HEALTH_".length()) + ".");
+    List<String> reasons = inactiveBecause();
+    if (reasons.isEmpty()) {
+      reasons = stoppedStore();
     }
+    return reasons.isEmpty() ? cluster.get().waitedForBecause(isStrict) : reasons;
+  }
+
+  /** Returns why this node should get no calls. In a cluster it needs no replica: it forwards. */
+  List<String> cannotServeBecause() {
+    List<String> reasons = inactiveBecause();
+    if (!reasons.isEmpty()) {
+      return reasons;
+    }
+    return cluster.get().isAlone() ? stoppedStore() : cluster.get().cannotServeBecause();
+  }
+
+  private List<String> inactiveBecause() {
+    NodeHealth now = health();
+    return now == NodeHealth.NODE_HEALTH_SERVING || now == NodeHealth.NODE_HEALTH_READ_ONLY
+        ? List.of()
+        : List.of("The node is " + now.name().substring("NODE_HEALTH_".length()) + ".");
+  }
+
+  private List<String> stoppedStore() {
     for (Shard shard : held.get()) {
       String stopped = shard.stoppedBecauseOrNull();
       if (stopped != null) {
         return List.of(stopped + ".");
       }
     }
-    return waitedForBecause.apply(isStrict);
+    return List.of();
   }
 
   void onServing() {
@@ -91,9 +112,13 @@ final class HealthBoard {
 
   /** Brings grpc.health.v1 up to date. */
   void show() {
-    boolean ready = unreadyBecause(false).isEmpty();
-    ServingStatus status = ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
-    NAMES.forEach(name -> manager.setStatus(name, status));
+    ServingStatus ready = status(unreadyBecause(false));
+    NAMES.forEach(name -> manager.setStatus(name, ready));
+    manager.setStatus(SERVEZ, status(cannotServeBecause()));
+  }
+
+  private static ServingStatus status(List<String> obstacles) {
+    return obstacles.isEmpty() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   }
 
   /** Reports NOT_SERVING permanently: later calls of {@link #show} have no effect. */

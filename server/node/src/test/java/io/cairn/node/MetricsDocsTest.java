@@ -67,8 +67,8 @@ class MetricsDocsTest {
             # Metrics
 
             A node serves its metrics in Prometheus' text format at `http://<metrics-listen>/metrics` (default 127.0.0.1:7480).
-            `/livez` and `/readyz`, the [probes](../run/install.md#probes), are at the same address. The metrics of the Java virtual
-            machine are there too (`jvm_*`, `process_*`, `system_*`).
+            `/livez`, `/servez` and `/readyz`, the [probes](../run/install.md#probes), are at the same address. The metrics of the
+            Java virtual machine are there too (`jvm_*`, `process_*`, `system_*`).
 
             A name ends with its unit. End offsets are exclusive.
 
@@ -108,6 +108,14 @@ class MetricsDocsTest {
         |---|---|---|
         | `cairn_follower_lag_operations` | gauge | Operations that the follower has not acknowledged |
         | `cairn_follower_lag_seconds` | gauge | How long the follower has been behind; 0 if it has caught up |
+
+        A node of a cluster reports these for each other node, with the label `peer` (that node's number):
+
+        | Metric | Type | Meaning |
+        |---|---|---|
+        | `cairn_link_up` | gauge | 1 while this node and the peer reach each other on all ports; 0 also if the peer is down |
+        | `cairn_link_round_trip_seconds` | gauge | Round trip to the peer; NaN if it is not measured |
+        | `cairn_link_losses` | gauge | Retransmitted probes and broken connections in the last 15 seconds |
 
         ## What to watch
 

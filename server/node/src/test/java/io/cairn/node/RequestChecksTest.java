@@ -343,7 +343,8 @@ class RequestChecksTest {
 
   @Test
   void healthAnswers() {
-    for (String service : new String[] {"", KvGrpc.SERVICE_NAME, ClusterGrpc.SERVICE_NAME}) {
+    for (String service :
+        new String[] {"", "servez", KvGrpc.SERVICE_NAME, ClusterGrpc.SERVICE_NAME}) {
       assertThat(
               HealthGrpc.newBlockingStub(channel)
                   .check(HealthCheckRequest.newBuilder().setService(service).build())

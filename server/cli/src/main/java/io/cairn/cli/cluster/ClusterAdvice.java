@@ -28,6 +28,11 @@ final class ClusterAdvice {
   static List<String> of(ClusterView view) {
     List<Integer> members = view.agreed().getMetadataMembersList();
     List<String> advice = new ArrayList<>(BackupLines.advice(BackupLines.merged(view)));
+    if (view.links().areAllCutOff() && !view.silent().isEmpty()) {
+      advice.add(
+          0,
+          "No node that answers reaches a majority, so this view may be outdated. If the others run, ask from their side of the network.");
+    }
     view.statuses()
         .forEach(
             (nodeId, status) -> {

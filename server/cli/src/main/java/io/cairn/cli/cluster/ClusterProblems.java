@@ -53,6 +53,7 @@ final class ClusterProblems {
   private final ClusterView view;
   private final DescribeResponse agreed;
   private final boolean hasController;
+  private final LinkProblems links;
   private final List<Cause> causes = new ArrayList<>();
   private final Map<Integer, Cause> ofNode = new HashMap<>();
   private final Set<Integer> unserved = new TreeSet<>();
@@ -61,6 +62,7 @@ final class ClusterProblems {
   private ClusterProblems(ClusterView view) {
     this.view = view;
     agreed = view.agreed();
+    links = new LinkProblems(view);
     hasController = view.controllerOrNone() != 0;
   }
 
@@ -81,6 +83,7 @@ final class ClusterProblems {
   private Diagnosis find(Function<Integer, String> prefix) {
     Map<Integer, StatusResponse> statuses = new TreeMap<>(view.statuses());
     statuses.forEach((nodeId, status) -> lookAtOwn(nodeId, status, prefix.apply(nodeId)));
+    links.findings().forEach(this::report);
     agreed.getNodesList().forEach(this::look);
     lookAtMembers();
     statuses.forEach((nodeId, status) -> lookAtLinks(nodeId, status, prefix.apply(nodeId)));
@@ -104,6 +107,13 @@ final class ClusterProblems {
 
   private Cause report(int suspect, String sentence) {
     return report(suspect, Kind.OTHER, sentence);
+  }
+
+  private void report(LinkProblems.Finding finding) {
+    Cause cause = new Cause(finding.kind());
+    cause.sentences.addAll(finding.sentences());
+    causes.add(cause);
+    ofNode.putIfAbsent(finding.nodeId(), cause);
   }
 
   /** Adds the sentence to the problem of the suspect, if it has one. Else it is a new problem. */
@@ -142,8 +152,12 @@ final class ClusterProblems {
     StatusResponse status = view.statuses().get(nodeId);
     String silence = view.silent().get(nodeId);
     String name = "Node " + nodeId;
+    String aside = view.asideOrNull(node);
+    if (aside != null) {
+      report(nodeId, Kind.STANDS_ASIDE, name + " stands aside because of a " + aside + ".");
+    }
     if (status == null) {
-      if (!node.getAlive()) {
+      if (!node.getAlive() && aside == null) {
         report(nodeId, Kind.NOT_ALIVE, name + " is not alive.");
       } else if (silence != null) {
         report(nodeId, Kind.SILENT, name + " does not answer: " + silence);
@@ -156,7 +170,7 @@ final class ClusterProblems {
           kindOf(status.getHealth()),
           name + " is " + ClusterView.word(status.getHealth()) + ".");
     }
-    if (!node.getAlive()) {
+    if (!node.getAlive() && aside == null) {
       report(
           nodeId,
           Kind.NOT_COUNTED_ALIVE,
@@ -221,6 +235,9 @@ final class ClusterProblems {
     new TreeMap<>(status.getUnreachableMap())
         .forEach(
             (sentence, other) -> {
+              if (links.covers(nodeId, other)) {
+                return;
+              }
               if (!ofNode.containsKey(other)) {
                 boolean isCutOff = ofNode.containsKey(nodeId) && view.statuses().containsKey(other);
                 report(isCutOff ? nodeId : other, prefix + sentence);

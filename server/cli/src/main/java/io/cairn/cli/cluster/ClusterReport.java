@@ -37,7 +37,10 @@ public final class ClusterReport {
       List<String> advice,
       @Nullable Long backupAgeMillis,
       List<Node> nodes,
+      List<Link> links,
       List<Shard> shards) {}
+
+  record Link(int from, int to, ClusterLinks.Quality quality, long micros, String text) {}
 
   record Problem(String cause, List<String> effects, String remedy) {}
 
@@ -119,6 +122,9 @@ public final class ClusterReport {
         diagnosis.advice(),
         backups.hasLastCut() ? backups.getLastCut().getAgeMillis() : null,
         agreed.getNodesList().stream().map(this::node).toList(),
+        view.links().all().stream()
+            .map(one -> new Link(one.from(), one.to(), one.quality(), one.micros(), one.text()))
+            .toList(),
         agreed.getShardsList().stream()
             .sorted(
                 Comparator.comparing(

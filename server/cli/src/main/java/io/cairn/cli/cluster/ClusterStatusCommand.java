@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     description = {
       "Show whether a cluster is well, its problems and its nodes, on one screen.",
       "Begins with `All is well.`, or with one problem for each cause and exit code 3."
-          + " Problems are, for example, a node that does not answer, a shard without leader, and a"
+          + " Problems are, for example, a node that does not answer, a broken link, a shard without leader, and a"
           + " replica that is not in sync."
     },
     footer = {
@@ -36,7 +36,7 @@ final class ClusterStatusCommand extends ClientCommand {
       names = "--all",
       order = 1,
       description =
-          "List every problem, who leads each shard, and how far each follower is behind.")
+          "List every problem and link, who leads each shard, and how far each follower is behind.")
   boolean all;
 
   @Option(

@@ -1,12 +1,10 @@
 package io.cairn.cli.cluster;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.Failure;
 import io.cairn.cli.rows.Notation;
-import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
-import io.cairn.client.CairnException;
+import io.cairn.v1.AsideReason;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.NodeDescription;
@@ -15,14 +13,10 @@ import io.cairn.v1.ShardDescription;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -90,38 +84,26 @@ public record ClusterView(
   /** The same as {@link #ask}, with clients that stay open. */
   public static ClusterView askWith(
       DescribeResponse agreed, Function<String, CairnClient> clientOf) {
-    Map<Integer, CompletableFuture<StatusResponse>> answers = new TreeMap<>();
-    Map<Integer, StatusResponse> statuses = new TreeMap<>();
-    Map<Integer, String> silent = new TreeMap<>();
-    for (NodeDescription node : agreed.getNodesList()) {
-      try {
-        answers.put(node.getNodeId(), clientOf.apply(node.getClientAddress()).async().status());
-      } catch (CliException malformed) {
-        silent.put(node.getNodeId(), malformed.sentence());
-      }
+    return new StatusRound(
+            address -> clientOf.apply(address).async().status(),
+            address -> clientOf.apply(address).async().describe())
+        .ask(agreed);
+  }
+
+  ClusterLinks links() {
+    return new ClusterLinks(this);
+  }
+
+  /** Returns why a running node stands aside, for example "slow link"; null if it does not. */
+  @Nullable String asideOrNull(NodeDescription node) {
+    if (node.getAlive()) {
+      return null;
     }
-    List<CairnException> refusals = new ArrayList<>();
-    answers.forEach(
-        (nodeId, answer) -> {
-          try {
-            statuses.put(nodeId, answer.join());
-          } catch (CompletionException failed) {
-            if (failed.getCause() instanceof CairnException refused
-                && (refused.reason() == Failure.PERMISSION_DENIED
-                    || refused.reason() == Failure.UNAUTHENTICATED)) {
-              refusals.add(refused);
-            }
-            silent.put(
-                nodeId,
-                failed.getCause() instanceof CairnException cairn
-                    ? String.valueOf(cairn.getMessage())
-                    : String.valueOf(failed));
-          }
-        });
-    if (statuses.isEmpty() && !refusals.isEmpty()) {
-      throw refusals.get(0); // the cluster may be well; this user may not see that
+    AsideReason reason = links().asideOrNull(node.getNodeId());
+    if (reason == null && links().isIsolated(node.getNodeId())) {
+      reason = AsideReason.ASIDE_REASON_BROKEN_LINK; // the others cannot know that it runs
     }
-    return new ClusterView(agreed, statuses, silent);
+    return reason == null ? null : ClusterLinks.words(reason);
   }
 
   /** Returns all followers, as their leaders report them. */
@@ -165,6 +147,9 @@ public record ClusterView(
 
   /** A controller notices only after a while that it has lost its majority. */
   int controllerOrNone() {
+    if (links().areAllCutOff()) {
+      return 0;
+    }
     List<Integer> members = agreed.getMetadataMembersList();
     long gone = members.stream().filter(this::isGone).count();
     return gone > 0 && gone * 2 >= members.size() ? 0 : agreed.getController();
@@ -173,8 +158,7 @@ public record ClusterView(
   /** True if neither this command nor another node reaches the node. */
   private boolean isGone(int nodeId) {
     return silent.containsKey(nodeId)
-        && statuses.values().stream()
-            .anyMatch(status -> status.getUnreachableMap().containsValue(nodeId));
+        && statuses.values().stream().anyMatch(status -> ClusterLinks.misses(status, nodeId));
   }
 
   /** Returns of how many shards a node is a replica. */
@@ -189,6 +173,10 @@ public record ClusterView(
    * cannot change, and calls dead nodes alive.
    */
   String state(NodeDescription node) {
+    String aside = asideOrNull(node);
+    if (aside != null) {
+      return "stands aside (" + aside + ")";
+    }
     StatusResponse status = statuses.get(node.getNodeId());
     if (status == null) {
       return node.getAlive() ? "no answer" : "down";

@@ -26,6 +26,10 @@ record Diagnosis(
     NOT_ALIVE,
     SILENT,
     NOT_COUNTED_ALIVE,
+    BROKEN_LINK,
+    LOSSY_LINK,
+    SLOW_LINK,
+    STANDS_ASIDE,
     READ_ONLY,
     FAILED,
     NOT_IN_SYNC,
@@ -42,7 +46,8 @@ record Diagnosis(
    */
   record Problem(Kind kind, String cause, List<String> effects, Set<Integer> shards) {
     String sentences() {
-      return effects.isEmpty() ? cause : cause + " " + String.join(" ", effects);
+      String text = effects.isEmpty() ? cause : cause + " " + String.join(" ", effects);
+      return Remedies.isPrinted(kind) ? text + " " + Remedies.of(this) : text;
     }
   }
 

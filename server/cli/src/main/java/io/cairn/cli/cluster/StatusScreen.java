@@ -74,6 +74,7 @@ final class StatusScreen {
     if (all || !named.isEmpty() || agreed.getShardsCount() <= SHARDS_WITH_FOLLOWERS) {
       printFollowers(view, shards);
     }
+    LinkTable.print(out, view.links().all(), all);
     if (named.isEmpty() && shards.size() < agreed.getShardsCount()) {
       out.println("");
       out.println("--all lists every shard and its followers, --shards 0,3 only these.");
@@ -109,6 +110,9 @@ final class StatusScreen {
     for (Diagnosis.Problem problem : some(problems, MOST_PROBLEMS)) {
       out.println(indent + "problem: " + problem.cause());
       printSome(indent + "         ", problem.effects(), MOST_EFFECTS);
+      if (Remedies.isPrinted(problem.kind())) {
+        out.println(indent + "         " + Remedies.of(problem));
+      }
     }
     printRest(indent + "problem: ", problems, MOST_PROBLEMS);
   }
@@ -149,7 +153,9 @@ final class StatusScreen {
             "up");
     List<NodeDescription> nodes = new ArrayList<>(view.agreed().getNodesList());
     if (some(nodes, MOST_NODES).size() < nodes.size()) {
-      nodes.sort(Comparator.comparing(node -> view.statuses().containsKey(node.getNodeId())));
+      nodes.sort(
+          Comparator.comparing(
+              node -> node.getAlive() && view.statuses().containsKey(node.getNodeId())));
     }
     for (NodeDescription node : some(nodes, MOST_NODES)) {
       StatusResponse status = view.statuses().get(node.getNodeId());

@@ -3,6 +3,7 @@ import {addPoint} from './charts.js';
 import {$, ask, dot, el, fact, fill, nodeHue, styled} from './dom.js';
 import {changes, measure} from './history.js';
 import {showKeys} from './keys.js';
+import {showLinks} from './links.js';
 import {showShards} from './shards.js';
 import {about, bytes, clock, count, duration, short, sum} from './units.js';
 
@@ -57,6 +58,7 @@ function show(newer) {
   ]);
   addPoint(point);
   showShards(report.shards);
+  showLinks(report.nodes, report.links);
   fill($('#nodes'), report.nodes.map(node => nodeCard(node, point.ofNode.get(node.id))));
 }
 

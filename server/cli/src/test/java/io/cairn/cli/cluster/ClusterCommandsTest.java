@@ -88,6 +88,7 @@ class ClusterCommandsTest {
     assertThat(status.lines().filter(line -> line.contains(", controller"))).hasSize(1);
     assertThat(status).containsPattern("0 +the first +\\d").containsPattern("1 +m +\\d");
     assertThat(status).containsPattern("follower +of shard +in sync +connected +behind its leader");
+    assertThat(status).containsPattern("round trip +to node 1 +to node 2");
     assertThat(ok("describe")).startsWith("All is well.\n");
     assertThat(ok("status", "-o", "json")).contains("\"verdict\":\"WELL\"", "\"problems\":[]");
 

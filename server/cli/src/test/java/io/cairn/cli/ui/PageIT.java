@@ -62,6 +62,11 @@ class PageIT {
                 .orElseThrow());
         await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
         await(() -> assertThat(page.texts("#name")).containsExactly("test"));
+        await(
+            () ->
+                assertThat(page.texts("#links td.good"))
+                    .hasSize(6)
+                    .allMatch(text -> text.endsWith(" ms")));
         keysStayText(page);
         writesAreDrawn(page, cluster);
         theNextLeaderIsNamed(page, cluster);

@@ -136,7 +136,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setDisk(disk());
     NodeConfig.Cluster cluster = node.config().cluster();
     if (cluster != null) {
-      response.setClusterName(cluster.name());
+      response.setClusterName(cluster.name()).setNetwork(node.networkStatus());
       cluster.members().forEach(member -> response.addConfiguredMembers(member.nodeId()));
     }
     for (Shard shard : shards.held()) {
@@ -168,7 +168,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     if (problem == null) {
       node.approve(
           question().setChange(request).build(),
-          () -> new OperatorChange(node.metadataQuorum(), header(), observer).begin(request),
+          () ->
+              new OperatorChange(
+                      node.metadataQuorum(),
+                      node.networkStatus().getAsideMap().keySet(),
+                      header(),
+                      observer)
+                  .begin(request),
           refusal ->
               observer.onError(
                   refusal.withWriteOutcome(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED).toException()));

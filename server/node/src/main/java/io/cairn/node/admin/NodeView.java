@@ -7,6 +7,7 @@ import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.NetworkStatus;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import java.io.IOException;
@@ -35,6 +36,9 @@ public interface NodeView {
   long uptimeMillis();
 
   SecurityStatus securityStatus();
+
+  /** Returns the links to the other nodes; empty for a standalone node. */
+  NetworkStatus networkStatus();
 
   /** Returns this node's notes about backups. Never waits. */
   BackupStatus backupStatus();

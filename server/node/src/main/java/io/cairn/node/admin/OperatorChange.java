@@ -29,6 +29,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -39,13 +40,21 @@ import java.util.stream.Stream;
  */
 final class OperatorChange {
   private final MetadataQuorum quorum;
+  private final Set<Integer> aside;
   private final ResponseHeader header;
   private final StreamObserver<ChangeResponse> observer;
   private final ClusterMetadata metadata;
 
+  /**
+   * @param aside the running nodes that stand aside
+   */
   OperatorChange(
-      MetadataQuorum quorum, ResponseHeader header, StreamObserver<ChangeResponse> observer) {
+      MetadataQuorum quorum,
+      Set<Integer> aside,
+      ResponseHeader header,
+      StreamObserver<ChangeResponse> observer) {
     this.quorum = quorum;
+    this.aside = aside;
     this.header = header;
     this.observer = observer;
     metadata = quorum.current();
@@ -53,9 +62,26 @@ final class OperatorChange {
 
   void begin(ChangeRequest request) {
     try {
+      checkNotAside(request);
       propose(changes(request));
     } catch (IllegalArgumentException wrong) {
       refuse(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  /** The metadata cannot tell a node that stands aside from one that has stopped. */
+  private void checkNotAside(ChangeRequest request) {
+    String repair = "repair the cause first, which `cairn cluster status` names.";
+    checkNotAside(request.getRemoveNode().getNodeId(), "stop it first.");
+    checkNotAside(request.getTransfer().getTo(), repair);
+    checkNotAside(request.getForceLeader().getNodeId(), repair);
+  }
+
+  private void checkNotAside(int nodeId, String cure) {
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    if (node != null && !node.alive() && aside.contains(nodeId)) {
+      throw new IllegalArgumentException(
+          "Node " + nodeId + " is running, but stands aside: " + cure);
     }
   }
 

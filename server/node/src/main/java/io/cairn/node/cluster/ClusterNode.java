@@ -26,6 +26,7 @@ import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -56,6 +57,7 @@ public final class ClusterNode implements AutoCloseable {
   private final NodeThread quorumThread;
 
   private final MetadataScrub scrub;
+  private final Contact contact = new Contact();
   private final NoteExchange notes;
   private final Access access;
   private final AccessExchange accessFiles;
@@ -401,9 +403,20 @@ public final class ClusterNode implements AutoCloseable {
     }
     List<Integer> members = cluster.members().stream().map(NodeConfig.Member::nodeId).toList();
     boolean isFounded = member == null || member.isFounded();
+    int self = directory.identity().nodeId();
+    LinkStatus seen = links();
+    ClusterMetadata metadata = quorum.current();
+    List<String> outdated = contact.outdatedBecause(self, seen, metadata, System.nanoTime());
     List<String> problems =
         new ArrayList<>(
-            Readiness.problems(directory.process(), isFounded, quorum.current(), members, absent));
+            Readiness.problems(
+                directory.process(),
+                isFounded,
+                metadata,
+                members,
+                absent,
+                outdated,
+                seen.aside().get(self)));
     if (member != null) {
       problems.addAll(member.problems());
     }
@@ -411,6 +424,22 @@ public final class ClusterNode implements AutoCloseable {
       problems.addAll(peers.unreachable().keySet());
     }
     return problems;
+  }
+
+  /** The reasons why a load balancer should send its calls to other nodes, one sentence each. */
+  public List<String> cannotServeBecause() {
+    if (isAlone()) {
+      return List.of();
+    }
+    Membership started = membership;
+    if (started == null || !started.isRegistered()) {
+      return List.of(Readiness.NOT_TAKEN_IN);
+    }
+    ClusterMetadata metadata = quorum.current();
+    return metadata.shards().isEmpty()
+        ? List.of(Readiness.NO_SHARDS)
+        : contact.cutOffBecause(
+            directory.identity().nodeId(), links(), metadata, System.nanoTime());
   }
 
   // Stopping

@@ -4,10 +4,12 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.StandAside;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a node is ready, which means that the next node may be started or restarted.
@@ -18,6 +20,8 @@ import java.util.Set;
  * matter: one failure must not make all nodes unready.
  */
 final class Readiness {
+  static final String NOT_TAKEN_IN = "The cluster has not taken this node in yet.";
+  static final String NO_SHARDS = "The cluster has no shards yet.";
 
   private Readiness() {}
 
@@ -28,13 +32,17 @@ final class Readiness {
    *     yet
    * @param members of the metadata quorum
    * @param absent nodes that certainly do not run
+   * @param outdated the reasons not to trust the metadata; see {@link Contact}
+   * @param aside why this node should stand aside, or null
    */
   static List<String> problems(
       ProcessId self,
       boolean isFounded,
       ClusterMetadata metadata,
       Collection<Integer> members,
-      Set<Integer> absent) {
+      Set<Integer> absent,
+      List<String> outdated,
+      StandAside.@Nullable Reason aside) {
     NodeMetadata own = metadata.nodes().get(self.nodeId());
     boolean takenIn = own != null && own.process().equals(self) && own.alive();
     boolean hasShards = !metadata.shards().isEmpty();
@@ -44,11 +52,19 @@ final class Readiness {
     if (members.stream().filter(absent::contains).count() > dispensable) {
       return List.of();
     }
+    if (own != null && own.process().equals(self)) {
+      if (!own.alive() && aside != null) {
+        return List.of("This node stands aside because of " + words(aside) + ".");
+      }
+      if (!outdated.isEmpty()) {
+        return outdated;
+      }
+    }
     if (own == null || !takenIn) {
-      return List.of("The cluster has not taken this node in yet.");
+      return List.of(NOT_TAKEN_IN);
     }
     if (!hasShards) {
-      return List.of("The cluster has no shards yet.");
+      return List.of(NO_SHARDS);
     }
     List<String> problems = new ArrayList<>();
     for (ShardMetadata shard : metadata.shards().values()) {
@@ -57,6 +73,14 @@ final class Readiness {
       }
     }
     return problems;
+  }
+
+  private static String words(StandAside.Reason reason) {
+    return switch (reason) {
+      case BROKEN_LINK -> "a broken link";
+      case SLOW_LINK -> "slow or lossy links";
+      case SICK_DISK -> "a sick disk";
+    };
   }
 
   /**

@@ -14,8 +14,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Serves {@code /metrics} for Prometheus, {@code /livez} (the process should not be restarted) and
- * {@code /readyz} (it should get traffic) over plain HTTP.
+ * Serves {@code /metrics} for Prometheus, {@code /livez} (the process should not be restarted),
+ * {@code /servez} (it can serve calls) and {@code /readyz} (the next node may be restarted) over
+ * plain HTTP.
  */
 public final class MetricsServer implements AutoCloseable {
   private static final String TEXT = "text/plain; charset=utf-8";
@@ -29,14 +30,16 @@ public final class MetricsServer implements AutoCloseable {
 
   /**
    * @param dead reasons why the process needs a restart; empty if it needs none
-   * @param unready reasons why it should get no traffic; empty if it should. It gets true for
-   *     {@code /readyz?strict}.
+   * @param notServing reasons why it should get no traffic; empty if it should
+   * @param unready reasons why a rolling restart must wait for it. It gets true for {@code
+   *     /readyz?strict}.
    */
   public MetricsServer(
       Address address,
       ThreadFactory threads,
       Supplier<String> metrics,
       Supplier<List<String>> dead,
+      Supplier<List<String>> notServing,
       Function<Boolean, List<String>> unready) {
     try {
       server = HttpServer.create(address.resolve(), 16);
@@ -51,6 +54,7 @@ public final class MetricsServer implements AutoCloseable {
     }
     server.createContext("/metrics", exchange -> answer(exchange, 200, PROMETHEUS, metrics.get()));
     server.createContext("/livez", exchange -> answer(exchange, dead.get()));
+    server.createContext("/servez", exchange -> answer(exchange, notServing.get()));
     server.createContext(
         "/readyz",
         exchange ->

@@ -76,8 +76,10 @@ public final class NodeMetrics implements AutoCloseable {
   private final Map<Failure, Counter> refused = new EnumMap<>(Failure.class);
   private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
 
-  /** Updates the gauges of a shard. */
-  private record Refresh(int shard, Runnable task) {}
+  /** Updates the gauges of a shard, or of the node. */
+  private record Refresh(int shard, Runnable task) {
+    static final int NO_SHARD = -1;
+  }
 
   /** The updates that run before each scrape. */
   private final List<Refresh> refreshed = new CopyOnWriteArrayList<>();
@@ -218,6 +220,18 @@ public final class NodeMetrics implements AutoCloseable {
             .description(meaning)
             .tag("shard", Integer.toString(shard))
             .register(registry);
+    refreshAtScrape(shard, gauges, label, values);
+  }
+
+  /** Registers a gauge of the node with a changing set of series, like {@link #shardGauges}. */
+  public void gauges(
+      String name, String meaning, String label, Supplier<Map<String, Double>> values) {
+    MultiGauge gauges = MultiGauge.builder(name).description(meaning).register(registry);
+    refreshAtScrape(Refresh.NO_SHARD, gauges, label, values);
+  }
+
+  private void refreshAtScrape(
+      int shard, MultiGauge gauges, String label, Supplier<Map<String, Double>> values) {
     refreshed.add(
         new Refresh(
             shard,

@@ -11,12 +11,14 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.StandAside;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests the readiness of node 1 in a cluster of three. */
@@ -25,7 +27,7 @@ class ReadinessTest {
   private static final String NOT_IN_SYNC = "Shard 0: this node is not in sync yet.";
 
   /** Metadata with the second start of node 1 and the first starts of the others. */
-  private static ClusterMetadata metadata(boolean alive, ShardMetadata... shards) {
+  static ClusterMetadata metadata(boolean alive, ShardMetadata... shards) {
     TreeMap<Integer, NodeMetadata> nodes = new TreeMap<>();
     for (int id = 1; id <= 3; id++) {
       boolean isSelf = id == 1;
@@ -50,7 +52,7 @@ class ReadinessTest {
     return new UUID(0, nodeId);
   }
 
-  private static ShardMetadata shard(int leader, Integer... inSync) {
+  static ShardMetadata shard(int leader, Integer... inSync) {
     return checkedAt(1, leader, inSync);
   }
 
@@ -63,7 +65,13 @@ class ReadinessTest {
   private static List<String> problems(
       long start, boolean isFounded, ClusterMetadata metadata, Integer... absent) {
     return Readiness.problems(
-        new ProcessId(1, store(1), start), isFounded, metadata, List.of(1, 2, 3), Set.of(absent));
+        new ProcessId(1, store(1), start),
+        isFounded,
+        metadata,
+        List.of(1, 2, 3),
+        Set.of(absent),
+        List.of(),
+        null);
   }
 
   @Test
@@ -100,5 +108,29 @@ class ReadinessTest {
     assertThat(problems(3, true, metadata(true, shard(2, 1, 2, 3)), 3))
         .containsExactly(NOT_TAKEN_IN);
     assertThat(problems(2, true, metadata(true, shard(NodeMetadata.NONE, 3)), 3)).isEmpty();
+  }
+
+  @Test
+  void outdatedMetadataDoesNotMakeANodeReady() {
+    assertThat(whenCutOff(true, null)).containsExactly("Cut off.");
+    assertThat(whenCutOff(true, null, 2, 3)).as("the others must be started").isEmpty();
+  }
+
+  @Test
+  void aNodeThatStandsAsideSaysWhy() {
+    assertThat(whenCutOff(false, StandAside.Reason.BROKEN_LINK))
+        .containsExactly("This node stands aside because of a broken link.");
+  }
+
+  private static List<String> whenCutOff(
+      boolean alive, StandAside.@Nullable Reason aside, Integer... absent) {
+    return Readiness.problems(
+        new ProcessId(1, store(1), 2),
+        true,
+        metadata(alive, shard(2, 1, 2, 3)),
+        List.of(1, 2, 3),
+        Set.of(absent),
+        List.of("Cut off."),
+        aside);
   }
 }

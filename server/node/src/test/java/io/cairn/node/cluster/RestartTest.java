@@ -97,15 +97,20 @@ class RestartTest {
                   URI.create(
                       "http://127.0.0.1:" + cluster.node(1).ports().metrics() + "/readyz?strict")))
           .isEqualTo(503);
+      URI servez = URI.create("http://127.0.0.1:" + cluster.node(1).ports().metrics() + "/servez");
+      assertThat(statusOf(servez)).isEqualTo(503);
       cluster.start(2);
       cluster.start(3);
       cluster.awaitInSync(3);
       await()
           .atMost(PATIENCE)
           .until(() -> cluster.node(1).cluster().waitedForBecause(true).isEmpty());
+      await().atMost(PATIENCE).until(() -> statusOf(servez) == 200);
 
       cluster.stop(3);
       cluster.stop(2);
+      await().atMost(PATIENCE).until(() -> statusOf(servez) == 503);
+      assertThat(cluster.node(1).cluster().waitedForBecause(true)).isNotEmpty();
       cluster.wipe(2);
       ClusterNode empty = cluster.start(2).cluster();
       await().atMost(PATIENCE).until(() -> empty.unreachable().containsValue(3));

@@ -1,0 +1,218 @@
+package io.cairn.cli.cluster;
+
+import static io.cairn.v1.AsideReason.ASIDE_REASON_BROKEN_LINK;
+import static io.cairn.v1.AsideReason.ASIDE_REASON_SLOW_LINK;
+import static io.cairn.v1.LinkState.LINK_STATE_METADATA_UNREACHABLE;
+import static io.cairn.v1.LinkState.LINK_STATE_UNHEARD;
+import static io.cairn.v1.LinkState.LINK_STATE_UNREACHABLE;
+import static io.cairn.v1.LinkState.LINK_STATE_UP;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.cli.shell.DataOut;
+import io.cairn.v1.AsideReason;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.NodeHealth;
+import io.cairn.v1.NodeLink;
+import io.cairn.v1.StatusResponse;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The status of a cluster with faults in its network. */
+class ClusterLinksTest {
+  private final DescribeResponse.Builder agreed =
+      DescribeResponse.newBuilder().setController(1).addAllMetadataMembers(List.of(1, 2, 3));
+  private final Map<Integer, StatusResponse.Builder> running = new TreeMap<>();
+  private final Map<Integer, String> silent = new TreeMap<>();
+
+  private void start(int nodes) {
+    agreed.addShardsBuilder().setLeader(1).addReplicas(1).addInSyncReplicas(1);
+    for (int id = 1; id <= nodes; id++) {
+      agreed
+          .addNodesBuilder()
+          .setNodeId(id)
+          .setAlive(true)
+          .setClientAddress(Integer.toString(id))
+          .setPeerAddress("n" + id + ":7401");
+      running.put(id, StatusResponse.newBuilder().setHealth(NodeHealth.NODE_HEALTH_SERVING));
+      for (int peer = 1; peer <= nodes; peer++) {
+        if (peer != id) {
+          node(id)
+              .getNetworkBuilder()
+              .addLinksBuilder()
+              .setPeer(peer)
+              .setState(LINK_STATE_UP)
+              .setRoundTripMicros(400)
+              .setMetadataPort(7402);
+        }
+      }
+    }
+    node(1).addShardsBuilder().setRole("LEADER");
+  }
+
+  private StatusResponse.Builder node(int nodeId) {
+    return Objects.requireNonNull(running.get(nodeId));
+  }
+
+  private NodeLink.Builder link(int from, int to) {
+    return node(from).getNetworkBuilder().getLinksBuilder(to < from ? to - 1 : to - 2);
+  }
+
+  private void block(int from, int to) {
+    String sentence = "Node " + to + " at n" + to + ":7401 cannot be reached: timed out";
+    node(from).addProblems(sentence).putUnreachable(sentence, to);
+    link(from, to).setState(LINK_STATE_UNREACHABLE).setRoundTripMicros(0);
+    if (link(to, from).getState() == LINK_STATE_UP) {
+      link(to, from).setState(LINK_STATE_UNHEARD);
+    }
+  }
+
+  private void isolateThird() {
+    for (int other = 1; other <= 2; other++) {
+      block(other, 3);
+      block(3, other);
+    }
+    node(3).getNetworkBuilder().setCutOff(true);
+  }
+
+  private void standAside(int nodeId, AsideReason reason) {
+    agreed.getNodesBuilder(nodeId - 1).setAlive(false);
+    running.values().forEach(status -> status.getNetworkBuilder().putAside(nodeId, reason));
+  }
+
+  private void silence(int nodeId) {
+    running.remove(nodeId);
+    silent.put(nodeId, "No route.");
+  }
+
+  private ClusterView view() {
+    Map<Integer, StatusResponse> statuses = new TreeMap<>();
+    running.forEach((nodeId, status) -> statuses.put(nodeId, status.build()));
+    return new ClusterView(agreed.build(), statuses, silent);
+  }
+
+  private String screen(boolean all) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new StatusScreen(new DataOut(out), all).print(view(), ClusterProblems.of(view()), List.of());
+    return out.toString(StandardCharsets.UTF_8);
+  }
+
+  private String problem() {
+    List<String> problems = ClusterProblems.of(view()).sentences();
+    assertThat(problems).hasSize(1);
+    return problems.get(0);
+  }
+
+  @Test
+  void aDistantNodeOrASingleLossIsNoProblem() {
+    start(3);
+    link(1, 3).setRoundTripMicros(60_000).setLosses(1);
+    assertThat(screen(false))
+        .startsWith("All is well.")
+        .containsPattern("from node 1 +- +0.4 ms +60 ms");
+  }
+
+  @Test
+  void aBrokenLinkIsNamedOnceWithItsCure() {
+    start(3);
+    block(2, 3);
+    standAside(3, ASIDE_REASON_BROKEN_LINK);
+    assertThat(problem())
+        .startsWith(
+            "Node 2 cannot reach node 3 on port 7401. Node 2 last tried at n3:7401: timed out."
+                + " Node 3 stands aside because of a broken link. Check firewalls");
+    assertThat(screen(false)).contains("stands aside (broken link)", "Check firewalls");
+  }
+
+  @Test
+  void theMetadataPortIsNamed() {
+    start(3);
+    link(1, 2).setState(LINK_STATE_METADATA_UNREACHABLE);
+    link(3, 2).setState(LINK_STATE_METADATA_UNREACHABLE);
+    assertThat(problem()).startsWith("Nodes 1, 3 cannot reach node 2 on port 7402. Check");
+  }
+
+  @Test
+  void slowAndLossyLinksAreNamed() {
+    start(3);
+    link(1, 3).setLosses(8);
+    assertThat(problem()).startsWith("Packets are lost between node 3 and node 1.");
+    link(1, 3).setLosses(0).setRoundTripMicros(100_000);
+    link(3, 2).setRoundTripMicros(101_000);
+    standAside(3, ASIDE_REASON_SLOW_LINK);
+    assertThat(problem())
+        .startsWith("A round trip between node 3 and nodes 1, 2 takes up to 101 ms.")
+        .contains("cluster.distant");
+  }
+
+  @Test
+  void aNodeThatStandsAsideIsNotDownEvenIfOnlyOtherNodesHearIt() {
+    start(3);
+    standAside(3, ASIDE_REASON_SLOW_LINK);
+    silence(3);
+    assertThat(screen(false))
+        .contains("stands aside (slow link)", "Leave it running.")
+        .doesNotContain("down", "not alive");
+  }
+
+  @Test
+  void anIsolatedNodeHasBrokenLinksButADeadOneHasNone() {
+    start(3);
+    isolateThird();
+    agreed.getNodesBuilder(2).setAlive(false);
+    assertThat(problem()).contains("Node 3 cannot reach nodes 1, 2 on port 7401.", "stands aside");
+    silence(3);
+    assertThat(problem()).isEqualTo("Node 3 is not alive.");
+  }
+
+  @Test
+  void theViewOfAMinorityIsMarkedAsOutdated() {
+    start(3);
+    isolateThird();
+    silence(1);
+    silence(2);
+    assertThat(screen(false)).contains("this view may be outdated");
+  }
+
+  @Test
+  void oneBadHostAmongThirtyIsOneProblem() {
+    start(30);
+    for (int from = 1; from < 30; from++) {
+      block(from, 30);
+    }
+    standAside(30, ASIDE_REASON_BROKEN_LINK);
+    assertThat(problem())
+        .startsWith("29 nodes (1, 2, 3, 4, 5, ...) cannot reach node 30 on port 7401.");
+    assertThat(screen(false)).contains("median 0.4 ms", "stands aside (broken link)");
+    assertThat(screen(false).lines()).hasSizeLessThan(30);
+    assertThat(screen(true)).containsPattern("from node 17 to node 30 +broken");
+    assertThat(ClusterReport.of(view()).links()).hasSize(30 * 29);
+  }
+
+  @Test
+  void aRoundTakesTheNewestMetadataAndDoesNotWaitForANodeThatNobodyReaches() {
+    start(3);
+    isolateThird();
+    DescribeResponse outdated = agreed.setVersion(5).build();
+    node(2).getNetworkBuilder().setMetadataVersion(7);
+
+    ClusterView view =
+        new StatusRound(
+                address ->
+                    address.equals("3")
+                        ? new CompletableFuture<>()
+                        : completedFuture(node(Integer.parseInt(address)).build()),
+                address ->
+                    completedFuture(address.equals("2") ? agreed.setVersion(7).build() : outdated))
+            .ask(outdated);
+
+    assertThat(view.agreed().getVersion()).isEqualTo(7);
+    assertThat(view.silent()).containsOnlyKeys(3);
+  }
+}

@@ -1,0 +1,68 @@
+package io.cairn.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.StandAside;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** The contact of node 1 with a cluster whose only shard node 2 leads. */
+class ContactTest {
+  private static final ClusterMetadata METADATA =
+      ReadinessTest.metadata(true, ReadinessTest.shard(2, 2, 3));
+  private static final LinkStatus WELL = new LinkStatus(Map.of(), Map.of(), Map.of(), true, true);
+  private static final LinkStatus ELECTING =
+      new LinkStatus(Map.of(), Map.of(), Map.of(), false, true);
+  private static final LinkStatus ISOLATED =
+      new LinkStatus(Map.of(), Map.of(), Map.of(), false, false);
+
+  private final Contact contact = new Contact();
+
+  private String at(int second, LinkStatus links) {
+    long nanos = TimeUnit.SECONDS.toNanos(second);
+    boolean serves = contact.cutOffBecause(1, links, METADATA, nanos).isEmpty();
+    boolean isCurrent = contact.outdatedBecause(1, links, METADATA, nanos).isEmpty();
+    return (serves ? "serves" : "cut off") + (isCurrent ? "" : ", outdated");
+  }
+
+  @Test
+  void anIsolatedNodeStopsServingUntilItIsBack() {
+    assertThat(at(0, ISOLATED)).as("no grace at the start").isEqualTo("cut off, outdated");
+    assertThat(at(1, WELL)).isEqualTo("serves");
+    assertThat(at(60, ISOLATED)).isEqualTo("serves");
+    assertThat(at(62, ISOLATED)).isEqualTo("cut off, outdated");
+    assertThat(at(63, WELL)).isEqualTo("serves");
+  }
+
+  @Test
+  void anElectionChangesNothingUnlessItLasts() {
+    at(0, WELL);
+    assertThat(at(1, ELECTING)).isEqualTo("serves");
+    assertThat(at(2, ELECTING)).isEqualTo("serves");
+    assertThat(at(3, ELECTING)).isEqualTo("serves, outdated");
+  }
+
+  @Test
+  void aNodeThatStandsAsideServesIfItReachesTheLeaders() {
+    at(0, broken(3, 1));
+    assertThat(at(10, broken(3, 1))).isEqualTo("serves");
+    at(11, broken(2, 2));
+    assertThat(at(20, broken(2, 2))).as("the other end gives way").isEqualTo("serves");
+    at(21, broken(2, 1));
+    assertThat(at(23, broken(2, 1))).isEqualTo("cut off, outdated");
+  }
+
+  private static LinkStatus broken(int peer, int aside) {
+    LinkReport.Link link = new LinkReport.Link(peer, LinkReport.State.UNREACHABLE, 0, 0, false);
+    return new LinkStatus(
+        Map.of(1, new LinkReport(List.of(link), true, false, 0)),
+        Map.of(aside, StandAside.Reason.BROKEN_LINK),
+        Map.of(),
+        true,
+        true);
+  }
+}
