@@ -4,8 +4,10 @@ import io.cairn.replication.core.link.LinkReport.Link;
 import io.cairn.replication.core.link.LinkReport.State;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,10 @@ public final class LinkView {
   private record Entry(LinkReport report, Map<Integer, Link> byPeer, long at, long votesSince) {}
 
   private final SortedMap<Integer, Entry> entries = new TreeMap<>();
+
+  /** The nodes to which a connection has broken since their last report. */
+  private final Set<Integer> doubted = new TreeSet<>();
+
   private long now;
 
   /** Takes the report of a node, which may be this one. */
@@ -42,6 +48,12 @@ public final class LinkView {
     Entry before = entries.get(nodeId);
     long votesSince = before != null && before.report.votes() ? before.votesSince : now;
     entries.put(nodeId, new Entry(report, byPeer, now, votesSince));
+    doubted.remove(nodeId);
+  }
+
+  /** A connection to the node has broken, so its last report no longer vouches for its links. */
+  public void onConnectionLost(int nodeId) {
+    doubted.add(nodeId);
   }
 
   public void tick(int ticks) {
@@ -88,20 +100,28 @@ public final class LinkView {
    * does not explain why a replica lags.
    */
   public boolean isClear(int self, int peer) {
+    return isConfirmed(self, peer)
+        && !isBacklogged(linkOrNull(self, peer))
+        && !isBacklogged(linkOrNull(peer, self));
+  }
+
+  private static boolean isBacklogged(@Nullable Link link) {
+    return link != null && link.backlogged();
+  }
+
+  /** True if both ends have just reported that the link works. Silence does not count here. */
+  public boolean isConfirmed(int self, int peer) {
     Link out = linkOrNull(self, peer);
-    if (out == null || !isClear(out)) {
+    if (out == null || isBroken(self, peer)) {
       return false;
     }
     Entry entry = entries.get(peer);
     if (entry == null) {
       return out.roundTripMicros() == 0; // a node of an earlier release
     }
-    Link back = entry.byPeer.get(self);
-    return now - entry.at <= TICKS_PER_REPORT * 3 / 2 && back != null && isClear(back);
-  }
-
-  private static boolean isClear(Link link) {
-    return link.state() == State.UP && !link.backlogged();
+    return now - entry.at <= TICKS_PER_REPORT * 3 / 2
+        && entry.byPeer.containsKey(self)
+        && !doubted.contains(peer);
   }
 
   /** Returns the round trip between two nodes plus a penalty for losses; 0 if it is unknown. */

@@ -27,6 +27,12 @@ final class BadLinks {
   /** The quiet period after the first fault, the second, and so on: from a second to a minute. */
   private static final List<Integer> QUIET_TICKS = List.of(20, 200, 400, 800, 1_200);
 
+  /**
+   * The quiet period is also as long as the fault was, up to this. A flapping link fails again by
+   * then.
+   */
+  private static final int LONG_FAULT_TICKS = 100;
+
   /** A fault after two good minutes is no relapse. */
   private static final int RELAPSE_TICKS = 2_400;
 
@@ -137,8 +143,12 @@ final class BadLinks {
 
   /** True if the node is outside the set right now, if only for a moment so far. */
   boolean isOutside(int nodeId) {
+    return outsideTicks(nodeId) > 0;
+  }
+
+  long outsideTicks(int nodeId) {
     Probation probation = probations.get(nodeId);
-    return probation != null && probation.outsideTicks > 0;
+    return probation == null ? 0 : probation.outsideTicks;
   }
 
   boolean isConnected(int nodeId) {
@@ -157,6 +167,7 @@ final class BadLinks {
     private int faults;
     private long outsideTicks;
     private long insideTicks;
+    private long quietTicks;
 
     Probation(ProcessId process) {
       this.process = process;
@@ -167,6 +178,7 @@ final class BadLinks {
       if (outsideTicks >= limitTicks) {
         faults = fault == null ? Math.min(faults + 1, QUIET_TICKS.size()) : faults;
         fault = reason;
+        quietTicks = Math.max(quietTicks, Math.min(outsideTicks, LONG_FAULT_TICKS));
       }
       if (fault != null) {
         insideTicks = 0;
@@ -176,11 +188,12 @@ final class BadLinks {
     void onInside(int ticks) {
       outsideTicks = 0;
       insideTicks += ticks;
-      if (fault != null && insideTicks >= QUIET_TICKS.get(faults - 1)) {
+      if (fault != null && insideTicks >= Math.max(quietTicks, QUIET_TICKS.get(faults - 1))) {
         fault = null;
       }
       if (insideTicks >= RELAPSE_TICKS) {
         faults = 0;
+        quietTicks = 0;
       }
     }
   }

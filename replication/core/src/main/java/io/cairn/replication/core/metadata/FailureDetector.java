@@ -167,6 +167,7 @@ public final class FailureDetector {
     WatchedProcess process = processes.get(nodeId);
     if (process != null && process.is(storeId, incarnation) && !standAside.isCutOff(reporter)) {
       process.onHint(reporter);
+      standAside.view().onConnectionLost(nodeId);
     }
   }
 
@@ -189,7 +190,7 @@ public final class FailureDetector {
    */
   public int candidateOrNone(int controller, Collection<Integer> members) {
     WatchedProcess watched = processes.get(controller);
-    if (watched == null || !watched.allOthersGaveAHint()) {
+    if (watched == null || standAside.isCutOff(controller) || !watched.allOthersGaveAHint()) {
       return standAside.successorOrNone(controller);
     }
     return processes.values().stream()

@@ -97,16 +97,20 @@ public final class StandAside {
 
   /**
    * Returns the member that should stand for election because the controller is cut off, which the
-   * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}.
+   * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}. The members
+   * take turns, because one that the controller does not reach has a stale log and cannot win.
    */
   int successorOrNone(int controller) {
     if (!isCutOff(controller)) {
       return NodeMetadata.NONE;
     }
-    return quorum.members.stream()
-        .filter(member -> view.hasReport(member) && !isSuspect(member))
-        .min(Integer::compare)
-        .orElse(NodeMetadata.NONE);
+    List<Integer> fit =
+        quorum.members.stream()
+            .filter(member -> view.hasReport(member) && !isSuspect(member))
+            .sorted()
+            .toList();
+    long turn = Math.max(0, links.outsideTicks(controller) / timeoutTicks() - 1);
+    return fit.isEmpty() ? NodeMetadata.NONE : fit.get((int) (turn % fit.size()));
   }
 
   /**
@@ -128,11 +132,17 @@ public final class StandAside {
   private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites) {
     int nodeId = member.nodeId();
     NodeMetadata node = metadata.nodes().get(nodeId);
-    if (node == null || !node.holds(member) || view.isClear(leader, nodeId)) {
+    if (node == null || !node.holds(member) || (node.alive() && view.isClear(leader, nodeId))) {
       return true; // the network is not the cause
     }
     return links.isConnected(leader)
+        && reachesMajority(leader)
         && (node.alive() ? allowsWrites && standsAside(nodeId) : isSuspect(nodeId));
+  }
+
+  private boolean reachesMajority(int self) {
+    return quorum.members.stream().filter(id -> id == self || view.isConfirmed(self, id)).count()
+        >= ShardMetadata.majority(quorum.members.size());
   }
 
   /**
