@@ -181,7 +181,7 @@ final class Roles {
 
   /** The limit is twice the longest time for which a node is kept aside after its fault. */
   void awaitWell() {
-    if (!Waits.until(Duration.ofSeconds(120), POLL_MILLIS, this::isWell)) {
+    if (!Waits.until(Duration.ofMinutes(2), POLL_MILLIS, this::isWell)) {
       throw new NotInTimeException("the cluster does not become well: " + this);
     }
   }

@@ -18,17 +18,18 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
  * A light load that lasts for the whole run, and the times of its calls. Each shard has a Java
- * client with default settings that puts, gets, commits transactions with the next shard, reads
- * their key, and holds a lock. Each of these series has a thread, so that none hides another's
- * stop.
+ * client with default settings that puts, gets, commits transactions with each other shard in turn,
+ * reads their keys, and holds a lock. Each of these series has a thread, so that none hides
+ * another's stop.
  */
 final class SteadyLoad {
-  static final Duration LOCK_TTL = Duration.ofSeconds(10);
+  private static final Duration LOCK_TTL = Duration.ofSeconds(10);
   private static final int VALUE_BYTES = 100;
 
   private final List<Series> all = new ArrayList<>();
@@ -64,7 +65,8 @@ final class SteadyLoad {
 
   void start(HostedCluster cluster, List<String> shards, Writes writes) {
     for (String shard : shards) {
-      String next = shards.get((shards.indexOf(shard) + 1) % shards.size());
+      List<String> others = shards.stream().filter(other -> !other.equals(shard)).toList();
+      AtomicInteger turn = new AtomicInteger();
       CairnClient client = cluster.client().build();
       byte[] plain = (shard + "plain").getBytes(UTF_8);
       List<byte[]> prepared =
@@ -76,12 +78,11 @@ final class SteadyLoad {
           "txn",
           shard,
           300,
-          () ->
-              writes.commit(
-                  client,
-                  new Txn().increment(shard + "out", 1).increment(next + "in", 1),
-                  List.of(shard, next),
-                  VALUE_BYTES));
+          () -> {
+            String other = others.get(turn.getAndIncrement() % others.size());
+            Txn counters = new Txn().increment(shard + "out", 1).increment(other + "in", 1);
+            writes.commit(client, counters, List.of(shard, other), VALUE_BYTES);
+          });
       repeat("txn-keys", shard, 300, () -> client.multiGet(prepared));
       repeat(
           "lock",
