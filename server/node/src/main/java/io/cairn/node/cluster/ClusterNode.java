@@ -238,7 +238,10 @@ public final class ClusterNode implements AutoCloseable {
       SnapshotFetcher copies =
           new SnapshotFetcher(
               directory,
-              peers::channelOrNull,
+              nodeId -> {
+                String address = peers.addressOrNull(nodeId);
+                return address == null ? null : peers.newChannel(address);
+              },
               quorum,
               (shard, received) -> {
                 opened.reopen(shard, received);

@@ -8,16 +8,17 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
-import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -52,56 +52,54 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
   private static final long AGAIN_MILLIS = 500;
+  private static final long WAIT_MILLIS = 1_000;
 
-  /**
-   * Longest wait for the next part of a copy. A source sends only one copy at a time, so another
-   * source may answer sooner.
-   */
-  private static final long SILENCE_MILLIS = 60_000;
+  /** The calls to a source that has sent a part. It can continue, while another must start over. */
+  private static final int RESUME_CALLS = 2;
 
   private final DataDirectory directory;
   private final DiskRoom room;
-  private final IntFunction<@Nullable Channel> channels;
+  private final SourceChannels channels;
   private final MetadataQuorum quorum;
   private final Reopener reopener;
   private final FailStop failStop;
   private final Hello hello;
-  private final long silenceMillis;
+  private final long waitMillis;
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
   private final Set<ReceivedSnapshot> unfinished = ConcurrentHashMap.newKeySet();
   private final NodeThread receiver;
 
   /**
-   * @param channels the channel to a node, or null if there is none
+   * @param newChannel opens a channel to a node; returns null if its address is unknown
    */
   public SnapshotFetcher(
       DataDirectory directory,
-      IntFunction<@Nullable Channel> channels,
+      IntFunction<@Nullable ManagedChannel> newChannel,
       MetadataQuorum quorum,
       Reopener reopener,
       FailStop failStop,
       Hello hello) {
-    this(directory, channels, quorum, reopener, failStop, hello, SILENCE_MILLIS);
+    this(directory, newChannel, quorum, reopener, failStop, hello, WAIT_MILLIS);
   }
 
   SnapshotFetcher(
       DataDirectory directory,
-      IntFunction<@Nullable Channel> channels,
+      IntFunction<@Nullable ManagedChannel> newChannel,
       MetadataQuorum quorum,
       Reopener reopener,
       FailStop failStop,
       Hello hello,
-      long silenceMillis) {
+      long waitMillis) {
     this.directory = directory;
     room = new DiskRoom(directory.path());
     var unused = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
-    this.channels = channels;
     this.quorum = quorum;
     this.reopener = reopener;
     this.failStop = failStop;
     this.hello = hello;
-    this.silenceMillis = silenceMillis;
+    this.waitMillis = waitMillis;
     receiver = new NodeThread("cairn-snapshot-fetch", failStop);
+    channels = new SourceChannels(newChannel, receiver);
   }
 
   /** Replaces a shard whose replica cannot catch up from the leader's log, and reopens it. */
@@ -112,7 +110,7 @@ public final class SnapshotFetcher implements AutoCloseable {
         () -> {
           ReceivedSnapshot snapshot = newSnapshot(shard);
           unfinished.add(snapshot);
-          attempt(shard, snapshot, 0);
+          attempt(shard, snapshot, NodeMetadata.NONE, 0);
         });
   }
 
@@ -142,7 +140,11 @@ public final class SnapshotFetcher implements AutoCloseable {
         });
   }
 
-  private void attempt(int shard, ReceivedSnapshot snapshot, int turn)
+  /**
+   * @param last the source of the previous attempt
+   * @param resumes how often that source is still called before the next one
+   */
+  private void attempt(int shard, ReceivedSnapshot snapshot, int last, int resumes)
       throws IOException, InterruptedException {
     if (isInSync(shard)) { // only an operator can force this
       LOG.warn("Shard {} is no longer copied, because this node was forced to lead it", shard);
@@ -155,16 +157,23 @@ public final class SnapshotFetcher implements AutoCloseable {
       return;
     }
     List<Integer> sources = sources(shard);
-    Outcome outcome =
-        sources.isEmpty()
-            ? Outcome.NOTHING
-            : fetch(shard, sources.get(turn % sources.size()), snapshot, 0);
+    if (sources.isEmpty()) {
+      later(shard, AGAIN_MILLIS, () -> attempt(shard, snapshot, last, resumes));
+      return;
+    }
+    boolean stays = resumes > 0 && sources.contains(last);
+    int source = stays ? last : sources.get((sources.indexOf(last) + 1) % sources.size());
+    Outcome outcome = fetch(shard, source, snapshot, 0);
     if (outcome == Outcome.WHOLE) {
       finish(shard, snapshot, true);
     } else {
-      // The same source can continue its copy. Another one must start over.
-      int next = outcome == Outcome.A_PART ? turn : turn + 1;
-      later(shard, AGAIN_MILLIS, () -> attempt(shard, snapshot, next));
+      int left =
+          switch (outcome) {
+            case A_PART -> RESUME_CALLS;
+            case NOTHING -> stays ? resumes - 1 : 0;
+            case WHOLE, DAMAGED -> 0;
+          };
+      later(shard, AGAIN_MILLIS, () -> attempt(shard, snapshot, source, left));
     }
   }
 
@@ -219,7 +228,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   private @Nullable History historyOrNull(ShardMetadata agreed) throws InterruptedException {
-    Channel channel = agreed.hasLeader() ? channels.apply(agreed.leader()) : null;
+    Channel channel = agreed.hasLeader() ? channels.channelOrNull(agreed.leader()) : null;
     if (channel == null) {
       return null;
     }
@@ -231,17 +240,16 @@ public final class SnapshotFetcher implements AutoCloseable {
             .setHeaderOnly(true)
             .build();
     Context before = context.attach();
-    BlockingClientCall<?, SnapshotPart> call =
-        PeerGrpc.newBlockingV2Stub(channel).fetchSnapshot(request);
-    try {
-      SnapshotPart first = call.read(silenceMillis, TimeUnit.MILLISECONDS);
+    try (SnapshotCall call = new SnapshotCall(channel, request, waitMillis)) {
+      SnapshotPart first = call.nextOrNull();
       return first == null ? null : SnapshotWriter.historyOf(first.getHeader());
-    } catch (StatusException | TimeoutException failed) {
+    } catch (StatusException | IOException failed) {
+      channels.onFailed(agreed.leader());
       LOG.debug("The leader of shard {} does not answer: {}", agreed.shard(), failed.toString());
       return null;
     } finally {
-      call.cancel("only the header is needed", null);
       context.detach(before);
+      channels.onCallEnded();
     }
   }
 
@@ -279,7 +287,7 @@ public final class SnapshotFetcher implements AutoCloseable {
    */
   private Outcome fetch(int shard, int source, ReceivedSnapshot snapshot, long leaderEpoch)
       throws InterruptedException {
-    Channel channel = channels.apply(source);
+    Channel channel = channels.channelOrNull(source);
     if (channel == null) {
       return Outcome.NOTHING;
     }
@@ -288,10 +296,11 @@ public final class SnapshotFetcher implements AutoCloseable {
     try {
       FetchSnapshotRequest request =
           request(shard, source, snapshot).setWholeLog(leaderEpoch > 0).build();
-      receive(PeerGrpc.newBlockingV2Stub(channel).fetchSnapshot(request), writer);
+      receive(channel, request, writer);
       LOG.info("Shard {} was copied from node {}", shard, source);
       return Outcome.WHOLE;
     } catch (StatusException | IOException | StoreException failed) {
+      channels.onFailed(source);
       boolean isOwnDisk = failed instanceof StoreException unread && unread.isReadError();
       if ((Damage.isCauseOf(failed) && !isOwnDisk)
           || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
@@ -310,22 +319,17 @@ public final class SnapshotFetcher implements AutoCloseable {
       return writer.hasWrittenAny() ? Outcome.A_PART : Outcome.NOTHING;
     } finally {
       context.detach(before);
+      channels.onCallEnded();
     }
   }
 
-  private void receive(BlockingClientCall<?, SnapshotPart> call, SnapshotWriter writer)
+  private void receive(Channel channel, FetchSnapshotRequest request, SnapshotWriter writer)
       throws InterruptedException, StatusException, IOException {
-    try {
-      SnapshotPart part = call.read(silenceMillis, TimeUnit.MILLISECONDS);
-      while (part != null) {
+    try (SnapshotCall call = new SnapshotCall(channel, request, waitMillis)) {
+      for (SnapshotPart part = call.nextOrNull(); part != null; part = call.nextOrNull()) {
         writer.write(part);
-        part = call.read(silenceMillis, TimeUnit.MILLISECONDS);
       }
       writer.finish();
-    } catch (TimeoutException silent) {
-      throw new IOException("nothing has arrived for " + silenceMillis + " ms", silent);
-    } finally {
-      call.cancel("the copy is no longer received", null); // else the source would wait
     }
   }
 
@@ -355,6 +359,7 @@ public final class SnapshotFetcher implements AutoCloseable {
 
     context.cancel(null);
     NodeThread.end(receiver, 5);
+    channels.close();
     for (ReceivedSnapshot snapshot : unfinished) {
       try {
         snapshot.close();

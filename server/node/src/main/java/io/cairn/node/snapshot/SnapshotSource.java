@@ -20,9 +20,10 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +54,12 @@ public final class SnapshotSource implements AutoCloseable {
   private final long bytesPerSecond;
   private final NodeThread sender;
 
-  /** Copies whose call ended early. Used only by the sender's thread. */
-  private final Set<SnapshotCopy> kept = new HashSet<>();
+  /** Copies whose call ended early, with that call. Used only by the sender's thread. */
+  private final Map<SnapshotCopy, ServerCallStreamObserver<SnapshotPart>> kept = new HashMap<>();
+
+  /** Each node's newest call. A node makes one at a time, so it has given up its earlier calls. */
+  private final Map<Integer, ServerCallStreamObserver<SnapshotPart>> newest =
+      new ConcurrentHashMap<>();
 
   private volatile boolean closed;
 
@@ -75,6 +80,7 @@ public final class SnapshotSource implements AutoCloseable {
       receiver.onError(
           Status.UNAVAILABLE.withDescription("the node is stopping").asRuntimeException());
     } else {
+      newest.put(request.getFrom().getNodeId(), receiver);
       sender.execute(() -> sendNow(request, receiver));
     }
   }
@@ -144,7 +150,7 @@ public final class SnapshotSource implements AutoCloseable {
           copy.close();
         }
       } else if (copy != null) {
-        keepForAWhile(copy);
+        keepForAWhile(copy, receiver);
       }
       if (!receiver.isCancelled()) {
         receiver.onError(
@@ -176,7 +182,7 @@ public final class SnapshotSource implements AutoCloseable {
   }
 
   private @Nullable SnapshotCopy takeKeptOrNull(int shard, int node) {
-    for (SnapshotCopy copy : kept) {
+    for (SnapshotCopy copy : kept.keySet()) {
       if (copy.isFor(shard, node)) {
         kept.remove(copy);
         return copy;
@@ -185,13 +191,13 @@ public final class SnapshotSource implements AutoCloseable {
     return null;
   }
 
-  private void keepForAWhile(SnapshotCopy copy) {
-    kept.add(copy);
+  private void keepForAWhile(SnapshotCopy copy, ServerCallStreamObserver<SnapshotPart> ended) {
+    kept.put(copy, ended);
     sender.after(
         KEEP_SECONDS,
         TimeUnit.SECONDS,
         () -> {
-          if (kept.remove(copy)) {
+          if (kept.remove(copy, ended)) { // a later call has its own time
             copy.close();
           }
         });
@@ -217,7 +223,7 @@ public final class SnapshotSource implements AutoCloseable {
   private void await(ServerCallStreamObserver<SnapshotPart> receiver) throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STALLED_SECONDS);
     while (!receiver.isReady()) {
-      if (receiver.isCancelled() || closed) {
+      if (receiver.isCancelled() || closed || !newest.containsValue(receiver)) {
         throw new IOException("the receiver is gone");
       }
       if (System.nanoTime() - deadline > 0) {
@@ -238,7 +244,7 @@ public final class SnapshotSource implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    sender.execute(() -> kept.forEach(SnapshotCopy::close));
+    sender.execute(() -> kept.keySet().forEach(SnapshotCopy::close));
     NodeThread.end(sender, 5);
   }
 }

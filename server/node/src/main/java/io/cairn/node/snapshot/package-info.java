@@ -6,7 +6,7 @@
  *   <li>Such a replica stops. {@link io.cairn.node.snapshot.SnapshotFetcher} asks the leader for a
  *       copy of its store, or another in-sync replica.
  *   <li>On that node, {@link io.cairn.node.snapshot.SnapshotSource} makes the copy, keeps the log
- *       that follows it, and sends the files in chunks.
+ *       that follows it, and sends the files in chunks, on a connection that carries nothing else.
  *   <li>On the receiver, {@link io.cairn.node.snapshot.ReceivedSnapshot} writes them to the shard's
  *       folder. An interrupted copy continues where it stopped.
  *   <li>When the copy is complete, the shard is reopened ({@code Shards.reopen}). First, {@code

@@ -24,7 +24,6 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import io.cairn.replication.metadata.SoleMetadata;
-import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -84,7 +83,7 @@ class SnapshotFetcherTest {
 
   @Test
   void aSourceThatSendsNothingIsGivenUp() throws IOException {
-    fetchFrom(new Source(List.of()), 50);
+    fetchFrom(new Source(List.of()), 1);
   }
 
   /** The source sends one copy at a time: a call that nobody reads would hold up the others. */
@@ -96,22 +95,25 @@ class SnapshotFetcherTest {
             List.of(
                 SnapshotPart.newBuilder().setHeader(SnapshotHeader.getDefaultInstance()).build(),
                 SnapshotPart.newBuilder().setChunk(fromTheMiddle).build())),
-        60_000);
+        1_000);
   }
 
   /** Fetches from the source until a second call has come, and the first was cancelled. */
-  private void fetchFrom(Source source, long silenceMillis) throws IOException {
+  private void fetchFrom(Source source, long waitMillis) throws IOException {
     String name = InProcessServerBuilder.generateName();
     Server server = InProcessServerBuilder.forName(name).addService(source).build().start();
-    ManagedChannel channel = InProcessChannelBuilder.forName(name).build();
     try (SoleMetadata quorum = ledByTheOther();
         DataDirectory directory = directory();
-        SnapshotFetcher fetcher = fetcher(directory, nodeId -> channel, quorum, silenceMillis)) {
+        SnapshotFetcher fetcher =
+            fetcher(
+                directory,
+                nodeId -> InProcessChannelBuilder.forName(name).build(),
+                quorum,
+                waitMillis)) {
       fetcher.fetch(0);
       await().until(() -> source.calls.get() > 1 && source.cancelled.get() > 0);
       assertThat(reopened).isEmpty();
     } finally {
-      channel.shutdownNow();
       server.shutdownNow();
     }
   }
@@ -137,9 +139,9 @@ class SnapshotFetcherTest {
 
   private SnapshotFetcher fetcher(
       DataDirectory directory,
-      IntFunction<@Nullable Channel> channels,
+      IntFunction<@Nullable ManagedChannel> channels,
       SoleMetadata quorum,
-      long silenceMillis) {
+      long waitMillis) {
     return new SnapshotFetcher(
         directory,
         channels,
@@ -152,7 +154,7 @@ class SnapshotFetcherTest {
         },
         new FailStop(failure -> reopened.add(failure.reason())),
         Hello.newBuilder().setNodeId(1).build(),
-        silenceMillis);
+        waitMillis);
   }
 
   /** Metadata in which only the other node is in sync. */
