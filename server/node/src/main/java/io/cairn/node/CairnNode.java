@@ -7,6 +7,7 @@ import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
@@ -34,7 +35,6 @@ import io.cairn.v1.SecurityStatus;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +43,7 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -120,15 +121,6 @@ public final class CairnNode implements NodeView, AutoCloseable {
     try {
       node.open(engines);
       return node;
-    } catch (UnknownHostException unknown) {
-      node.abandonStart();
-      throw new NodeStartException(
-          "The address listen ("
-              + config.network().listen()
-              + ") cannot be used: "
-              + unknown.getMessage()
-              + ". Choose another --listen.",
-          unknown);
     } catch (IOException unusable) {
       node.abandonStart();
       throw new NodeStartException(
@@ -136,7 +128,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
               + config.network().listen()
               + ") cannot be used: "
               + (unusable.getCause() == null ? unusable : unusable.getCause()).getMessage()
-              + ". Is another node running there? Choose another --listen.",
+              + ". "
+              + AddressAdvice.cure(
+                  "--listen",
+                  config.network().listen(),
+                  "Is another node running there? Choose another --listen."),
           unusable);
     } catch (StoreException refused) {
       node.abandonStart();
@@ -161,7 +157,9 @@ public final class CairnNode implements NodeView, AutoCloseable {
     DataDirectory opened = DataDirectory.open(config);
     directory = opened;
     parts.add(opened::close);
-    warnings = SelfTest.run(opened.path());
+    warnings =
+        Stream.concat(SelfTest.run(opened.path()).stream(), AddressAdvice.warnings(config).stream())
+            .toList();
     warnings.forEach(LOG::warn);
     startMetricsServer();
     ClusterNode joined =

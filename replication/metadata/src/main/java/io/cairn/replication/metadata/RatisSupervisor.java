@@ -211,7 +211,11 @@ final class RatisSupervisor implements AutoCloseable {
             : "cannot be started in " + options.directory();
     String why =
         cause instanceof OverlappingFileLockException ? "it is in use" : cause.getMessage();
-    return "the metadata quorum " + where + ": " + (why == null ? cause.toString() : why);
+    String cure =
+        isOfThePort(failure)
+            ? ". Stop what uses the port, or choose another metadata port in cluster.members"
+            : "";
+    return "the metadata quorum " + where + ": " + (why == null ? cause.toString() : why) + cure;
   }
 
   /** True if the port is taken. Ratis tries to end the process only then. */

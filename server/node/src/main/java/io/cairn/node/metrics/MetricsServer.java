@@ -3,6 +3,7 @@ package io.cairn.node.metrics;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.cairn.node.config.Address;
+import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +50,8 @@ public final class MetricsServer implements AutoCloseable {
               + address
               + ") cannot be used: "
               + failed.getMessage()
-              + ". Choose another one, or off.",
+              + ". "
+              + AddressAdvice.cure("metrics-listen", address, "Choose another one, or off."),
           failed);
     }
     server.createContext("/metrics", exchange -> answer(exchange, 200, PROMETHEUS, metrics.get()));

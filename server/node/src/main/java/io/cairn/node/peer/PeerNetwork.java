@@ -1,6 +1,7 @@
 package io.cairn.node.peer;
 
 import io.cairn.node.config.Address;
+import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
@@ -129,7 +130,11 @@ public final class PeerNetwork implements AutoCloseable {
               + address
               + ") cannot be used: "
               + (unusable.getCause() == null ? unusable : unusable.getCause()).getMessage()
-              + ". Is another node running there? Choose another peer-listen.",
+              + ". "
+              + AddressAdvice.cure(
+                  "peer-listen",
+                  address,
+                  "Is another node running there? Choose another peer-listen."),
           unusable);
     }
   }

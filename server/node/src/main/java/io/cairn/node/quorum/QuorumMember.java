@@ -2,12 +2,17 @@ package io.cairn.node.quorum;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.peer.v1.FoundingAnswer.Founding;
+import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.journal.Inodes;
 import io.cairn.replication.metadata.RatisMetadata;
@@ -27,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** This node as a member of the metadata quorum. Any thread may call it. */
 public final class QuorumMember {
   private static final long TICK_MILLIS = 1_000;
+  private static final long ANSWER_SECONDS = 2;
 
   private final RatisMetadata metadata;
   private final ScheduledExecutorService timer;
@@ -35,6 +41,8 @@ public final class QuorumMember {
   private final RandomId randomId;
   private final QuorumSeats seats;
   private final QuorumAnswers answers;
+  private final QuorumPeers peers;
+  private final ClosedPorts closedPorts;
 
   /** For each node, the process to which this node last connected. */
   private final Map<Integer, ProcessId> answered = new ConcurrentHashMap<>();
@@ -42,14 +50,16 @@ public final class QuorumMember {
   private QuorumMember(
       RatisMetadata metadata,
       QuorumFounding founding,
-      RandomId randomId,
+      QuorumPeers peers,
       ScheduledExecutorService timer,
       FailStop failStop) {
     this.metadata = metadata;
     this.timer = timer;
     this.failStop = failStop;
     this.founding = founding;
-    this.randomId = randomId;
+    this.peers = peers;
+    randomId = peers.randomId();
+    closedPorts = new ClosedPorts(peers.others());
     seats = new QuorumSeats(metadata);
     answers = new QuorumAnswers(metadata, founding, seats, randomId);
   }
@@ -78,12 +88,14 @@ public final class QuorumMember {
     metadata.listen(starts::onMetadata);
     RandomId randomId = new RandomId(directory, metadata);
     long timeoutMillis = config.replication().failureTimeoutMillis();
+    QuorumPeers peers =
+        new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis);
     QuorumFounding founding =
         new QuorumFounding(
             directory.clusterMetadata(),
             directory.earlierStarts(),
             starts,
-            new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis),
+            peers,
             metadata,
             metadata::isFullDisk,
             failStop);
@@ -91,9 +103,15 @@ public final class QuorumMember {
       founding.beginIfKnown();
     } catch (IOException | RuntimeException refused) {
       metadata.close();
+      if (peers.others().isEmpty() && AddressAdvice.isForeign(cluster.peerListen())) {
+        throw new NodeStartException(
+            "The metadata port cannot be used. "
+                + AddressAdvice.cure("peer-listen", cluster.peerListen(), ""),
+            refused);
+      }
       throw refused;
     }
-    return new QuorumMember(metadata, founding, randomId, timer, failStop);
+    return new QuorumMember(metadata, founding, peers, timer, failStop);
   }
 
   private static RatisOptions options(
@@ -160,11 +178,11 @@ public final class QuorumMember {
     return findings;
   }
 
-  /** Returns a sentence while damage keeps this member from voting. */
+  /** Returns sentences while damage or closed ports keep this member from working. */
   public List<String> problems() {
     String damage = founding.damageOrNull();
     return damage == null
-        ? List.of()
+        ? closedPorts.problems()
         : List.of(
             "This node's part of the metadata quorum is damaged: "
                 + damage
@@ -208,9 +226,35 @@ public final class QuorumMember {
     try {
       randomId.tick();
       seats.maybeForget();
+      checkPorts();
     } catch (RuntimeException failed) {
       failStop.fail("The members of the metadata quorum cannot be changed", failed);
     }
+  }
+
+  /** A node of a cluster that works has no problem of its own: the status names broken links. */
+  private void checkPorts() {
+    boolean works =
+        metadata.controllerOrNone() != NodeMetadata.NONE && !metadata.current().shards().isEmpty();
+    if (works) {
+      closedPorts.reset();
+    } else {
+      closedPorts.onRound(metadata.unreachedMembers());
+      peers.others().forEach(this::askWhetherRunning);
+    }
+  }
+
+  private void askWhetherRunning(NodeConfig.Member other) {
+    int nodeId = other.nodeId();
+    peers
+        .stub(other, ANSWER_SECONDS)
+        .askFounding(
+            FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
+            peers.answer(
+                answer ->
+                    closedPorts.onPeerPort(
+                        nodeId, answer.getFounding() != Founding.FOUNDING_NOT_BEGUN),
+                () -> closedPorts.onPeerPort(nodeId, false)));
   }
 
   /** Closes the connections to the other members. The metadata is closed separately. */

@@ -1,0 +1,81 @@
+package io.cairn.node.quorum;
+
+import io.cairn.node.config.Address;
+import io.cairn.node.config.NodeConfig;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Names the members that answer on their peer port but not on their metadata port, while that may
+ * be what keeps the cluster from working. Used by the quorum's thread.
+ */
+final class ClosedPorts {
+  private static final Logger LOG = LoggerFactory.getLogger(ClosedPorts.class);
+
+  /** A member that starts opens its peer port first. */
+  private static final int ROUNDS = 4;
+
+  private final List<NodeConfig.Member> others;
+  private final Set<Integer> running = new HashSet<>();
+  private final Map<Integer, Integer> runningRounds = new HashMap<>();
+  private volatile List<String> problems = List.of();
+
+  ClosedPorts(List<NodeConfig.Member> others) {
+    this.others = others;
+  }
+
+  /** Notes whether a member has answered on its peer port that it is part of the quorum. */
+  void onPeerPort(int nodeId, boolean runs) {
+    if (runs) {
+      running.add(nodeId);
+    } else {
+      running.remove(nodeId);
+    }
+  }
+
+  /** Called instead of {@link #onRound} while the cluster works. */
+  void reset() {
+    running.clear();
+    runningRounds.clear();
+    problems = List.of();
+  }
+
+  /** Called each second with the members whose metadata port does not answer. */
+  void onRound(Set<Integer> unreached) {
+    // Without a majority the cause is another, and a member may not have opened its port yet.
+    boolean majorityRuns = 2 * (running.size() + 1) > others.size() + 1;
+    List<String> found = new ArrayList<>();
+    for (NodeConfig.Member other : others) {
+      int nodeId = other.nodeId();
+      if (!majorityRuns || !running.contains(nodeId)) {
+        runningRounds.remove(nodeId);
+      } else if (runningRounds.merge(nodeId, 1, Integer::sum) >= ROUNDS
+          && unreached.contains(nodeId)) {
+        found.add(sentence(other));
+      }
+    }
+    found.stream().filter(problem -> !problems.contains(problem)).forEach(LOG::warn);
+    problems = List.copyOf(found);
+  }
+
+  private static String sentence(NodeConfig.Member other) {
+    return "Node "
+        + other.nodeId()
+        + " runs, but does not answer on its metadata port ("
+        + new Address(other.peer().host(), other.metadataPort())
+        + "). Open TCP port "
+        + other.metadataPort()
+        + " between all members, in both directions. If it is open, see that node's log.";
+  }
+
+  /** Any thread. */
+  List<String> problems() {
+    return problems;
+  }
+}
