@@ -3,6 +3,7 @@ package io.cairn.replication.core.metadata;
 import io.cairn.replication.core.link.HealthySet;
 import io.cairn.replication.core.link.LinkView;
 import io.cairn.replication.core.metadata.StandAside.Reason;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -72,9 +73,11 @@ final class BadLinks {
                     .thenComparing(node -> !node.alive()))
             .map(NodeMetadata::nodeId)
             .toList();
-    connected = HealthySet.of(running, quorum.members(), view::isBroken);
-    Set<Integer> quick =
-        quickOf(running.stream().filter(connected::contains).toList(), metadata, quorum.members());
+    Set<Integer> quick = quickOf(running, metadata, quorum.members());
+    // Lossy links break now and then. Their nodes must not outvote a quick one at that moment.
+    List<Integer> candidates = new ArrayList<>(running);
+    quick.forEach(kept -> candidates.removeIf(other -> view.isBroken(kept, other)));
+    connected = HealthySet.of(candidates, quorum.members(), view::isBroken);
     probations.forEach(
         (nodeId, probation) -> {
           if (isCutOff(nodeId)) {
@@ -89,9 +92,15 @@ final class BadLinks {
     recallWhereNeeded(quorum.members());
   }
 
-  /** Returns the largest set without a slow link; empty if every majority has one. */
+  /**
+   * Returns the largest set without a slow or broken link; empty if no link is slow, or every
+   * majority has such a link.
+   */
   private Set<Integer> quickOf(
       List<Integer> nodes, ClusterMetadata metadata, List<Integer> members) {
+    if (!anyMayBeSlow(nodes)) {
+      return Set.of();
+    }
     Map<Integer, Long> delays = new TreeMap<>();
     nodes.forEach(node -> delays.put(node, view.majorityDelayMicros(node, nodes)));
     long best = delays.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
@@ -109,7 +118,25 @@ final class BadLinks {
     return HealthySet.of(
         preferred,
         members,
-        (a, b) -> view.delayMicros(a, b) >= (isSlow(a) || isSlow(b) ? limit * 2 / 3 : limit));
+        (a, b) ->
+            view.isBroken(a, b)
+                || view.delayMicros(a, b) >= (isSlow(a) || isSlow(b) ? recovered(limit) : limit));
+  }
+
+  /** A slow link must get clearly below the limit, so that one near it does not come and go. */
+  private static long recovered(long limitMicros) {
+    return limitMicros * 2 / 3;
+  }
+
+  private boolean anyMayBeSlow(List<Integer> nodes) {
+    for (int a : nodes) {
+      for (int b : nodes) {
+        if (a < b && view.delayMicros(a, b) >= recovered(SLOW_MICROS)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private static boolean isAlive(int nodeId, ClusterMetadata metadata) {

@@ -249,7 +249,7 @@ public final class FailureDetector {
     long recently = Math.max(hintTicks, patience * timeoutTicks / 2);
     long heard =
         members.stream()
-            .map(processes::get)
+            .map(member -> processes.get(member))
             .filter(process -> process != null && now - process.heardAt <= recently)
             .count();
     return members.isEmpty() || 2 * heard > members.size();
