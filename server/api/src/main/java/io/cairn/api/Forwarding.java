@@ -17,7 +17,21 @@ public final class Forwarding {
   /** The node answers only for its own shards. */
   public static final String OFF = "off";
 
+  /**
+   * Marks a call from a node that cannot reach the leader. The receiver passes it on, but never to
+   * another forwarder. It comes with {@link #OFF}, so a node of an older release forwards nothing.
+   */
+  public static final Metadata.Key<String> LAST_HOP =
+      Metadata.Key.of("cairn-last-hop", Metadata.ASCII_STRING_MARSHALLER);
+
   private Forwarding() {}
+
+  /** Returns new headers for a call with {@link #LAST_HOP}. */
+  public static Metadata lastHop() {
+    Metadata headers = headers(false);
+    headers.put(LAST_HOP, ON);
+    return headers;
+  }
 
   /** Returns new headers for a call. */
   public static Metadata headers(boolean on) {

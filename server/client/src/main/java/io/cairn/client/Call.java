@@ -54,7 +54,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** True while the request is at a leader that did not answer an earlier attempt in time. */
   private boolean atSilentLeader;
 
-  /** True if the attempts belong to the {@link PatientCalls}. */
+  /** True if a retry could not recover the answer, so that even silence is no timeout. */
   private boolean isPatient;
 
   /** True if the call must not wait behind others in this client, such as a lock's renewal. */
@@ -107,6 +107,10 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     client.enter();
     begin();
     return this;
+  }
+
+  boolean isPatient() {
+    return isPatient;
   }
 
   boolean isUrgent() {
@@ -180,7 +184,28 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     if (lastFailure != null && lastFailure.failure() == Failure.UNREACHABLE) {
       node.reconnect();
     }
-    sendTo(node);
+    if (write == null && waitsAtLiveNode() && node.hasAddress() && node.pulse().isQuiet()) {
+      probeAndSendTo(node);
+    } else {
+      sendTo(node);
+    }
+  }
+
+  /** A clear that is lost on a dead connection cannot be sent again, so a probe goes first. */
+  private void probeAndSendTo(Node node) {
+    Probe.send(
+        node,
+        Math.min(leftNanos(), client.options().attemptNanos(attempts, timeouts)),
+        probe -> {
+          FailureStatus loss = probe.lossOrNull();
+          if (isDone()) {
+            client.leave(); // the caller has cancelled it
+          } else if (loss == null) {
+            sendTo(node);
+          } else {
+            onFailure(node, loss, null, false);
+          }
+        });
   }
 
   private void sendTo(Node node) {
@@ -202,7 +227,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
       client.waiting().addAtSilentLeader(this);
     }
     if (isPatient) {
-      client.waiting().patient().add(this, node);
+      client.waiting().patient().add(next, this, node, node.pulse(), System.nanoTime());
     }
     exchange = next;
     next.start(); // another thread may already make the next attempt when this returns
@@ -236,13 +261,24 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   }
 
   /**
-   * The time for an attempt together with its wait in the client's own queue. Ending that wait
-   * early would only put a retry at the back of the same queue.
+   * The time for an attempt together with its wait in the client's own queue, or at a live node.
+   * Ending that wait early would only put a retry at the back of the same queue.
    */
   long queuedTimeoutNanos() {
-    boolean isLast =
-        rpc.retryRule() == RetryRule.WRITE_ONCE || attempts >= client.options().maxAttempts();
-    return isLast ? timeoutNanos() : leftNanos();
+    return attempts >= client.options().maxAttempts() ? timeoutNanos() : leftNanos();
+  }
+
+  /** True for a write to a shard, which times out only if its connection is silent. */
+  boolean waitsAtLiveNode() {
+    return rpc.retryRule().isWrite() && route.isToLeader();
+  }
+
+  /** Returns how long an unanswered attempt waits before it asks again; not positive to end it. */
+  long patienceNanos(Exchange slow, Node node, Pulse pulse, long sentNanos, long timeoutNanos) {
+    if (route.isToLeader()) {
+      client.waiting().patient().add(slow, this, node, pulse, sentNanos);
+    }
+    return pulse.patienceNanos(sentNanos, timeoutNanos, isUrgent);
   }
 
   /** The time left until the call's deadline, at least 1 ns. */
@@ -284,7 +320,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     }
     if (Failures.isLost(failure) && !isDone()) {
       node.onLost();
-      client.detours().onLost(node.origin());
+      client.detours().onLost(node);
     }
     retryOrFail(node, failure, cause);
   }
@@ -315,9 +351,10 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   }
 
   private void endAttempt() {
+    Exchange ended = exchange;
     exchange = null;
-    if (isPatient) {
-      client.waiting().patient().remove(this);
+    if (isPatient && ended != null) {
+      client.waiting().patient().remove(ended);
     }
     if (atSilentLeader) {
       atSilentLeader = false;
@@ -352,6 +389,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
       return;
     }
     if (!mayRetry(failure)) {
+      if (client.isLastHop() && Failures.isLost(failure)) {
+        client.cluster().refresh(); // for the next call
+      }
       fail(failure, cause);
       return;
     }
@@ -370,6 +410,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   private boolean mayRetry(FailureStatus failure) {
     return attempts < client.options().maxAttempts()
         && !route.fallsApart(failure)
+        && !(client.isLastHop() && Failures.isLost(failure)) // the first hop has other paths
         && (write == null || write.mayOvercome(failure))
         && rpc.retryRule().allows(failure, maybeApplied, attempts >= client.nodes().size());
   }

@@ -54,6 +54,7 @@ final class ClientState implements AutoCloseable {
   private final Locks locks;
   private final AsyncCairnClient ownCalls;
   private final String principal;
+  private final boolean isLastHop;
   private volatile Runnable onClosed = () -> {};
 
   private final AtomicBoolean closed;
@@ -77,6 +78,7 @@ final class ClientState implements AutoCloseable {
     locks = new Locks();
     closed = new AtomicBoolean();
     principal = "";
+    isLastHop = false;
     ownCalls = AsyncCairnClient.ofOwnCalls(this);
     this.reports = reports;
     this.nodes = nodes;
@@ -91,7 +93,8 @@ final class ClientState implements AutoCloseable {
   }
 
   /** A view of a {@link Relay}'s state, whose calls name the caller for whom they are made. */
-  ClientState(ClientState shared, String principal) {
+  ClientState(ClientState shared, String principal, boolean isLastHop) {
+    this.isLastHop = isLastHop;
     this.principal = principal;
     nodes = shared.nodes;
     options = shared.options;
@@ -200,6 +203,16 @@ final class ClientState implements AutoCloseable {
 
   Detours detours() {
     return detours;
+  }
+
+  /** True if another node has already forwarded the calls, so that they must take no detour. */
+  boolean isLastHop() {
+    return isLastHop;
+  }
+
+  /** Returns the node to call: this one, or another that forwards to it. */
+  Node wayTo(Node node) {
+    return isLastHop ? node : detours.to(node);
   }
 
   Callbacks callbacks() {

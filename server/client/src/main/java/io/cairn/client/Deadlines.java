@@ -77,7 +77,8 @@ final class Deadlines {
       }
       if (each.deadlineNanos() - nowNanos <= 0) {
         each.onTimeout();
-      } else {
+      }
+      if (!each.isOver()) {
         earliest = Math.min(earliest, each.deadlineNanos());
       }
     }

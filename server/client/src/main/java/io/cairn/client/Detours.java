@@ -1,15 +1,10 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.MoreExecutors;
-import io.cairn.v1.ClusterGrpc;
-import io.cairn.v1.DescribeRequest;
-import io.cairn.v1.DescribeResponse;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This holds only for a node that a controller counts as alive. A write that is forwarded to a
  * dead node would end with an unknown outcome, whereas a refused connection proves that it was not
- * applied.
+ * applied. The forwarding node need not count as alive, because it may only stand aside.
+ *
+ * <p>A member of the cluster takes detours too, as the {@linkplain ClientState#isLastHop last hop}.
  */
 final class Detours {
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -30,7 +27,7 @@ final class Detours {
   private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final ClientState client;
-  private final Map<Node, Probe> probes = new ConcurrentHashMap<>();
+  private final Map<Node, Outage> outages = new ConcurrentHashMap<>();
 
   Detours(ClientState client) {
     this.client = client;
@@ -38,85 +35,107 @@ final class Detours {
 
   /** Notes that a call found a node unreachable or silent. */
   void onLost(Node node) {
-    // A member's calls take the cluster's own links, and no call may be forwarded twice.
-    if (isAlive(node) && node.hasForwarder() && !client.nodes().hasEmbedded()) {
-      Probe probe = new Probe(node);
-      if (probes.putIfAbsent(node, probe) == null) {
-        probe.send();
+    node.pulse().check();
+    Node origin = node.origin();
+    if (origin.hasForwarder() && !outages.containsKey(origin)) {
+      Outage outage = new Outage(origin);
+      if (outages.putIfAbsent(origin, outage) == null) {
+        outage.probe();
       }
     }
   }
 
-  private boolean isAlive(Node node) {
-    ShardMap map = client.cluster().mapOrNull();
-    return map != null && map.aliveNodes().contains(node);
+  /** Notes that a call failed at this node. Detours through it now try the other nodes. */
+  void onFailed(Node forwarder) {
+    if (forwarder.forwards()) {
+      outages.values().forEach(outage -> outage.leave(forwarder.origin()));
+    }
   }
 
-  /**
-   * Returns the node to call: this one, or another that forwards to it.
-   *
-   * @param failures how often the request has failed, so that it tries the other nodes in turn
-   */
-  Node to(Node node, int failures) {
-    Probe probe = probes.isEmpty() ? null : probes.get(node);
-    ShardMap map = client.cluster().mapOrNull();
-    if (probe == null || map == null || !probe.isCutOff || !isAlive(node)) {
-      return node;
-    }
-    probe.usedNanos = client.timer().nanoTime();
-    List<Node> others =
-        map.aliveNodes().stream()
-            .filter(other -> other.hasForwarder() && !probes.containsKey(other))
-            .toList();
-    if (others.isEmpty()) {
-      return node;
-    }
-    int first = Math.max(0, others.indexOf(client.nodes().preferred()));
-    return others.get((first + failures) % others.size()).forwarder();
+  boolean isCutOff(Node node) {
+    Outage outage = outages.get(node);
+    return outage != null && outage.isCutOff;
   }
 
-  /** Asks a node to describe its cluster, at most once a second, until it answers. */
-  private final class Probe extends ClientCall.Listener<DescribeResponse> {
+  /** Adds the nodes that this client does not reach to the set. */
+  void addCutOff(Set<Node> nodes) {
+    outages.keySet().stream().filter(this::isCutOff).forEach(nodes::add);
+  }
+
+  /** Returns the node to call: this one, or another that forwards to it. */
+  Node to(Node node) {
+    Outage outage = outages.isEmpty() ? null : outages.get(node);
+    ShardMap map = client.cluster().mapOrNull();
+    if (outage == null || map == null || !outage.isCutOff || !map.aliveNodes().contains(node)) {
+      return node;
+    }
+    outage.usedNanos = client.timer().nanoTime();
+    Node via = outage.viaOrNull(map);
+    return via == null ? node : via.forwarder(client.nodes().hasEmbedded());
+  }
+
+  /** A node that has failed. It is probed at most once a second, until it answers. */
+  private final class Outage {
     private final Node node;
     private final long lostNanos = client.timer().nanoTime();
-    private volatile long sentNanos;
     private volatile long usedNanos = lostNanos;
     private volatile boolean isCutOff;
 
-    Probe(Node node) {
+    /** The nodes whose detours have failed, the most recent last. */
+    private final List<Node> tried = new ArrayList<>(); // guarded by this
+
+    private @Nullable Node via; // guarded by this
+
+    Outage(Node node) {
       this.node = node;
     }
 
-    void send() {
-      sentNanos = client.timer().nanoTime();
-      if (client.isClosed() || !isAlive(node) || sentNanos - usedNanos > UNUSED_NANOS) {
-        probes.remove(node);
+    synchronized @Nullable Node viaOrNull(ShardMap map) {
+      if (via == null || isCutOff(via)) {
+        via =
+            client.nodes().all().stream()
+                .filter(other -> other.hasForwarder() && !other.equals(node) && !isCutOff(other))
+                .min(
+                    Comparator.<Node>comparingInt(tried::indexOf)
+                        .thenComparing(outages::containsKey)
+                        .thenComparing(other -> !other.pulse().wasHeardSince(lostNanos))
+                        .thenComparing(other -> !map.aliveNodes().contains(other)))
+                .orElse(null);
+      }
+      return via;
+    }
+
+    synchronized void leave(Node failed) {
+      if (failed.equals(via)) {
+        tried.remove(failed);
+        tried.add(failed);
+        via = null;
+      }
+    }
+
+    void probe() {
+      long sentNanos = client.timer().nanoTime();
+      if (client.isClosed()
+          || !client.nodes().all().contains(node)
+          || sentNanos - usedNanos > UNUSED_NANOS) {
+        outages.remove(node);
         return;
       }
       node.reconnect();
       long timeoutNanos = isCutOff ? client.options().requestTimeout().toNanos() : SILENCE_NANOS;
-      ClientCall<DescribeRequest, DescribeResponse> call =
-          node.newCall(
-              ClusterGrpc.getDescribeMethod(),
-              CallOptions.DEFAULT
-                  .withExecutor(MoreExecutors.directExecutor())
-                  .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
-      call.start(this, node.headers(""));
-      call.request(1);
-      call.sendMessage(DescribeRequest.getDefaultInstance());
-      call.halfClose();
+      Probe.send(node, timeoutNanos, probe -> onProbed(probe, sentNanos));
     }
 
-    @Override
-    public void onClose(Status status, @Nullable Metadata trailers) {
-      if (status.isOk() || !Failures.isLost(Failures.read(status, trailers, node.name()))) {
-        probes.remove(node);
+    private void onProbed(Probe probe, long sentNanos) {
+      if (!probe.metSilence()) {
+        outages.remove(node);
         return;
       }
       node.onLost();
+      node.pulse().check();
       long nowNanos = client.timer().nanoTime();
       isCutOff = nowNanos - lostNanos >= SILENCE_NANOS;
-      client.timer().schedule(this::send, Math.max(0, sentNanos + SILENCE_NANOS - nowNanos));
+      client.timer().schedule(this::probe, Math.max(0, sentNanos + SILENCE_NANOS - nowNanos));
     }
   }
 }

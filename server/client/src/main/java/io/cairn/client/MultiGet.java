@@ -122,11 +122,10 @@ final class MultiGet<R> extends CompletableFuture<R> {
     if (keys.isEmpty()) {
       finish();
     } else {
-      Node preferred = client.nodes().nearest(0);
       Map<@Nullable Node, List<Integer>> byNode = new LinkedHashMap<>();
       for (int i = 0; i < keys.size(); i++) {
         int shard = map.shardOf(keys.get(i));
-        Node node = toLeaders ? map.leaderOrNull(shard) : map.replica(shard, preferred, 0);
+        Node node = toLeaders ? map.leaderOrNull(shard) : client.nodes().replica(map, shard, 0);
         byNode.computeIfAbsent(node, unused -> new ArrayList<>()).add(i);
       }
       send(byNode.values());

@@ -64,6 +64,11 @@ final class Node {
   /** The node whose {@link #forwarder} this is; otherwise this node itself. */
   private volatile Node origin = this;
 
+  /** True for a {@link #forwarder} that a member of the cluster calls. */
+  private volatile boolean isLastHop;
+
+  private volatile Pulse pulse = new Pulse(this);
+  private final Uploads uploads = new Uploads();
   private final AtomicInteger watches = new AtomicInteger();
 
   /** The channels to former addresses, while they finish their calls. */
@@ -126,15 +131,28 @@ final class Node {
     return forwards;
   }
 
+  Pulse pulse() {
+    return pulse;
+  }
+
+  Uploads uploads() {
+    return uploads;
+  }
+
+  boolean hasAddress() {
+    return address != null;
+  }
+
   boolean hasForwarder() {
     return address != null && !forwards;
   }
 
   /** Returns this node with a connection of its own, on which it is asked to pass requests on. */
-  synchronized Node forwarder() {
+  synchronized Node forwarder(boolean asLastHop) {
     if (forwarder == null && address != null && !closed) {
       Node made = new Node(address, true, timer);
       made.origin = this;
+      made.isLastHop = asLastHop;
       forwarder = made;
     }
     return Objects.requireNonNullElse(forwarder, this);
@@ -145,6 +163,10 @@ final class Node {
     return origin;
   }
 
+  boolean isDetour() {
+    return !equals(origin);
+  }
+
   /** Returns the other connections to this node. */
   private Stream<Node> twins() {
     return Stream.concat(siblings.stream(), Stream.ofNullable(forwarder));
@@ -152,7 +174,10 @@ final class Node {
 
   /** Returns the headers for a new call. A node in this process never forwards. */
   Metadata headers(String principal) {
-    Metadata headers = embeddedId == 0 ? Forwarding.headers(forwards) : new Metadata();
+    Metadata headers =
+        embeddedId != 0
+            ? new Metadata()
+            : isLastHop ? Forwarding.lastHop() : Forwarding.headers(forwards);
     if (!principal.isEmpty()) {
       headers.put(Tokens.PRINCIPAL, principal);
     }
@@ -251,6 +276,7 @@ final class Node {
       chosen = siblings.stream().filter(it -> it.watches.get() < limit).findFirst().orElse(null);
       if (chosen == null) {
         chosen = new Node(address, forwards, timer);
+        chosen.isLastHop = isLastHop;
         siblings.add(chosen);
       }
     }
@@ -317,11 +343,29 @@ final class Node {
     }
   }
 
+  /** Calls wait long. A first lookup always replaces the channel, so a live node is spared that. */
+  void onSlow() {
+    if (!pulse.isBeating() || (address != null && address.wasLookedUp())) {
+      onLost();
+    }
+  }
+
   /**
    * @param endsCalls true if the calls under way are certainly at the wrong address
    */
   private void replaceChannel(boolean endsCalls) {
     twins().forEach(sibling -> sibling.replaceChannel(endsCalls));
+    replaceOwnChannel(endsCalls);
+  }
+
+  /** Gives later calls a new connection. Those under way may still get their answers. */
+  void onSilent(Pulse silent) {
+    if (address != null && silent.equals(pulse)) {
+      replaceOwnChannel(false);
+    }
+  }
+
+  private void replaceOwnChannel(boolean endsCalls) {
     ManagedChannel old;
     synchronized (this) {
       old = channel;
@@ -331,6 +375,9 @@ final class Node {
       replaced.removeIf(ManagedChannel::isTerminated);
       replaced.add(old);
       channel = null;
+      if (endsCalls || !pulse.isBeating()) {
+        pulse = new Pulse(this); // answers on the new channel must not keep the old calls waiting
+      }
     }
     shutDown(old);
     if (endsCalls) {

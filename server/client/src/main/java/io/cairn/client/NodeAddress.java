@@ -68,6 +68,10 @@ final class NodeAddress {
     thread.start();
   }
 
+  boolean wasLookedUp() {
+    return !known.isEmpty();
+  }
+
   private void lookUp(long nowNanos, Consumer<Boolean> onMoved) {
     try {
       String name = spell(endpoint.host(), nowNanos / LOOKUP_PAUSE_NANOS);

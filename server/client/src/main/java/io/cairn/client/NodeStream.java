@@ -21,6 +21,7 @@ import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
  * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
- * not time out while the node keeps answering those ahead of it.
+ * not time out while the node keeps answering those ahead of it, and a write does not while the
+ * connection has a {@link Pulse}.
  */
 final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -58,13 +60,17 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()).withOnReadyThreshold(1);
 
   private final Node node;
+  private final Pulse pulse;
   private final ClientCall<PipelineRequest, PipelineResponse> call;
   private final CombiningQueue<Operation<?>> outgoing = new CombiningQueue<>(this::write);
   private final Map<Long, Operation<?>> unanswered = new ConcurrentHashMap<>();
+
+  /** The operations that left the queue too late to be answered. They time out unsent. */
+  private final Set<Operation<?>> skipped = ConcurrentHashMap.newKeySet();
+
   private final AtomicLong unansweredBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
-  private final Deadlines deadlines =
-      new Deadlines(() -> Iterables.concat(unanswered.values(), outgoing.waiting()));
+  private final Deadlines deadlines = new Deadlines(this::operations);
   private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile @Nullable Attributes connection;
@@ -72,6 +78,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   /** The id of an answered operation. All operations with lower ids have reached the node. */
   private volatile long answeredId;
+
+  /** The time from departure to answer, of the last operation that was answered. */
+  private volatile long latencyNanos;
 
   private volatile boolean started;
   private volatile boolean retired;
@@ -85,6 +94,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   NodeStream(Node node) {
     this.node = node;
+    this.pulse = node.pulse();
     this.call = node.newCall(KvGrpc.getPipelineMethod(), OPTIONS);
   }
 
@@ -93,6 +103,12 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     call.request(1);
     started = true;
     outgoing.drain();
+  }
+
+  /** Lists the queue first, so that an operation that leaves it meanwhile is not missed. */
+  private Iterable<Operation<?>> operations() {
+    skipped.removeIf(Operation::isOver);
+    return Iterables.concat(outgoing.waiting(), unanswered.values(), skipped);
   }
 
   boolean isOpen() {
@@ -121,10 +137,12 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     message.setId(lastId.incrementAndGet()); // never 0
     // The node's timeout ends just after the client's. The node's answer then frees the operation's
     // share of the limit on unanswered bytes.
-    message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + timeoutNanos / MILLI_NANOS));
+    long longestNanos = caller.queuedTimeoutNanos();
+    long atNodeNanos = caller.waitsAtLiveNode() ? longestNanos : timeoutNanos;
+    message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + atNodeNanos / MILLI_NANOS));
     rpc.request().accept(message, request);
     message.setPrincipal(caller.principal());
-    return new Operation<>(message.build(), timeoutNanos, rpc.answer(), caller);
+    return new Operation<>(message.build(), timeoutNanos, longestNanos, rpc.answer(), caller);
   }
 
   /** A request on this stream. */
@@ -133,6 +151,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     private final PipelineOperation message;
     private final long bytes;
     private final long timeoutNanos;
+    private final long startNanos = System.nanoTime();
     private volatile long deadlineNanos;
 
     /** The deadline is never extended beyond this time. */
@@ -140,20 +159,22 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     private final Function<PipelineAnswer, @Nullable A> reader;
     private final Call<?, A, ?> caller;
+    private long departedNanos; // published by the map of unanswered operations
     private volatile boolean departed;
     private volatile boolean over;
 
     Operation(
         PipelineOperation message,
         long timeoutNanos,
+        long longestNanos,
         Function<PipelineAnswer, @Nullable A> reader,
         Call<?, A, ?> caller) {
       this.message = message;
       this.bytes = Pipelining.bytesOf(message);
       this.timeoutNanos = timeoutNanos;
-      long nowNanos = System.nanoTime();
-      this.deadlineNanos = nowNanos + timeoutNanos;
-      this.latestDeadlineNanos = nowNanos + caller.queuedTimeoutNanos();
+      this.deadlineNanos =
+          startNanos + (caller.waitsAtLiveNode() ? timeoutNanos / 2 : timeoutNanos);
+      this.latestDeadlineNanos = startNanos + longestNanos;
       this.reader = reader;
       this.caller = caller;
     }
@@ -165,8 +186,16 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       sendSoon();
     }
 
+    /** See {@link SingleExchange#leaveQueue}. Answers move the queue, so they serve as a clock. */
+    boolean isTooLate() {
+      long nowNanos = heardNanos;
+      return latestDeadlineNanos - nowNanos < Math.min(latencyNanos * 3 / 2, nowNanos - startNanos)
+          && !unanswered.isEmpty();
+    }
+
     /** Called just before the request is sent. Returns false if the exchange has already ended. */
     boolean depart() {
+      departedNanos = startNanos + Math.max(0, heardNanos - startNanos);
       departed = true; // set first, so that any later failure treats the request as sent
       return !over;
     }
@@ -237,14 +266,17 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     @Override
     public void onTimeout() {
       long nowNanos = System.nanoTime();
-      long leftNanos =
-          Math.min(heardNanos + timeoutNanos - nowNanos, latestDeadlineNanos - nowNanos);
+      boolean isWrite = caller.waitsAtLiveNode();
+      long patienceNanos =
+          isWrite
+              ? caller.patienceNanos(this, node, pulse, startNanos, timeoutNanos)
+              : heardNanos + timeoutNanos - nowNanos;
+      long leftNanos = Math.min(patienceNanos, latestDeadlineNanos - nowNanos);
       if (leftNanos > 0) {
         deadlineNanos = nowNanos + leftNanos;
-        if (answeredId > message.getId()) { // it has reached the node by now
+        if (!isWrite && answeredId > message.getId()) { // it has reached the node by now
           latestDeadlineNanos = deadlineNanos;
         }
-        deadlines.watch(deadlineNanos);
       } else if (endNow()) {
         caller.onFailure(node, Failures.noAnswer(node.name()), null, departed);
       }
@@ -298,7 +330,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
         if ((message != null && bytes + next.bytes > limit) || !mayBeUnanswered(next)) {
           break;
         }
-        if (next.depart()) {
+        if (next.isTooLate()) {
+          skipped.add(next);
+        } else if (next.depart()) {
           unanswered.put(next.message.getId(), next);
           unansweredBytes.addAndGet(next.bytes);
           message = message == null ? PipelineRequest.newBuilder() : message;
@@ -319,6 +353,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private void endAll(End over) {
     List<Operation<?>> all = new ArrayList<>(unanswered.values());
     unanswered.clear();
+    all.addAll(skipped);
     Operation<?> waiting = outgoing.pollOrNull();
     while (waiting != null) {
       all.add(waiting);
@@ -335,6 +370,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   @Override
   public void onMessage(PipelineResponse response) {
     heardNanos = System.nanoTime();
+    pulse.onHeard(heardNanos);
     int answers = response.getAnswersCount();
     if (answers > 0) {
       answeredId = Math.max(answeredId, response.getAnswers(answers - 1).getId());
@@ -359,6 +395,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     Operation<?> operation = unanswered.remove(answer.getId());
     if (operation != null) {
       unansweredBytes.addAndGet(-operation.bytes);
+      latencyNanos = heardNanos - operation.departedNanos;
       operation.onAnswer(answer);
     }
   }

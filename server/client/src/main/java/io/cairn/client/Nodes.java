@@ -34,6 +34,8 @@ final class Nodes implements AutoCloseable {
   /** The node in this process; null if there is none. */
   private final @Nullable Node embedded;
 
+  private final Nearest nearest = new Nearest();
+
   private volatile Node preferred;
 
   /** The nodes that take turns as the preferred node, in that order. */
@@ -74,14 +76,32 @@ final class Nodes implements AutoCloseable {
   }
 
   /**
-   * The node for a request that any node can answer from its own data. If a node runs in this
-   * process, it is asked first, even if earlier requests failed there.
+   * Returns the node for a read that any replica of the shard can answer. A node in this process is
+   * asked first, even if earlier requests failed there. Otherwise it is the {@link Nearest}.
    *
    * @param failures how often this request has failed
    */
-  Node nearest(int failures) {
+  Node replica(ShardMap map, int shard, int failures) {
+    if (failures > 0) {
+      return map.replica(shard, preferred, failures);
+    }
     Node here = embedded;
-    return here == null || failures > 0 ? preferred : here;
+    Node usual = map.replica(shard, here == null ? preferred : here, 0);
+    if (usual.equals(here)) {
+      return usual;
+    }
+    nearest.maybeMeasure(candidates, usual);
+    Node fastest = nearest.ofOrNull(map.replicas(shard));
+    return fastest == null ? usual : fastest;
+  }
+
+  /** Returns the node in this process, or else the given one. */
+  Node embeddedOr(Node other) {
+    return embedded == null ? other : embedded;
+  }
+
+  List<Node> all() {
+    return candidates;
   }
 
   /** Makes a node the preferred one. */
@@ -94,6 +114,7 @@ final class Nodes implements AutoCloseable {
   /** A call failed at a node. If that is the preferred node, prefers the next one. */
   void leave(Node node) {
     node.onLost();
+    nearest.onFailed(node);
     leave(node, Set.of());
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -7,21 +8,43 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The attempts that wait for a slow leader, because a second attempt could not recover their
- * answer. After a second of silence the client keeps fetching the map, and ends such an attempt
- * only if another node leads. Thread-safe.
+ * The attempts that wait for a slow leader, because a second attempt would only add to its load, or
+ * could not recover their answer. That leader may be cut off from the cluster, so after a second
+ * the client keeps fetching the map from the nodes in turn. It ends such an attempt if another node
+ * leads, or if its connection is silent and there is another path. Thread-safe.
  */
 final class PatientCalls {
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Attempt(Node node, long sentNanos) {
-    boolean isSilent() {
-      return System.nanoTime() - sentNanos >= SILENCE_NANOS;
+  private static final class Attempt {
+    final Call<?, ?, ?> call;
+    final Node node;
+    final Pulse pulse;
+    final long sentNanos;
+
+    /** True if the last check found another path. A node that was paused answers until the next. */
+    volatile boolean hadOtherPath;
+
+    Attempt(Call<?, ?, ?> call, Node node, Pulse pulse, long sentNanos) {
+      this.call = call;
+      this.node = node;
+      this.pulse = pulse;
+      this.sentNanos = sentNanos;
+    }
+
+    long waitedNanos() {
+      return System.nanoTime() - sentNanos;
+    }
+
+    /** A healthy node that forwards finds the next leader by itself. */
+    boolean needsMap() {
+      return waitedNanos() >= SLOW_NANOS
+          && (!node.forwards() || pulse.isDeadEnd() || !pulse.isBeating());
     }
   }
 
   private final ClientState client;
-  private final Map<Call<?, ?, ?>, Attempt> attempts = new ConcurrentHashMap<>();
+  private final Map<Exchange, Attempt> attempts = new ConcurrentHashMap<>();
 
   /** One check serves all calls: a timer for each would keep the requests of finished ones. */
   private final AtomicBoolean isCheckPlanned = new AtomicBoolean();
@@ -30,39 +53,68 @@ final class PatientCalls {
     this.client = client;
   }
 
-  void add(Call<?, ?, ?> call, Node leader) {
-    attempts.put(call, new Attempt(leader, System.nanoTime()));
-    maybePlanCheck();
+  /** Watches an attempt until it is over. */
+  void add(Exchange exchange, Call<?, ?, ?> call, Node node, Pulse pulse, long sentNanos) {
+    if (!attempts.containsKey(exchange)) {
+      attempts.put(exchange, new Attempt(call, node, pulse, sentNanos));
+      maybePlanCheck();
+    }
   }
 
-  void remove(Call<?, ?, ?> call) {
-    attempts.remove(call);
+  void remove(Exchange exchange) {
+    attempts.remove(exchange);
   }
 
   private void maybePlanCheck() {
     if (!attempts.isEmpty() && isCheckPlanned.compareAndSet(false, true)) {
-      Deadlines.runLater(this::check, SILENCE_NANOS / 4);
+      Deadlines.runLater(this::check, SLOW_NANOS / 4);
     }
   }
 
   private void check() {
+    attempts.keySet().removeIf(Exchange::isOver);
     isCheckPlanned.set(false);
     maybePlanCheck();
-    for (Attempt attempt : attempts.values()) {
-      if (attempt.isSilent()) {
-        client.nodes().leave(attempt.node); // so that the map comes from another node
-        client.cluster().refresh();
-      }
+    attempts.forEach(this::checkPath);
+    Set<Node> slow = new HashSet<>();
+    attempts.values().stream().filter(Attempt::needsMap).forEach(each -> slow.add(each.node));
+    if (!slow.isEmpty()) {
+      slow.forEach(Node::onSlow);
+      slow.removeIf(node -> node.pulse().isBeating() && !node.pulse().isDeadEnd());
+      client.detours().addCutOff(slow);
+      client.nodes().leave(client.nodes().preferred(), slow);
+      client.cluster().refresh();
     }
   }
 
-  /** Ends the attempts at silent nodes that no longer lead. Adds all silent nodes to the set. */
+  private void checkPath(Exchange exchange, Attempt attempt) {
+    long waitedNanos = attempt.waitedNanos();
+    if (waitedNanos >= SLOW_NANOS / 2) {
+      attempt.pulse.check();
+    }
+    if (!attempt.call.isPatient()
+        || Math.min(waitedNanos, attempt.pulse.silenceNanos()) < 2 * SLOW_NANOS) {
+      return;
+    }
+    Node origin = attempt.node.origin();
+    client.detours().onLost(attempt.node);
+    boolean hasOtherPath =
+        attempt.node.pulse().isBeating() || !client.detours().to(origin).equals(origin);
+    if (hasOtherPath && attempt.hadOtherPath) {
+      exchange.cancel("its connection is silent");
+    }
+    attempt.hadOtherPath = hasOtherPath;
+  }
+
+  /** Ends the slow attempts at nodes that no longer lead. Adds all silent nodes to the set. */
   void onMap(ShardMap map, Set<Node> silent) {
     attempts.forEach(
-        (call, attempt) -> {
-          if (attempt.isSilent()) {
-            silent.add(attempt.node);
-            call.leaveFormerLeader(map);
+        (exchange, attempt) -> {
+          if (!exchange.isOver() && attempt.needsMap()) {
+            if (!attempt.pulse.isBeating()) {
+              silent.add(attempt.node);
+            }
+            attempt.call.leaveFormerLeader(map);
           }
         });
   }

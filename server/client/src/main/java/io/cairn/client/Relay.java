@@ -87,7 +87,14 @@ public final class Relay implements AutoCloseable {
    * Returns a view whose calls other nodes judge by the rights of this caller; empty for the node.
    */
   public Relay onBehalfOf(String principal) {
-    return principal.isEmpty() ? this : new Relay(new ClientState(client, principal));
+    return principal.isEmpty()
+        ? this
+        : new Relay(new ClientState(client, principal, client.isLastHop()));
+  }
+
+  /** Returns a view for calls that another node has forwarded. No further node forwards them. */
+  public Relay asLastHop() {
+    return new Relay(new ClientState(client, client.principal(), /* isLastHop= */ true));
   }
 
   /** Returns the failure with which a call, a scan or a watch has ended. */

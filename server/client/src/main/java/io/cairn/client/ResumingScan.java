@@ -23,6 +23,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -274,22 +276,63 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       throw fail(tooLarge, null);
     }
     int shard = nextShard(map);
-    Node node =
-        isStrong()
-            ? map.leaderOrNull(shard)
-            : map.replica(shard, client.nodes().nearest(failures), failures);
+    Node node = isStrong() ? map.leaderOrNull(shard) : client.nodes().replica(map, shard, failures);
     if (node == null) {
       onBroken(null, Failures.noLeader(shard), null);
       return;
     }
-    node = client.detours().to(node, failures);
+    boolean hasParts = options.oneMoment() && shard != lastShard(map);
+    node = hasParts ? wayToLeaders(map, node) : client.wayTo(node);
     if (node.equals(brokenNode)) {
       node.reconnect();
     }
-    if (options.oneMoment() && !node.forwards() && shard != lastShard(map)) {
-      takeMoment(node);
-    } else {
+    if (!hasParts || node.forwards()) {
       openStream(node, request(map));
+    } else if (reachesLeaders(map)) {
+      takeMoment(node);
+    }
+  }
+
+  private List<Node> leaders(ShardMap map) {
+    return map.shardsOf(range).stream()
+        .map(map::leaderOrNull)
+        .filter(Objects::nonNull)
+        .distinct()
+        .toList();
+  }
+
+  /** If any leader needs a detour, the node that forwards takes the moment and reads all parts. */
+  private Node wayToLeaders(ShardMap map, Node first) {
+    return client.isLastHop()
+        ? client.nodes().embeddedOr(first)
+        : leaders(map).stream().map(client::wayTo).filter(Node::forwards).findFirst().orElse(first);
+  }
+
+  /** Probes the quiet leaders, because the scan cannot change its path once it has begun. */
+  private boolean reachesLeaders(ShardMap map) {
+    List<Node> quiet =
+        leaders(map).stream().filter(it -> it.hasAddress() && it.pulse().isQuiet()).toList();
+    BlockingQueue<Probe> ended = new LinkedBlockingQueue<>();
+    long leftNanos =
+        waitingSinceNanos + client.options().deadline().toNanos() - client.timer().nanoTime();
+    long nanos = Math.min(leftNanos, client.options().attemptNanos(failures + 1, timeouts));
+    for (Node leader : quiet) {
+      leader.reconnect();
+      Probe.send(leader, nanos, ended::add);
+    }
+    try {
+      for (int i = 0; i < quiet.size(); i++) {
+        Probe probe = ended.take();
+        FailureStatus loss = probe.lossOrNull();
+        if (loss != null) {
+          timeouts += loss.failure() == Failure.DEADLINE_EXCEEDED ? 1 : 0;
+          onBroken(probe.node(), loss, null);
+          return false;
+        }
+      }
+      return true;
+    } catch (InterruptedException e) {
+      throw interrupted(e);
     }
   }
 
@@ -549,9 +592,14 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (Failures.isTheNodes(failure)) {
       if (node != null && (!isStrong() || Failures.isLost(failure))) {
         client.nodes().leave(node);
+      } else if (failures > 1) { // the node that describes the cluster may be cut off from it
+        client.nodes().leave(client.nodes().preferred(), Set.of());
+      }
+      if (node != null) {
+        client.detours().onFailed(node);
       }
       if (node != null && Failures.isLost(failure)) {
-        client.detours().onLost(node.origin());
+        client.detours().onLost(node);
       } else if (node != null && node.name().equals(failure.metadata().get("leader"))) {
         node.onLost(); // another node has answered at the leader's former IP address
       }

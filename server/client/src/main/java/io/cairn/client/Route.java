@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * later with pauses. If the leader is unknown, the map is fetched while the call waits. The call
  * continues as soon as the map names another node, or another call has found the leader.
  *
- * <p>All other requests go to the preferred node (see {@link Nodes}), and to the next node if that
- * fails. Calls for a node that only this client cannot reach take a {@linkplain Detours detour}.
+ * <p>All other requests go to the nearest replica or the preferred node (see {@link Nodes}), and to
+ * the next node if that fails. Calls for a node that only this client cannot reach take a
+ * {@linkplain Detours detour}.
  */
 final class Route {
 
@@ -47,7 +48,6 @@ final class Route {
   private int soughtShard = NONE;
   private int redirections;
   private int lostNodes;
-  private int failedDetours;
   private int pauses;
 
   private Route(ClientState client, List<byte[]> keys, boolean toLeader) {
@@ -103,7 +103,7 @@ final class Route {
     soughtShard = NONE;
     Node node = meantOrNull();
     meant = node;
-    return node == null || keys.isEmpty() ? node : client.detours().to(node, failedDetours);
+    return node == null || keys.isEmpty() ? node : client.wayTo(node);
   }
 
   private @Nullable Node meantOrNull() {
@@ -117,7 +117,7 @@ final class Route {
     }
     return keys.isEmpty()
         ? client.nodes().preferred()
-        : map().replica(shard(), client.nodes().nearest(lostNodes), lostNodes);
+        : client.nodes().replica(map(), shard(), lostNodes);
   }
 
   /** True if the call must be divided by shard, because its shards may have different leaders. */
@@ -140,7 +140,7 @@ final class Route {
       return backoffNanos(failure);
     }
     if (node != null && !node.equals(meant)) {
-      failedDetours++;
+      client.detours().onFailed(node);
       return toLeader ? leaderFailedNanos(meant, failure) : nodeFailedNanos(meant, failure);
     }
     if (failure.failure() == Failure.NOT_LEADER && node != null && !keys.isEmpty()) {

@@ -95,9 +95,10 @@ final class ShardMap {
     this.limits = answer.getLimits();
     this.featureLevel = answer.getLevel();
     this.nodes = nodes;
+    boolean isCurrent = answer.getController() != 0 || standsAside(answer);
     aliveNodes =
         answer.getNodesList().stream()
-            .filter(node -> answer.getController() != 0 && node.getAlive())
+            .filter(node -> isCurrent && node.getAlive())
             .map(node -> nodes.get(node.getNodeId()))
             .filter(Objects::nonNull)
             .toList();
@@ -120,6 +121,13 @@ final class ShardMap {
     layout = layout(described);
     session = known == null ? new Session() : known.session;
     session.onMap(layout);
+  }
+
+  /** A node that lists itself as failed has news of a controller, even if it hears none itself. */
+  private static boolean standsAside(DescribeResponse answer) {
+    String id = answer.getHeader().getNodeId();
+    return answer.getNodesList().stream()
+        .anyMatch(node -> !node.getAlive() && id.equals(Integer.toString(node.getNodeId())));
   }
 
   private static boolean isHashed(DescribeResponse answer) {

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.MessageLite;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.DescribeResponse;
@@ -13,7 +14,7 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is sent as a separate gRPC call.
+ * A request that is sent as a separate gRPC call. A large one first waits in {@link Uploads}.
  *
  * <p>The gRPC call has no deadline of its own, because that would add 25 to 50% to the cost of a
  * get. Each side would need a timer, and the deadline header would differ from call to call, which
@@ -52,7 +53,19 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private final Q request;
   private final Call<?, A, ?> caller;
   private final @Nullable Departure departure;
-  private final long deadlineNanos;
+  private final Pulse pulse;
+  private final long startNanos = System.nanoTime();
+  private final long timeoutNanos;
+
+  /** The deadline is never extended beyond this time. */
+  private final long latestDeadlineNanos;
+
+  /** The request's share of the window of {@link Uploads}; 0 if it does not queue. */
+  private final int bytes;
+
+  private volatile long deadlineNanos;
+  private long dequeuedNanos;
+  private boolean isQueued; // guarded by this
   private final ClientCall<Q, A> call;
   private @Nullable A answer;
   private volatile boolean late;
@@ -66,7 +79,16 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     this.node = node;
     this.request = request;
     this.caller = caller;
-    this.deadlineNanos = System.nanoTime() + timeoutNanos;
+    this.timeoutNanos = timeoutNanos;
+    pulse = node.pulse();
+    int size =
+        node.embeddedId() != 0 || caller.isUrgent()
+            ? 0
+            : ((MessageLite) request).getSerializedSize();
+    bytes = size <= Uploads.SMALL_BYTES ? 0 : Math.max(size, Uploads.MIN_BYTES);
+    boolean mayWait = bytes > 0 || caller.waitsAtLiveNode();
+    deadlineNanos = startNanos + (mayWait ? timeoutNanos / 2 : timeoutNanos);
+    latestDeadlineNanos = startNanos + (mayWait ? caller.queuedTimeoutNanos() : timeoutNanos);
     this.departure = rpc.retryRule().isWrite() ? new Departure() : null;
     this.call =
         node.newCall(
@@ -77,6 +99,37 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   @Override
   public void start() {
+    if (bytes == 0) {
+      send();
+      return;
+    }
+    synchronized (this) {
+      isQueued = true;
+      node.onStarted(this);
+    }
+    node.uploads().add(this);
+  }
+
+  int bytes() {
+    return bytes;
+  }
+
+  /**
+   * Returns true if the request is to be sent now. One that has spent most of its time in the queue
+   * and cannot be answered in the rest is left to time out. Otherwise an overloaded link would
+   * carry only requests that are cancelled halfway.
+   */
+  synchronized boolean leaveQueue(long neededNanos) {
+    dequeuedNanos = System.nanoTime();
+    long leftNanos = latestDeadlineNanos - dequeuedNanos;
+    if (!isQueued || leftNanos < Math.min(neededNanos, dequeuedNanos - startNanos)) {
+      return false;
+    }
+    isQueued = false;
+    return true;
+  }
+
+  void send() {
     call.start(this, node.headers(caller.principal()));
     call.request(2); // the second is for the end of the stream
     call.sendMessage(request);
@@ -98,13 +151,23 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   @Override
   public void cancel(String why) {
+    Status unsent = null;
     synchronized (this) {
-      if (!sent || end != null) {
+      if (isQueued) {
+        isQueued = false;
+        unsent = Status.CANCELLED.withDescription(why);
+        end = unsent;
+      } else if (!sent || end != null) {
         cancelledWhy = why;
         return;
       }
     }
-    call.cancel(why, null);
+    if (unsent == null) {
+      call.cancel(why, null);
+    } else {
+      node.onEnded(this);
+      caller.onFailure(node, failure(unsent), null, false);
+    }
   }
 
   @Override
@@ -119,13 +182,26 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   @Override
   public void onTimeout() {
-    late = true;
-    call.cancel("Its deadline has passed.", null);
+    long nowNanos = System.nanoTime();
+    long leftNanos = latestDeadlineNanos - nowNanos;
+    if (leftNanos > 0) {
+      leftNanos =
+          Math.min(leftNanos, caller.patienceNanos(this, node, pulse, startNanos, timeoutNanos));
+    }
+    if (leftNanos > 0) {
+      deadlineNanos = nowNanos + leftNanos;
+    } else {
+      late = true;
+      cancel("Its deadline has passed.");
+    }
   }
 
   @Override
   public void onMessage(A message) {
     answer = message;
+    if (node.embeddedId() == 0) { // the threads that call an embedded node would contend here
+      pulse.onHeard(System.nanoTime());
+    }
     if (message instanceof DescribeResponse description) {
       node.handshake().onDescribed(call.getAttributes(), description); // saves asking again
     }
@@ -146,6 +222,12 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private void report(Status status) {
     node.onEnded(this);
     A answered = answer;
+    if (bytes > 0) {
+      if (answered != null) {
+        node.uploads().onAnswered(bytes, System.nanoTime() - dequeuedNanos);
+      }
+      node.uploads().onEnded(bytes);
+    }
     if (status.isOk() && answered != null) {
       caller.onAnswer(node, answered);
     } else {

@@ -103,6 +103,7 @@ final class WaitingCalls {
       }
     }
     if (anyAwaits) {
+      client.detours().addCutOff(failed);
       client.nodes().leave(asked, failed);
       client.cluster().refresh();
     }

@@ -34,8 +34,34 @@ final class WatchRoute {
     retryNanos = client.timer().nanoTime();
   }
 
+  /**
+   * Returns a node that forwards the whole watch, if the client reaches no replica of one of its
+   * shards; otherwise null. Nodes do not forward a part of a watch.
+   */
+  @Nullable Node detourOrNull(ShardMap map) {
+    List<Node> detours =
+        options.ranges().stream()
+            .flatMap(range -> map.shardsOf(range).stream())
+            .map(map::replicas)
+            .filter(replicas -> replicas.stream().allMatch(client.detours()::isCutOff))
+            .flatMap(List::stream)
+            .map(client::wayTo)
+            .filter(Node::forwards)
+            .toList(); // of all replicas, because a node that nobody asks for is no longer probed
+    return detours.isEmpty() ? null : detours.get(0);
+  }
+
   /** Returns the best node for the shard; null if all candidates have failed. */
-  @Nullable Node nodeOrNull(ShardMap map, int shard) {
+  @Nullable Node nodeOrNull(ShardMap map, int shard, @Nullable Node detour) {
+    Set<Node> excluded = unable.getOrDefault(shard, Set.of());
+    return (detour == null ? candidates(map, shard) : List.of(detour))
+        .stream()
+            .filter(node -> !avoided.contains(node) && !excluded.contains(node))
+            .findFirst()
+            .orElse(null);
+  }
+
+  private List<Node> candidates(ShardMap map, int shard) {
     Node preferred = client.nodes().preferred();
     List<Node> candidates = new ArrayList<>();
     ConsistencyLevel level = options.levelOrNull();
@@ -46,13 +72,10 @@ final class WatchRoute {
     }
     candidates.add(map.replica(shard, preferred, 0));
     candidates.addAll(map.replicas(shard));
-    Set<Node> excluded = unable.getOrDefault(shard, Set.of());
-    for (Node node : candidates) {
-      if (!avoided.contains(node) && !excluded.contains(node)) {
-        return node;
-      }
-    }
-    return null;
+    List<Node> cutOff = candidates.stream().filter(client.detours()::isCutOff).toList();
+    candidates.removeAll(cutOff);
+    candidates.addAll(cutOff);
+    return candidates;
   }
 
   /**
@@ -90,7 +113,15 @@ final class WatchRoute {
         avoided.add(node);
         if (Failures.isLost(failure)) {
           client.nodes().leave(node);
+          client.detours().onLost(node);
+        } else {
+          node.onLost(); // a node without the shard may have taken over the replica's IP address
         }
+        if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
+          // Trying the nodes in turn would cost seconds for each that is silent too.
+          client.nodes().all().stream().filter(Node::hasAddress).forEach(client.detours()::onLost);
+        }
+        client.detours().onFailed(node);
       }
     }
     return true;

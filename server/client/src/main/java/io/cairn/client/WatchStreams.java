@@ -49,6 +49,9 @@ final class WatchStreams implements AutoCloseable {
   private static final FailureStatus OTHER_SHARDS =
       FailureStatus.ofRead(Failure.NOT_SERVING, "The nodes do not agree yet about the shards.");
 
+  private static final FailureStatus DETOUR_OVER =
+      FailureStatus.ofRead(Failure.NOT_SERVING, "The watch returns from its detour.");
+
   /** A message from a stream, or the end of a stream. */
   private sealed interface Event {
     Stream stream();
@@ -101,6 +104,7 @@ final class WatchStreams implements AutoCloseable {
     /** The node, or its sibling that carries this call. */
     private final Node carrier;
 
+    private final Pulse pulse;
     private final WatchRequest request;
     private final ClientCall<WatchRequest, WatchResponse> call;
 
@@ -117,6 +121,7 @@ final class WatchStreams implements AutoCloseable {
       node = planned.node();
       request = request();
       carrier = node.forWatch(map().map().limits().getMaxCallsPerConnection());
+      pulse = carrier.pulse();
       call =
           carrier.newCall(
               ChangeFeedGrpc.getWatchMethod(),
@@ -148,6 +153,7 @@ final class WatchStreams implements AutoCloseable {
 
     @Override
     public void onMessage(WatchResponse response) {
+      pulse.onHeard(System.nanoTime());
       unread.incrementAndGet();
       events.add(new Message(this, response));
       onNews.run();
@@ -417,8 +423,12 @@ final class WatchStreams implements AutoCloseable {
       if (tooLarge != null) {
         throw fail(tooLarge);
       }
+      Node detour = route.detourOrNull(map);
+      if (detour != null) {
+        plan.streams().forEach(plan::onEnd);
+      }
       Set<Integer> withoutNode =
-          plan.assign(new WatchShards(map), shard -> route.nodeOrNull(map, shard));
+          plan.assign(new WatchShards(map), shard -> route.nodeOrNull(map, shard, detour));
       followPlan();
       if (!withoutNode.isEmpty()) {
         onNoNode(map, withoutNode);
@@ -472,11 +482,11 @@ final class WatchStreams implements AutoCloseable {
   }
 
   /**
-   * Ends the streams whose nodes have sent nothing for too long. Runs on the timer, because the
-   * reader may be blocked.
+   * Ends the streams whose nodes have sent nothing for too long, and a detour that is no longer
+   * needed. Runs on the timer, because the reader may be blocked.
    */
   private void watchForSilence() {
-    boolean anySilent = false;
+    boolean anyEnded = false;
     synchronized (this) {
       if (closed) {
         return;
@@ -485,11 +495,15 @@ final class WatchStreams implements AutoCloseable {
       for (Stream stream : open) {
         if (stream.isSilent(nowNanos)) {
           events.add(new End(stream, Failures.noAnswer(stream.node.name())));
-          anySilent = true;
+          stream.pulse.check();
+          anyEnded = true;
+        } else if (stream.node.isDetour() && route.detourOrNull(map().map()) == null) {
+          events.add(new End(stream, DETOUR_OVER));
+          anyEnded = true;
         }
       }
     }
-    if (anySilent) {
+    if (anyEnded) {
       onNews.run();
     }
     client.timer().schedule(this::watchForSilence, HEARTBEAT_NANOS);

@@ -11,6 +11,7 @@ import io.cairn.v1.PutResponse;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +60,7 @@ class BusyStreamTest {
   private static void answer(Runnable apply, StreamObserver<?> caller) {
     apply.run();
     ((StreamObserver<PutResponse>) caller).onNext(PutResponse.getDefaultInstance());
+    caller.onCompleted();
   }
 
   @Test
@@ -88,17 +90,35 @@ class BusyStreamTest {
   }
 
   @Test
-  void aCallThatLaterOnesHaveOvertakenStillTimesOut() {
+  void aReadThatLaterOnesHaveOvertakenStillTimesOut() {
     node.limits = node.limits.toBuilder().setMaxUnansweredBytes(1 << 20).build();
     try (CairnClient other = CairnClient.builder().channel(() -> node.channel()).build()) {
       other.put(bytes("first"), bytes("opens the stream"));
       node.faults.add(node.silence());
-      CompletableFuture<?> stuck = other.async().put(bytes("key"), bytes("value"));
+      CompletableFuture<?> stuck = other.async().get(bytes("key"));
 
-      await().atMost(Duration.ofSeconds(60)).until(() -> other.exists(bytes("key")));
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> other.exists(bytes("first")) && stuck.isDone());
 
       stuck.join();
     }
+  }
+
+  @Test
+  void writesAtASlowNodeAreSentOnceAndLargeOnesInTurn() {
+    List<CompletableFuture<?>> puts = new ArrayList<>(queuePuts(1, 5));
+    for (int i = 0; i < 10; i++) {
+      puts.add(client.async().put(bytes("large" + i), new byte[512 << 10]));
+    }
+
+    await().until(() -> node.describeCalls > 10 || node.writeIds.size() > 6);
+
+    assertThat(node.writeIds).as("two small writes, and a window of 2 MiB").hasSize(6);
+    puts.remove(10).cancel(true);
+    held.forEach(Runnable::run);
+    puts.forEach(CompletableFuture::join);
+    assertThat(node.writeIds).hasSize(11).allMatch(id -> id.getAttempt() == 1);
   }
 
   @Test

@@ -90,6 +90,31 @@ class DetourTest {
     assertThat(cluster.nodes.get(LEADER).applied).isOne();
   }
 
+  @Test
+  void aNodeThatStandsAsideForwardsCallsAndWatches() throws InterruptedException {
+    cluster.aside = 0;
+    cluster.onlyReplica = LEADER;
+    setController(0);
+    servers.get(1).shutdownNow().awaitTermination();
+    servers.get(LEADER).shutdownNow().awaitTermination();
+    try (CairnClient client = client().build();
+        Changes changes = client.watch(WatchOptions.all())) {
+      client.put(bytes("a"), bytes("b"));
+
+      assertThat(changes.next(Duration.ofSeconds(60))).isNotNull();
+    }
+  }
+
+  @Test
+  void aClearIsNotSentIntoSilence() {
+    dropsCalls = true;
+    try (CairnClient client = client().build()) {
+      client.clear();
+    }
+
+    assertThat(cluster.nodes.get(LEADER).applied).isOne();
+  }
+
   /** A forwarded write would wait for its deadline, and its outcome would then be unknown. */
   @Test
   void withoutAControllerNobodyKnowsThatTheLeaderRuns() throws InterruptedException {

@@ -41,6 +41,12 @@ final class FakeCluster {
   /** True to place the keys as release 149962e did. */
   boolean isHashed;
 
+  /** The index of a node that the metadata lists as failed. */
+  volatile int aside = NOBODY;
+
+  /** The index of the only node with replicas; {@link #NOBODY} if all nodes have them. */
+  volatile int onlyReplica = NOBODY;
+
   long version = 1;
   private final int[] leaders;
   private final long[] epochs;
@@ -139,7 +145,7 @@ final class FakeCluster {
           NodeDescription.newBuilder()
               .setNodeId(node + 1)
               .setClientAddress(nodes.get(node).address)
-              .setAlive(true));
+              .setAlive(node != aside));
     }
     for (int shard = 0; shard < leaders.length; shard++) {
       ShardDescription.Builder described =
@@ -150,7 +156,9 @@ final class FakeCluster {
               .setEpoch(epochs[shard])
               .setHighWatermark(by.offset);
       for (int node = 0; node < nodes.size(); node++) {
-        described.addReplicas(node + 1);
+        if (onlyReplica == NOBODY || onlyReplica == node) {
+          described.addReplicas(node + 1);
+        }
       }
       answer.addShards(described);
     }

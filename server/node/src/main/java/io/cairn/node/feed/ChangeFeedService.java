@@ -55,22 +55,26 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
 
   /** Returns this service for the network, where it forwards unless the client routes. */
   public BindableService forwarding(Forwarder forwarder) {
+    return Routing.choosing(
+        routing -> routing.forwards(false) ? forwarding(forwarder, routing) : this);
+  }
+
+  private BindableService forwarding(Forwarder forwarder, Routing routing) {
     Call<WatchRequest, WatchCaller> forwarding =
         watch.withAction(
             (request, bytes, caller) -> {
               if (request.getShardsCount() == 0) {
-                caller.setSuccessor(failure -> feeds.forward(forwarder, request, caller, failure));
+                caller.setSuccessor(
+                    failure -> feeds.forward(forwarder, routing, request, caller, failure));
               }
               watch.action().begin(request, bytes, caller);
             });
-    BindableService forwards =
-        new ChangeFeedGrpc.ChangeFeedImplBase() {
-          @Override
-          public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
-            gate.enter(forwarding, request, new WatchCaller(observer, watch.timer()));
-          }
-        };
-    return Routing.choosing(routing -> routing.forwards(false) ? forwards : this);
+    return new ChangeFeedGrpc.ChangeFeedImplBase() {
+      @Override
+      public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
+        gate.enter(forwarding, request, new WatchCaller(observer, watch.timer()));
+      }
+    };
   }
 
   /** Ends all feeds. Afterwards none uses a log or a store. */

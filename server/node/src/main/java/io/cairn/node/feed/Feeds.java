@@ -5,6 +5,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.client.Relay;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.forward.Forwarder;
+import io.cairn.node.forward.Routing;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
@@ -107,8 +108,13 @@ final class Feeds implements AutoCloseable {
 
   /** Continues a feed through other nodes. Returns false if that cannot help. */
   boolean forward(
-      Forwarder forwarder, WatchRequest request, WatchCaller caller, FailureStatus failure) {
-    Relay relay = forwarder.mayOvercome(failure) ? forwarder.relayOrNull(caller.principal()) : null;
+      Forwarder forwarder,
+      Routing routing,
+      WatchRequest request,
+      WatchCaller caller,
+      FailureStatus failure) {
+    Relay relay =
+        forwarder.mayOvercome(failure) ? forwarder.relayOrNull(caller.principal(), routing) : null;
     if (relay != null) {
       begin(new ForwardedFeed(relay, request, caller, this, around.answers()), forwarded.get());
     }

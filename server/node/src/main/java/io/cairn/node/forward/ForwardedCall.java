@@ -33,6 +33,7 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
   private static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Forwarder forwarder;
+  private final Routing routing;
   private final Passage<Q, R> passage;
   private final Q request;
   private final long bytes;
@@ -48,8 +49,14 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
   private boolean ended; // guarded by this
 
   ForwardedCall(
-      Forwarder forwarder, Passage<Q, R> passage, Q request, long bytes, Caller<R> caller) {
+      Forwarder forwarder,
+      Routing routing,
+      Passage<Q, R> passage,
+      Q request,
+      long bytes,
+      Caller<R> caller) {
     this.forwarder = forwarder;
+    this.routing = routing;
     this.passage = passage;
     this.request = request;
     this.bytes = bytes;
@@ -114,7 +121,7 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void forward(Q next, Share share, boolean maybeApplied) {
-    Relay relay = forwarder.relayOrNull(caller.principal());
+    Relay relay = forwarder.relayOrNull(caller.principal(), routing);
     if (relay == null || caller.isGone()) {
       share.end();
       refuse(forwarder.around().answers().notAdmitted(Failure.SHUTTING_DOWN), maybeApplied);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that all forwarded calls share. Its {@link Relay} is made for the first of them,
  * because many nodes never forward. It calls other nodes in the name of each caller, and with
- * forwarding turned off. Any thread.
+ * forwarding turned off, or as the {@linkplain Routing#LAST_HOP last hop} of a detour. Any thread.
  */
 public final class Forwarder implements AutoCloseable {
 
@@ -112,6 +112,12 @@ public final class Forwarder implements AutoCloseable {
     Relay open = relay;
     open = open == null ? openOrNull() : open;
     return open == null ? null : open.onBehalfOf(principal);
+  }
+
+  /** Like {@link #relayOrNull(String)}, for a call that may have been forwarded before. */
+  public @Nullable Relay relayOrNull(String principal, Routing routing) {
+    Relay open = relayOrNull(principal);
+    return open != null && routing == Routing.LAST_HOP ? open.asLastHop() : open;
   }
 
   private synchronized @Nullable Relay openOrNull() {

@@ -252,7 +252,7 @@ public final class Forwards {
     Call.Action<Q, Caller<R>> action =
         (request, bytes, caller) -> {
           if (forwards.test(request)) {
-            new ForwardedCall<>(forwarder, passage, request, bytes, caller).begin(local);
+            new ForwardedCall<>(forwarder, routing, passage, request, bytes, caller).begin(local);
           } else {
             local.begin(request, bytes, caller);
           }

@@ -17,6 +17,8 @@ public enum Routing {
   CLIENT,
   /** The client has turned forwarding on. */
   NODE,
+  /** Another node cannot reach the leader. This one forwards, but takes no detour itself. */
+  LAST_HOP,
   /**
    * The client has said nothing. The node forwards, unless the request is of a kind that routes.
    */
@@ -33,7 +35,7 @@ public enum Routing {
   static Routing of(Metadata headers) {
     String asked = headers.get(Forwarding.HEADER);
     if (Forwarding.OFF.equals(asked)) {
-      return CLIENT;
+      return headers.containsKey(Forwarding.LAST_HOP) ? LAST_HOP : CLIENT;
     }
     if (Forwarding.ON.equals(asked)) {
       return NODE;
@@ -46,7 +48,7 @@ public enum Routing {
    * @param routes true if the request is partial, or pipelined
    */
   public boolean forwards(boolean routes) {
-    return this == NODE || (this != CLIENT && !routes);
+    return this == NODE || this == LAST_HOP || (this != CLIENT && !routes);
   }
 
   /** Returns a service that gives each call to the variant for its headers. */

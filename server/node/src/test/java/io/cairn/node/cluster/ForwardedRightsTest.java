@@ -92,7 +92,7 @@ class ForwardedRightsTest {
 
   @Test
   void theNodeThatCarriesOutACallJudgesItsCaller() throws Exception {
-    start();
+    start("");
     Channel anybody = channel(3, "nobody", Map.of());
     for (Channel billing : List.of(channel(3, "billing", Map.of()), withToken(3, "secret"))) {
       for (Request request : REQUESTS) {
@@ -126,7 +126,33 @@ class ForwardedRightsTest {
     }
   }
 
-  private void start() throws Exception {
+  @Test
+  void aCallKeepsItsCallerOnADetourOverASecondNode() throws Exception {
+    Firewall firewall = new Firewall(() -> cluster.node(1).ports().client());
+    try {
+      start(firewall.address());
+      assertEnds(withToken(2, "secret"), PUT, "m/", Code.OK);
+    } finally {
+      firewall.refuseNewConnections(); // now only node 2 reaches node 1
+    }
+
+    Channel billing = channel(3, "billing", Map.of());
+    for (Request request : REQUESTS) {
+      assertEnds(billing, request, "m/", Code.OK);
+      assertEnds(billing, request, "users/", Code.PERMISSION_DENIED);
+    }
+    assertEnds(withToken(3, "removed"), PUT, "m/", Code.UNAUTHENTICATED); // by node 1 alone
+
+    // A call that has been forwarded before takes no detour.
+    Channel lastHop =
+        channel(
+            3,
+            "billing",
+            Map.of(Forwarding.HEADER, Forwarding.OFF, Forwarding.LAST_HOP, Forwarding.ON));
+    assertEnds(lastHop, PUT, "m/", Code.UNAVAILABLE);
+  }
+
+  private void start(String addressOfNode1) throws Exception {
     nodes = TestCertificate.authority("nodes");
     people = TestCertificate.authority("people");
     TestCertificate node = nodes.sign("node");
@@ -146,7 +172,7 @@ class ForwardedRightsTest {
                     write("nodes.pem", nodes.pem()),
                     "tls.client-ca",
                     write("people.pem", people.pem()))));
-    cluster.start(1, "access.file", accessFile("added"));
+    cluster.start(1, "access.file", accessFile("added"), "advertise", addressOfNode1);
     cluster.start(2, "access.file", accessFile("removed"));
     cluster.start(3);
     cluster.awaitInSync(3);

@@ -5,6 +5,7 @@ import io.cairn.client.Relay;
 import io.cairn.node.access.Principals;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
+import io.cairn.node.forward.Routing;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Share;
@@ -43,14 +44,16 @@ public final class ForwardedScans {
             String principal = Principals.current();
             sink.setSuccessor(
                 failure ->
-                    forwarder.mayOvercome(failure) && takeOver(principal, query, bytes, sink));
+                    forwarder.mayOvercome(failure)
+                        && takeOver(principal, via.routing(), query, bytes, sink));
           }
           own.action().begin(query, bytes, sink);
         });
   }
 
-  private boolean takeOver(String principal, ScanQuery query, long bytes, ScanSink<?> sink) {
-    Relay relay = forwarder.relayOrNull(principal);
+  private boolean takeOver(
+      String principal, Routing routing, ScanQuery query, long bytes, ScanSink<?> sink) {
+    Relay relay = forwarder.relayOrNull(principal, routing);
     if (relay == null) {
       return false;
     }

@@ -1,0 +1,82 @@
+package io.cairn.client;
+
+import io.cairn.api.CombiningQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The queue of large requests that go to one node as separate gRPC calls. HTTP/2 shares a link
+ * evenly among its calls, so thousands that start together would all end late, and hold up the
+ * renewals of locks. Only a window of them is under way, which follows the speed of the answers.
+ * Thread-safe.
+ */
+final class Uploads {
+  /** Requests up to this size do not queue. */
+  static final int SMALL_BYTES = 4 << 10;
+
+  /** Each request counts as this much at least, so the window holds at most 2,048 calls. */
+  static final int MIN_BYTES = 8 << 10;
+
+  static final long FIRST_WINDOW_BYTES = 2 << 20;
+  private static final long MIN_WINDOW_BYTES = 1 << 20;
+  private static final long MAX_WINDOW_BYTES = 16 << 20;
+
+  /** A faster answer widens the window, and one that takes twice as long narrows it. */
+  private static final long TARGET_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
+
+  private final CombiningQueue<SingleExchange<?, ?>> waiting = new CombiningQueue<>(this::send);
+
+  // Guarded by this
+  private long windowBytes = FIRST_WINDOW_BYTES;
+  private long bytesUnderWay;
+  private long latencyNanos;
+
+  void add(SingleExchange<?, ?> request) {
+    waiting.add(request);
+    waiting.drain();
+  }
+
+  /** The queue runs this method on one thread at a time. */
+  private void send() {
+    for (var next = waiting.peekOrNull(); next != null; next = waiting.peekOrNull()) {
+      if (!next.isOver() && !hasRoom()) {
+        return;
+      }
+      waiting.pollOrNull();
+      if (next.leaveQueue(neededNanos())) {
+        count(next.bytes());
+        next.send();
+      }
+    }
+  }
+
+  private synchronized boolean hasRoom() {
+    return bytesUnderWay < windowBytes;
+  }
+
+  private synchronized long neededNanos() {
+    return bytesUnderWay == 0 ? 0 : latencyNanos * 3 / 2;
+  }
+
+  private synchronized void count(long bytes) {
+    bytesUnderWay += bytes;
+  }
+
+  synchronized long bytesUnderWay() {
+    return bytesUnderWay;
+  }
+
+  synchronized void onAnswered(int bytes, long tookNanos) {
+    latencyNanos += (tookNanos - latencyNanos) / 4;
+    if (tookNanos < TARGET_NANOS && !hasRoom()) {
+      windowBytes = Math.min(MAX_WINDOW_BYTES, windowBytes + bytes);
+    } else if (tookNanos > 2 * TARGET_NANOS) {
+      windowBytes = Math.max(MIN_WINDOW_BYTES, windowBytes - bytes / 2);
+    }
+  }
+
+  /** Frees the room of a request that was sent. */
+  void onEnded(int bytes) {
+    count(-bytes);
+    waiting.drain();
+  }
+}
