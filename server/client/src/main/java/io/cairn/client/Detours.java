@@ -127,7 +127,7 @@ final class Detours {
     }
 
     private void onProbed(Probe probe, long sentNanos) {
-      if (!probe.metSilence()) {
+      if (!probe.metSilence() && !probe.metOtherNode()) {
         outages.remove(node);
         return;
       }

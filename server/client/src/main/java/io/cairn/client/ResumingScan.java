@@ -602,6 +602,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
         client.detours().onLost(node);
       } else if (node != null && node.name().equals(failure.metadata().get("leader"))) {
         node.onLost(); // another node has answered at the leader's former IP address
+        client.detours().onLost(node); // a cache may keep that address for a while
       }
       if (isStrong()) {
         awaitMap();

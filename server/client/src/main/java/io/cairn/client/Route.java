@@ -158,6 +158,7 @@ final class Route {
             : client.nodes().namedOrNull(address, node);
     if (node.equals(leader)) {
       node.onLost(); // another node has answered at the leader's former IP address
+      client.detours().onLost(node); // a cache may keep that address for a while
     }
     long epoch = number(hint.get("epoch"));
     long ofShard = number(hint.get("shard"));

@@ -106,6 +106,19 @@ class DetourTest {
   }
 
   @Test
+  void aLeaderAtWhoseAddressAnotherNodeAnswersIsReachedToo() throws IOException {
+    InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    Server other = cluster.nodes.get(1).serve(NettyServerBuilder.forAddress(address));
+    servers.add(other);
+    cluster.nodes.get(LEADER).address = "127.0.0.1:" + other.getPort();
+    try (CairnClient client = client().build()) {
+      client.put(bytes("a"), bytes("b"));
+    }
+
+    assertThat(cluster.nodes.get(LEADER).applied).isOne();
+  }
+
+  @Test
   void aClearIsNotSentIntoSilence() {
     dropsCalls = true;
     try (CairnClient client = client().build()) {
