@@ -28,7 +28,7 @@ public final class Records {
     return records.get(index);
   }
 
-  List<LogRecord> all() {
+  public List<LogRecord> all() {
     return records;
   }
 

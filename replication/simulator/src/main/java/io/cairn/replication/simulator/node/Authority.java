@@ -2,13 +2,11 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.FailureDetector;
 import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.IsrChange.ForceLeader;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
-import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
@@ -17,7 +15,6 @@ import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
 import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Network;
@@ -25,13 +22,16 @@ import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The metadata quorum and its controller, simulated as one network endpoint. It orders and persists
  * changes, notifies the nodes, and decides which nodes have failed. While the controller is away it
  * does nothing.
+ *
+ * <p>In the liveness mode the nodes do all this themselves ({@link ClusterMember}), and this class
+ * only keeps what they have agreed.
  */
 public final class Authority {
   private static final int TICK_MICROS = 50_000;
@@ -79,6 +79,11 @@ public final class Authority {
     world.schedule(world.chance.between(1, TICK_MICROS), this::tick);
   }
 
+  /** Like {@link #start}, but leaves the controller's work to the nodes. */
+  public void listen(Consumer<MetadataChange> onAgreed) {
+    this.onAgreed = onAgreed;
+  }
+
   /** Makes the controller unavailable for the given time. */
   public void goAway(long micros) {
     away = true;
@@ -115,7 +120,9 @@ public final class Authority {
   // Messages from nodes
 
   public void onProposal(MetadataChange change, Consumer<ChangeResult> answer) {
-    if (change instanceof MergeChange.Merge merge && maybeMoveHeir(merge)) {
+    if (world.shape.has(Trait.LASTING_FAULT)) {
+      cluster.member(world.chance.between(1, world.shape.nodes())).propose(change, answer);
+    } else if (change instanceof MergeChange.Merge merge && maybeMoveHeir(merge)) {
       world.schedule(world.chance.between(1, 30_000), () -> onProposal(change, answer));
     } else if (!isAway()) {
       answer.accept(apply(change));
@@ -137,21 +144,9 @@ public final class Authority {
     return true;
   }
 
-  void onHeartbeat(
-      SimulatedProcess process,
-      boolean ready,
-      boolean diskFull,
-      DiskHealth.Report disk,
-      List<LogEnd> ends,
-      Map<Integer, Placement.ShardUsage> led,
-      long knownVersion) {
-    ProcessId from = process.self();
-    detector.onHeartbeat(
-        from.nodeId(), from.storeId(), from.incarnation(), ready, ends, knownVersion);
-    detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), diskFull);
-    detector.sickDisks().onReport(from.nodeId(), disk);
-    placer.onHeartbeat(from.nodeId(), led, detector.standAside().standsAside(from.nodeId()));
-    if (!isAway() && knownVersion < metadata.version()) {
+  void onHeartbeat(SimulatedProcess process, Wiring.Heartbeat heartbeat) {
+    heartbeat.reportTo(detector, placer, process.self());
+    if (!isAway() && heartbeat.knownVersion() < metadata.version()) {
       tell(process.node());
     }
   }
@@ -164,7 +159,16 @@ public final class Authority {
     detector.onLeaving(from.nodeId(), from.storeId(), from.incarnation());
   }
 
+  /** Applies a change that the nodes' own quorum has committed, and will pass on. */
+  ChangeResult commit(MetadataChange change) {
+    return apply(change, List::of);
+  }
+
   public ChangeResult apply(MetadataChange change) {
+    return apply(change, cluster::machines);
+  }
+
+  private ChangeResult apply(MetadataChange change, Supplier<List<SimulatedNode>> listeners) {
     ChangeResult result = cluster.parts.apply(metadata, change);
     if (change instanceof Register register
         && result instanceof ChangeResult.Applied
@@ -206,7 +210,7 @@ public final class Authority {
                     : folder.truth);
       }
       detector.onMetadata(metadata);
-      cluster.machines().forEach(this::tell);
+      listeners.get().forEach(this::tell);
       onAgreed.accept(change);
     } else if (result instanceof ChangeResult.Refused refused
         && !(change instanceof AlterIsr || change instanceof IsrBatch)) {

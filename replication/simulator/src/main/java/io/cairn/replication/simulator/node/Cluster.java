@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.PendingMembership;
@@ -41,6 +42,11 @@ public final class Cluster {
 
   public SimulatedNode node(int id) {
     return nodes.get(id - 1);
+  }
+
+  /** Returns a node of the liveness mode, in which no process ends. */
+  public ClusterMember member(int id) {
+    return (ClusterMember) Invariant.checkPresent(node(id).processOrNull(), "a process").wiring();
   }
 
   /** Returns all machines on which processes run. */

@@ -30,7 +30,6 @@ import io.cairn.replication.simulator.check.Waiter;
 import io.cairn.replication.simulator.check.WatchedGuard;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
-import io.cairn.replication.simulator.world.Network;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import java.util.List;
 import java.util.Map;
@@ -171,24 +170,26 @@ final class Commands implements CommitNode {
     if (known == null || !known.hasLeader()) {
       return;
     }
-    Network network = process.world.network;
     SimulatedNode to = process.cluster.node(known.leader());
-    int from = process.node().place();
-    Consumer<T> answer =
-        value ->
-            network.deliverOnce(
-                to.place(), from, () -> replica.schedule(0, () -> done.accept(value)));
-    network.deliverOnce(
-        from,
-        to.place(),
-        () ->
-            to.run(
-                theirs -> {
-                  RunningReplica other = theirs.shards().replicaOrNull(shard);
-                  if (other != null && other.isRecovered()) {
-                    request.accept(other.commands(), answer);
-                  }
-                }));
+    process
+        .wiring()
+        .sendOnce(
+            to,
+            () ->
+                to.run(
+                    theirs -> {
+                      RunningReplica other = theirs.shards().replicaOrNull(shard);
+                      if (other != null && other.isRecovered()) {
+                        request.accept(
+                            other.commands(),
+                            value ->
+                                theirs
+                                    .wiring()
+                                    .sendOnce(
+                                        process.node(),
+                                        () -> replica.schedule(0, () -> done.accept(value))));
+                      }
+                    }));
   }
 
   /** The replica as one command sees it. Checks what the command reads. */

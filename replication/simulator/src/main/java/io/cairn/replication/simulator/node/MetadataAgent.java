@@ -8,7 +8,6 @@ import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LogEnd;
-import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Registration;
@@ -23,13 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a process with the metadata quorum: registers it, receives new versions, sends
- * heartbeats, and proposes changes.
+ * Connects a process with the metadata quorum: registers it, receives new versions, and makes its
+ * heartbeats.
  */
 final class MetadataAgent {
   private static final Release RELEASE = new Release("", 1, FeatureLevel.SHARD_BATCH);
@@ -68,26 +66,28 @@ final class MetadataAgent {
     process.schedule(process.chance.between(20_000, 300_000), this::register);
     ClusterMetadata seen = known;
     if (seen == null) {
-      heartbeat(); // asks for the metadata
+      process.wiring().askForMetadata();
       return;
     }
     ProcessId self = process.self();
-    propose(
-        new Register(
-            self.nodeId(),
-            self.storeId(),
-            self.incarnation(),
-            List.of(process.node().address()),
-            seen.version(),
-            RELEASE),
-        result -> {
-          if (result instanceof ChangeResult.Applied applied) {
-            process.onMetadata(applied.metadata());
-          } else if (result instanceof ChangeResult.Refused refused
-              && registration.onRefused(refused.refusal()) == Registration.Standing.REFUSED) {
-            process.onRefused();
-          }
-        });
+    process
+        .wiring()
+        .propose(
+            new Register(
+                self.nodeId(),
+                self.storeId(),
+                self.incarnation(),
+                List.of(process.node().address()),
+                seen.version(),
+                RELEASE),
+            result -> {
+              if (result instanceof ChangeResult.Applied applied) {
+                process.onMetadata(applied.metadata());
+              } else if (result instanceof ChangeResult.Refused refused
+                  && registration.onRefused(refused.refusal()) == Registration.Standing.REFUSED) {
+                process.onRefused();
+              }
+            });
   }
 
   boolean isRegistered() {
@@ -99,6 +99,7 @@ final class MetadataAgent {
     if (known == null || metadata.version() >= known.version()) {
       boolean first = known == null;
       known = metadata;
+      process.wiring().onMetadata(metadata);
       standing = registration.onMetadata(metadata);
       if (standing == Registration.Standing.OLD_COPY
           || standing == Registration.Standing.REPLACED) {
@@ -121,10 +122,9 @@ final class MetadataAgent {
 
   void tick() {
     disk.tick(process.disk().delay.probedMillis(world));
-    heartbeat();
   }
 
-  private void heartbeat() {
+  Wiring.Heartbeat heartbeat() {
     boolean ready = process.isReady();
     List<LogEnd> ends = new ArrayList<>();
     Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
@@ -148,8 +148,7 @@ final class MetadataAgent {
     boolean full = ready && process.disk().space != LogSpace.AVAILABLE;
     long version = known == null ? -1 : known.version();
     DiskHealth.Report health = cluster.parts.diskReport(disk);
-    toAuthority(
-        () -> cluster.authority.onHeartbeat(process, ready, full, health, ends, led, version));
+    return new Wiring.Heartbeat(ready, full, health, ends, led, version);
   }
 
   /** See {@link DiskHealth#excuseOrNull}. */
@@ -170,24 +169,6 @@ final class MetadataAgent {
 
   void sayGoodbye() {
     toAuthority(() -> cluster.authority.onLeaving(process.self()));
-  }
-
-  /** Proposes a change whose result the caller will see in the metadata. */
-  void propose(MetadataChange change) {
-    toAuthority(() -> cluster.authority.onProposal(change, result -> {}));
-  }
-
-  /** Proposes a metadata change. Both the proposal and its answer may get lost. */
-  void propose(MetadataChange change, Consumer<ChangeResult> onAnswer) {
-    toAuthority(
-        () ->
-            cluster.authority.onProposal(
-                change,
-                result ->
-                    world.network.deliver(
-                        Network.AUTHORITY,
-                        process.node().place(),
-                        () -> process.schedule(0, () -> onAnswer.accept(result)))));
   }
 
   private void toAuthority(Runnable arrival) {

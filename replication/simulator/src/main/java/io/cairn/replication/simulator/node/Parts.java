@@ -14,7 +14,9 @@ import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Place;
@@ -72,6 +74,16 @@ public class Parts {
   /** Returns what heartbeats say of a disk. */
   public DiskHealth.Report diskReport(DiskHealth health) {
     return health.report();
+  }
+
+  /** False for a node of an earlier release, which neither measures nor judges links. */
+  public boolean reportsLinks(int nodeId) {
+    return true;
+  }
+
+  /** See {@link StandAside#keepMajorityOrNull}. */
+  public @Nullable AlterIsr keepMajorityOrNull(StandAside standAside, AlterIsr change) {
+    return standAside.keepMajorityOrNull(change);
   }
 
   /** Makes a snapshot for another node. */

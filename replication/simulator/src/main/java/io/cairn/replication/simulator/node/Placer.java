@@ -62,7 +62,9 @@ final class Placer {
       return List.of();
     }
     Set<Integer> unused = world.isLiveness() ? Set.of() : olderThan(unusedMicros, writtenMicros);
-    Set<Integer> lost = olderThan(LOST_MICROS, heardMicros);
+    // The liveness mode has the default of repair-after, which outlasts its runs.
+    Set<Integer> lost =
+        world.shape.has(Trait.LASTING_FAULT) ? Set.of() : olderThan(LOST_MICROS, heardMicros);
     Placement.Facts facts =
         new Placement.Facts(disks, usages, Set.of(), avoided, lost, Set.of(), Set.of(), unused);
     List<MetadataChange> changes = Placement.next(metadata, facts).changes();

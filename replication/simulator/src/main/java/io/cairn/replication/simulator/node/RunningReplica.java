@@ -242,21 +242,22 @@ public final class RunningReplica implements Effect.Handler {
 
   @Override
   public void onSend(Effect.Send send) {
-    cluster.connections.send(process, send.to(), held.number, send.message());
+    process.wiring().send(send.to(), held.number, send.message());
   }
 
   @Override
   public void onProposeIsr(Effect.ProposeIsr propose) {
-    AlterIsr change = process.agent().excuseOrNull(propose.change(), status());
+    AlterIsr excused = process.agent().excuseOrNull(propose.change(), status());
+    AlterIsr change = excused == null ? null : process.wiring().amendOrNull(excused);
     if (change != null) {
       cluster.truth.shard(held.number).onProposal(change);
-      process.agent().propose(chance.coin() ? change : new IsrBatch(List.of(change), List.of()));
+      process.wiring().propose(chance.coin() ? change : new IsrBatch(List.of(change), List.of()));
     }
   }
 
   @Override
   public void onProposeKeys(Effect.ProposeKeys propose) {
-    process.agent().propose(propose.change());
+    process.wiring().propose(propose.change());
   }
 
   /** Reads one or two keys, so that copying a shard for a merge takes many slices. */
@@ -282,12 +283,12 @@ public final class RunningReplica implements Effect.Handler {
 
   @Override
   public void onSendToShard(Effect.SendToShard send) {
-    cluster.connections.send(process, send.to(), send.shard(), send.message());
+    process.wiring().send(send.to(), send.shard(), send.message());
   }
 
   @Override
   public void onResign(Effect.Resign resign) {
-    process.agent().propose(resign.change());
+    process.wiring().propose(resign.change());
   }
 
   /** The replica has stopped working for its shard. From now on it only refuses requests. */

@@ -38,7 +38,7 @@ public final class Shutdown {
     for (ShardMetadata shard : process.agent().known().shards().values()) {
       for (IsrMember member : shard.isr()) {
         if (shard.leader() == process.nodeId() && member.nodeId() != process.nodeId()) {
-          process.agent().propose(new Transfer(shard.shard(), shard.epoch(), member.nodeId()));
+          process.wiring().propose(new Transfer(shard.shard(), shard.epoch(), member.nodeId()));
         }
       }
     }

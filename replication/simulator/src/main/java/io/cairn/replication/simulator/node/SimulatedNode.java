@@ -51,7 +51,7 @@ public final class SimulatedNode {
     this.id = id;
     place = id;
     disk = new NodeDisk(cluster);
-    clockRate = clockRate(world.chance);
+    clockRate = world.shape.has(Trait.LASTING_FAULT) ? 1000 : clockRate(world.chance);
   }
 
   /** Makes a machine with a copy of another one's disk. */

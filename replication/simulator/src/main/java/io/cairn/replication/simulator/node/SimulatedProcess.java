@@ -32,6 +32,7 @@ public final class SimulatedProcess {
   private final ReplicaOptions options;
   private final NodeBudget budget;
   private final MetadataAgent agent;
+  private final Wiring wiring;
   private final Shards shards;
   private final Shutdown shutdown;
   private boolean up = true;
@@ -53,6 +54,8 @@ public final class SimulatedProcess {
     agent =
         new MetadataAgent(this, new Registration(self, disk.starts, world.shape.timeoutTicks()));
     disk.starts.add(self.incarnation());
+    wiring =
+        world.shape.has(Trait.LASTING_FAULT) ? new ClusterMember(this) : new CentralWiring(this);
     shards = new Shards(this);
     shutdown = new Shutdown(this);
   }
@@ -89,6 +92,10 @@ public final class SimulatedProcess {
 
   MetadataAgent agent() {
     return agent;
+  }
+
+  Wiring wiring() {
+    return wiring;
   }
 
   public Shards shards() {
@@ -192,8 +199,8 @@ public final class SimulatedProcess {
   private void tick() {
     schedule(node.ofClock(TICK_MICROS), this::tick);
     agent.tick();
+    wiring.tick();
     if (isListening()) {
-      cluster.connections.dial(this);
       shards.replicas().forEach(RunningReplica::tick);
       shards.onTick();
     }

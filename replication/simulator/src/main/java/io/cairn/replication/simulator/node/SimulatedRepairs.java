@@ -225,7 +225,7 @@ final class SimulatedRepairs implements RepairHost {
     if (change instanceof IsrChange.AlterIsr leaving) {
       process.cluster.truth.shard(change.shard()).onProposal(leaving);
     }
-    process.agent().propose(change);
+    process.wiring().propose(change);
   }
 
   private void job(int shard, Supplier<Outcome> work) {

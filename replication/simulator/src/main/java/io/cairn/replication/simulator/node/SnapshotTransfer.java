@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Snapshot;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ final class SnapshotTransfer {
     }
     int asked = ++request;
     process.schedule(
-        chance.between(20_000, 200_000),
+        world.shape.has(Trait.LASTING_FAULT) ? 2_000_000 : chance.between(20_000, 200_000),
         () -> {
           if (asked == request) {
             ask();
@@ -62,24 +63,21 @@ final class SnapshotTransfer {
     }
     SimulatedProcess from = source;
     if (from != null) {
-      int to = process.node().place();
-      world.network.deliver(
-          to,
-          from.node().place(),
-          () ->
-              from.schedule(
-                  0,
-                  () -> {
-                    HeldShard theirs = from.shards().heldOrNull(held.number);
-                    Snapshot made =
-                        snapshot != null || theirs == null ? snapshot : theirs.snapshotOrNull();
-                    if (made != null) {
-                      world.network.deliver(
-                          from.node().place(),
-                          to,
-                          () -> process.schedule(0, () -> onPiece(asked, from, made)));
-                    }
-                  }));
+      process
+          .wiring()
+          .call(
+              from.node(),
+              back ->
+                  from.schedule(
+                      0,
+                      () -> {
+                        HeldShard theirs = from.shards().heldOrNull(held.number);
+                        Snapshot made =
+                            snapshot != null || theirs == null ? snapshot : theirs.snapshotOrNull();
+                        if (made != null) {
+                          back.execute(() -> process.schedule(0, () -> onPiece(asked, from, made)));
+                        }
+                      }));
     }
   }
 

@@ -70,6 +70,11 @@ public final class SimulatedClient {
     return operationsLeft == 0 && !busy;
   }
 
+  /** Begins no further operation. */
+  public void stop() {
+    operationsLeft = 0;
+  }
+
   void nextSoon() {
     boolean pause =
         (onlyReads || (operationsLeft > 0 && chance.perMille(300))) && !world.isLiveness();

@@ -14,6 +14,7 @@ public final class Network {
   private final World world;
   private final long[][] blockedUntilMicros;
   private final long[][] lastArrivalMicros;
+  private final Route[][] routes;
   private boolean keepsOrder;
 
   /**
@@ -23,6 +24,15 @@ public final class Network {
     this.world = world;
     blockedUntilMicros = new long[places + 1][places + 1];
     lastArrivalMicros = new long[places + 1][places + 1];
+    routes = new Route[places + 1][places + 1];
+    for (Route[] row : routes) {
+      Arrays.setAll(row, to -> new Route());
+    }
+  }
+
+  /** Returns the route of {@link TcpConnection}s. The other messages here do not take it. */
+  public Route route(int from, int to) {
+    return routes[from][to];
   }
 
   /** From now on no message overtakes another on its link, as on a real connection. */

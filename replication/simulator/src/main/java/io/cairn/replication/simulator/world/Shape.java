@@ -1,6 +1,7 @@
 package io.cairn.replication.simulator.world;
 
 import io.cairn.replication.core.replica.ReplicaOptions;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
@@ -43,7 +44,13 @@ public record Shape(
   /** A process's limits on record size and unapplied bytes are multiplied by up to this factor. */
   private static final int MOST_TIMES_LARGER = 3;
 
+  /** In the liveness mode a byte of a record stands for this many, which keeps runs cheap. */
+  public static final int BYTE_SCALE = 256;
+
   static Shape draw(Chance chance, Bias bias) {
+    if (bias.with().contains(Trait.LASTING_FAULT)) {
+      return withDefaults(chance, bias);
+    }
     Set<Trait> traits = Trait.draw(chance, bias);
     int replicas =
         traits.contains(Trait.ONE_REPLICA) ? 1 : traits.contains(Trait.FIVE_REPLICAS) ? 5 : 3;
@@ -76,6 +83,56 @@ public record Shape(
         chance.between(2, timeoutTicks),
         Faults.draw(chance, traits),
         options(chance, traits));
+  }
+
+  /**
+   * Returns a shape with the product's default timeouts, on which its promise of liveness rests.
+   */
+  private static Shape withDefaults(Chance chance, Bias bias) {
+    Set<Trait> traits = EnumSet.copyOf(bias.with(Trait.TRANSACTIONS, Trait.CONDITIONS).with());
+    int replicas = traits.contains(Trait.FIVE_REPLICAS) ? 5 : 3;
+    return new Shape(
+        traits,
+        replicas,
+        /* nodes= */ traits.contains(Trait.SPARE_NODES) ? 5 : replicas,
+        /* shards= */ 3,
+        /* clients= */ 2,
+        Keys.REGISTERS.size(),
+        /* readsPerMille= */ 300,
+        /* operations= */ 20,
+        /* faultsMicros= */ 6_000_000,
+        /* nemesisMicros= */ 0,
+        List.of(),
+        /* operatorMicros= */ 0,
+        /* minInsyncReplicas= */ 0,
+        readLeaseMillis(chance, traits),
+        /* maxStalenessMicros= */ 0,
+        /* timeoutTicks= */ 20,
+        /* hintTicks= */ 4,
+        Faults.none(),
+        scaledDefaults());
+  }
+
+  private static ReplicaOptions scaledDefaults() {
+    ReplicaOptions usual = ReplicaOptions.defaults();
+    ReplicaOptions.Replication between = usual.replication();
+    return new ReplicaOptions(
+        usual.maxRecordBytes() / BYTE_SCALE,
+        usual.maxUnappliedBytes() / BYTE_SCALE,
+        usual.maxUnsyncedRecords(),
+        usual.maxWaitingReads(),
+        usual.maxPendingRanges(),
+        usual.retryWindowOperations() / BYTE_SCALE,
+        usual.retryWindowBytes() / BYTE_SCALE,
+        new ReplicaOptions.Replication(
+            between.isrLagTicks(),
+            between.isrRejoinTicks(),
+            between.silenceTicks(),
+            between.proposalTicks(),
+            between.resendTicks(),
+            between.maxInFlightBytes() / BYTE_SCALE,
+            between.readBytes() / BYTE_SCALE,
+            between.restTicks()));
   }
 
   private static int nemesisMicros(Chance chance, Set<Trait> traits) {

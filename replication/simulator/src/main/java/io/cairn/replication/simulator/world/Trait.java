@@ -79,7 +79,9 @@ public enum Trait {
   /** Scans read one moment of a range. Never drawn: these runs have a batch of their own. */
   MOMENTS(0),
   /** Disks hang or crawl. Never drawn: these runs have a batch of their own. */
-  SICK_DISKS(0);
+  SICK_DISKS(0),
+  /** A run of the liveness mode. Never drawn, and no other trait is drawn with it. */
+  LASTING_FAULT(0);
 
   /** Of each of these sets a run has one trait at most. */
   private static final List<Set<Trait>> EXCLUSIVE =

@@ -1,0 +1,148 @@
+package io.cairn.replication.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.replica.Effect;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.PeerMessage;
+import io.cairn.replication.simulator.node.Parts;
+import io.cairn.replication.simulator.world.Transcript;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/**
+ * Demands progress while a fault of the network lasts. {@code -Dcairn.liveness.seeds=N} runs
+ * another number of seeds, from {@code -Dcairn.first.seed}, and {@code
+ * -Dcairn.liveness.graphs=4608} tries each graph with all places of the leaders and all firewall
+ * rules. {@code -Dcairn.liveness.case=seed:7} or {@code graph:7} prints the transcript of one run.
+ */
+@Execution(ExecutionMode.CONCURRENT)
+class LivenessSimulationTest {
+  private static final int SEEDS = Integer.getInteger("cairn.liveness.seeds", 100);
+  private static final int GRAPHS =
+      Integer.getInteger("cairn.liveness.graphs", 3 * LastingFault.GRAPHS);
+  private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
+
+  /** The graph in which nobody reaches node 1, although its own calls get out. */
+  private static final int CLOSED_PORT = 0b010100;
+
+  @Test
+  @Tag("slow")
+  void aHealthyMajorityServesInEveryGraphOfThreeNodes() {
+    assertAllPass(LongStream.range(0, GRAPHS).mapToObj(LivenessCase::graph));
+  }
+
+  @Test
+  void aHealthyMajorityServesWhileAFaultLasts() {
+    assertAllPass(LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).mapToObj(LivenessCase::seed));
+  }
+
+  @Test
+  void aClosedPortStopsTheClusterIfLinksAreNotReported() {
+    Parts bug =
+        new Parts() {
+          @Override
+          public boolean reportsLinks(int nodeId) {
+            return false;
+          }
+        };
+    assertFinds(bug, closedPorts(), "a healthy majority does not serve");
+  }
+
+  @Test
+  void aLeaderThatTrustsItsOwnViewEndsUpAlone() {
+    Parts bug =
+        new Parts() {
+          @Override
+          public AlterIsr keepMajorityOrNull(StandAside standAside, AlterIsr change) {
+            return change;
+          }
+        };
+    assertFinds(bug, closedPorts(), "the ISR has fallen below a majority");
+  }
+
+  @Test
+  void aThinLinkIsFloodedIfEachJoinGetsANewWindow() {
+    Parts bug =
+        MutantMachine.parts(
+            setup ->
+                new MutantMachine(setup) {
+                  @Override
+                  public void step(Input input, Consumer<Effect> effects) {
+                    if (input instanceof Input.Received received
+                        && received.message() instanceof PeerMessage.Join) {
+                      // The leader forgets the records in flight.
+                      super.step(new Input.PeerDisconnected(received.from()), effects);
+                    }
+                    super.step(input, effects);
+                  }
+                });
+    assertFinds(
+        bug, LongStream.range(0, 50).mapToObj(LivenessCase::catchUp), "catching up has sent");
+  }
+
+  @Test
+  void theSameSeedPrintsTheSameTranscript() {
+    Transcript first = Transcript.whole();
+    Transcript second = Transcript.whole();
+    LivenessCase.seed(1).run(first);
+    LivenessCase.seed(1).run(second);
+    assertIterableEquals(first.text().lines().toList(), second.text().lines().toList());
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "cairn.liveness.case", matches = "(seed|graph):[0-9]+")
+  void oneCase() {
+    String[] words = System.getProperty("cairn.liveness.case").split(":", 2);
+    long number = Long.parseLong(words[1]);
+    Transcript whole = Transcript.whole();
+    try {
+      (words[0].equals("seed") ? LivenessCase.seed(number) : LivenessCase.graph(number)).run(whole);
+    } finally {
+      System.out.println(whole.text());
+    }
+  }
+
+  private static Stream<LivenessCase> closedPorts() {
+    return LongStream.range(0, 50)
+        .mapToObj(i -> LivenessCase.graph(CLOSED_PORT + i * LastingFault.GRAPHS));
+  }
+
+  private static void assertFinds(Parts bug, Stream<LivenessCase> cases, String expected) {
+    assertThat(
+            failures(cases.map(each -> each.with(bug)))
+                .filter(text -> text.contains(expected))
+                .findFirst())
+        .as(expected)
+        .isPresent();
+  }
+
+  private static void assertAllPass(Stream<LivenessCase> cases) {
+    assertThat(failures(cases.parallel()).toList())
+        .as(
+            "See a run's events with -Dtest=LivenessSimulationTest#oneCase"
+                + " -Dcairn.liveness.case=seed:N")
+        .isEmpty();
+  }
+
+  private static Stream<String> failures(Stream<LivenessCase> cases) {
+    return cases.flatMap(
+        each -> {
+          try {
+            each.run(Transcript.none());
+            return Stream.empty();
+          } catch (RuntimeException | AssertionError failure) {
+            return Stream.of(each.name() + ": " + failure);
+          }
+        });
+  }
+}
