@@ -7,6 +7,7 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.Release;
@@ -20,6 +21,8 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Healthy shards keep their leaders while clients still wait for others. */
 class PlacementRoleTest {
@@ -67,6 +70,28 @@ class PlacementRoleTest {
   void otherwiseOneMovesAtOnce() {
     makeNodeOneBusy();
     assertThat(secondsUntilALeaderMoves()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aNodeThatStandsAsideIsReplacedOnlyIfItFallsBehind(boolean keepsUp) {
+    UUID spare = new UUID(0, 4);
+    apply(new NodeChange.Register(4, spare, 1, List.of(), metadata.version(), Release.UNKNOWN));
+    apply(new NodeChange.Ready(4, spare, 1, List.of()));
+    report(4, Map.of());
+    apply(new NodeChange.Failed(3, new UUID(0, 3), 1, List.of()));
+
+    boolean isReplaced = false;
+    for (int second = 10; second < 700; second++) {
+      report(1, Map.of(0, new Placement.ShardUsage(0, 1, null, second, false)));
+      role.onFollowing(3, List.of(new LogEnd(0, 3, 1, keepsUp ? second - 5 : 5)), metadata);
+      for (MetadataChange change : role.tick(SECOND_TICKS, metadata)) {
+        isReplaced |= change instanceof ReplicaChange.AddReplica add && add.removing() == 3;
+        role.onAnswer();
+      }
+    }
+
+    assertThat(isReplaced).isEqualTo(!keepsUp);
   }
 
   private void makeNodeOneBusy() {
