@@ -361,6 +361,7 @@ class StoreCorruptionTest {
   void theCheckOfARunningStoreChangesNoFile() throws Exception {
     try (RocksDbStore store = RocksDbStore.open(path, StoreTesting.SMALL, resources)) {
       store.handles().db.disableFileDeletions();
+      store.handles().db.getSortedWalFiles(); // waits for the deletions that the opening began
       Files.copy(dataFile(), path.resolve("000001.sst")); // like a table that no manifest names yet
       List<Path> files = StoreFolder.files(path, "*");
       store.verifyManifest();
