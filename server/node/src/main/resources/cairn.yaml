@@ -21,7 +21,7 @@
 # host:port that clients get as this node's address. Empty: the address of listen; if that is 0.0.0.0, the host by which other nodes call it.
 #advertise: ""
 
-# HTTP address of /metrics, /livez and /readyz. It has no TLS, so use it only in networks that you trust. The word off: none.
+# HTTP address of /metrics, /livez, /servez and /readyz. It has no TLS, so use it only in networks that you trust. The word off: none.
 #metrics-listen: 127.0.0.1:7480
 
 # Allows an address without TLS that other machines can reach. Anyone who reaches it may read and change everything.

@@ -17,14 +17,7 @@ final class NetworkDescription {
         NetworkStatus.newBuilder()
             .setCutOff(!links.reachesMajority())
             .setMetadataVersion(metadataVersion);
-    links
-        .aside()
-        .forEach(
-            (nodeId, reason) -> {
-              if (nodeId == self || !hasJustStopped(nodeId, links)) {
-                network.putAside(nodeId, reason(reason));
-              }
-            });
+    links.aside().forEach((nodeId, reason) -> network.putAside(nodeId, reason(reason)));
     LinkReport own = links.reports().get(self);
     if (own != null) {
       for (LinkReport.Link link : own.links()) {
@@ -39,20 +32,6 @@ final class NetworkDescription {
       }
     }
     return network.build();
-  }
-
-  /**
-   * A node's last report outlives it by seconds. Nobody reaches such a node, yet it does not report
-   * that, as a running node behind a closed port does.
-   */
-  private static boolean hasJustStopped(int nodeId, LinkStatus links) {
-    LinkReport last = links.reports().get(nodeId);
-    return last != null
-        && last.links().stream().noneMatch(link -> link.state() == LinkReport.State.UNHEARD)
-        && links.reports().values().stream()
-            .flatMap(report -> report.links().stream())
-            .noneMatch(
-                link -> link.peer() == nodeId && link.state() != LinkReport.State.UNREACHABLE);
   }
 
   private static AsideReason reason(StandAside.Reason reason) {

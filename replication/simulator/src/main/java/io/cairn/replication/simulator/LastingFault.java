@@ -4,6 +4,7 @@ import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Route;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,11 +18,13 @@ import java.util.stream.IntStream;
  *
  * @param healthy nodes that belong to a majority with good links; empty if there is no such
  *     majority
+ * @param spared the nodes of all such majorities, of which the cluster may choose any
  * @param evenDelayMicros the delay that all links have alike, in each direction
  */
 public record LastingFault(
     String name,
     List<Integer> healthy,
+    Set<Integer> spared,
     int evenDelayMicros,
     Demand demand,
     Consumer<World> strike) {
@@ -68,7 +71,7 @@ public record LastingFault(
             .map(Link::from)
             .distinct()
             .toList();
-    return of(closed(ports, rule), closed, healthy);
+    return of(closed(ports, rule), closed, healthy, 3);
   }
 
   /** Draws a fault that leaves a majority healthy. */
@@ -76,14 +79,15 @@ public record LastingFault(
     List<Integer> healthy = new ArrayList<>(IntStream.rangeClosed(1, nodes).boxed().toList());
     if (chance.perMille(80)) {
       int micros = chance.maybe(5_000, 100_000);
-      LastingFault even = of(delay(micros), links(nodes), healthy);
-      return new LastingFault(even.name, healthy, micros, Demand.NO_CHANGE, even.strike);
+      LastingFault even = of(delay(micros), links(nodes), healthy, nodes);
+      return new LastingFault(
+          even.name, healthy, even.spared, micros, Demand.NO_CHANGE, even.strike);
     }
     Set<Link> hit = new LinkedHashSet<>();
     for (int left = chance.between(1, nodes / 2); left > 0; left--) {
       hit.addAll(linksOf(healthy.remove(chance.between(0, healthy.size() - 1)), nodes, chance));
     }
-    return of(damage(chance), List.copyOf(hit), healthy);
+    return of(damage(chance), List.copyOf(hit), healthy, nodes);
   }
 
   /** Draws all links of a node, those of one direction, or any. */
@@ -142,15 +146,29 @@ public record LastingFault(
         (route, world) -> ports.forEach(port -> route.setFirewall(port, rule)));
   }
 
-  private static LastingFault of(Damage damage, List<Link> hit, List<Integer> healthy) {
+  private static LastingFault of(Damage damage, List<Link> hit, List<Integer> healthy, int nodes) {
     return new LastingFault(
         damage.name + " on " + hit,
         healthy,
+        spared(hit, nodes),
         0,
         hit.isEmpty() ? Demand.NO_CHANGE : damage.demand,
         world ->
             hit.forEach(
                 link -> damage.action.accept(world.network.route(link.from, link.to), world)));
+  }
+
+  /** Tries every subset of the nodes, independently of the product's search. */
+  private static Set<Integer> spared(List<Link> hit, int nodes) {
+    Set<Integer> spared = new LinkedHashSet<>();
+    for (long bits = 0; bits < 1L << nodes; bits++) {
+      BitSet set = BitSet.valueOf(new long[] {bits << 1});
+      if (2 * set.cardinality() > nodes
+          && hit.stream().noneMatch(link -> set.get(link.from) && set.get(link.to))) {
+        set.stream().forEach(spared::add);
+      }
+    }
+    return spared;
   }
 
   private static List<Link> links(int nodes) {

@@ -23,6 +23,7 @@ import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.Transcript;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -91,7 +92,7 @@ public final class LivenessSimulation {
     onAgreed =
         fault.isHarmless() && !reshapes
             ? this::forbid
-            : change -> requireMajorities(fault.healthy());
+            : change -> requireMajorities(fault.spared());
     Runnable check = fault.isHarmless() ? this::requireNobodyAside : () -> {};
 
     int callMicros = mayBeNeeded ? PROMISE_MICROS : SECOND + 30 * fault.evenDelayMicros();
@@ -249,7 +250,7 @@ public final class LivenessSimulation {
    * The rule does not bind nodes of an earlier release, nor shards that may have lost most
    * replicas.
    */
-  private void requireMajorities(List<Integer> healthy) {
+  private void requireMajorities(Collection<Integer> healthy) {
     for (ShardMetadata shard : cluster.metadata().shards().values()) {
       Failure.require(
           shard.isr().size() >= ShardMetadata.majority(shard.replicas().size())

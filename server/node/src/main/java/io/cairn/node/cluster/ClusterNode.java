@@ -419,7 +419,8 @@ public final class ClusterNode implements AutoCloseable {
                 members,
                 absent,
                 outdated,
-                seen.aside().get(self)));
+                seen.aside().get(self),
+                number -> Readiness.keepsUp(shards, number)));
     if (member != null) {
       problems.addAll(member.problems());
     }

@@ -91,6 +91,7 @@ final class Links {
     now += ticks;
     int elapsed = (int) (now - probedAt);
     if (elapsed < Heartbeats.TICKS_PER_HEARTBEAT) {
+      network.probeLossyLinks();
       return;
     }
     probedAt = now;
@@ -136,11 +137,13 @@ final class Links {
   }
 
   private void publish(LinkReport own, List<Integer> members, ClusterMetadata metadata) {
+    LinkView view = standAside.view();
     Map<Integer, StandAside.Reason> aside = new TreeMap<>();
     for (int nodeId : metadata.nodes().keySet()) {
       StandAside.Reason reason = standAside.reasonOrNull(nodeId);
       StandAside.Reason before = status.aside().get(nodeId);
-      if (reason != null && standAside.view().isRunning(nodeId)) {
+      if (reason != null
+          && (nodeId == self || (view.isRunning(nodeId) && !view.hasJustStopped(nodeId)))) {
         aside.put(nodeId, reason);
         if (reason != before) {
           LOG.warn("Node {} stands aside, because {}", nodeId, words(reason));
@@ -158,8 +161,7 @@ final class Links {
             .count();
     boolean reachesMajority = 2 * (reached + (members.contains(self) ? 1 : 0)) > members.size();
     status =
-        new LinkStatus(
-            standAside.view().reports(), aside, ports, now < hearsControllerUntil, reachesMajority);
+        new LinkStatus(view.reports(), aside, ports, now < hearsControllerUntil, reachesMajority);
   }
 
   private static String words(StandAside.Reason reason) {

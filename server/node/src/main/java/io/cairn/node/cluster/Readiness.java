@@ -1,5 +1,7 @@
 package io.cairn.node.cluster;
 
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -9,6 +11,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +27,18 @@ final class Readiness {
   static final String NOT_TAKEN_IN = "The cluster has not taken this node in yet.";
   static final String NO_SHARDS = "The cluster has no shards yet.";
 
+  /** An idle shard confirms its followers' data only every 5 s, and that takes three rounds. */
+  private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(20);
+
   private Readiness() {}
+
+  /** True if this node's replica has had all committed writes lately, and hears its leader. */
+  static boolean keepsUp(@Nullable Shards shards, int number) {
+    Shard shard = shards == null ? null : shards.openOrNull(number);
+    return shard != null
+        && !shard.status().isIsolated()
+        && shard.status().isFresh(FRESH_NANOS, System.nanoTime());
+  }
 
   /**
    * Returns the reasons why this node is not ready, one sentence each.
@@ -34,6 +49,7 @@ final class Readiness {
    * @param absent nodes that certainly do not run
    * @param outdated the reasons not to trust the metadata; see {@link Contact}
    * @param aside why this node should stand aside, or null
+   * @param keepsUp tells whether this node's replica of a shard is close behind its leader
    */
   static List<String> problems(
       ProcessId self,
@@ -42,7 +58,8 @@ final class Readiness {
       Collection<Integer> members,
       Set<Integer> absent,
       List<String> outdated,
-      StandAside.@Nullable Reason aside) {
+      StandAside.@Nullable Reason aside,
+      IntPredicate keepsUp) {
     NodeMetadata own = metadata.nodes().get(self.nodeId());
     boolean takenIn = own != null && own.process().equals(self) && own.alive();
     boolean hasShards = !metadata.shards().isEmpty();
@@ -54,7 +71,15 @@ final class Readiness {
     }
     if (own != null && own.process().equals(self)) {
       if (!own.alive() && aside != null) {
-        return List.of("This node stands aside because of " + words(aside) + ".");
+        // A distant node stands aside for good, and steps in as soon as another one stops.
+        boolean canStepIn =
+            aside == StandAside.Reason.SLOW_LINK
+                && metadata.shards().values().stream()
+                    .filter(shard -> shard.involves(self.nodeId()))
+                    .allMatch(shard -> keepsUp.test(shard.shard()));
+        return canStepIn
+            ? outdated
+            : List.of("This node stands aside because of " + words(aside) + ".");
       }
       if (!outdated.isEmpty()) {
         return outdated;

@@ -58,7 +58,7 @@ public final class Settings {
           "metrics-listen",
           Kind.ADDRESS,
           "127.0.0.1:7480",
-          "HTTP address of /metrics, /livez and /readyz. It has no TLS, so use it only in"
+          "HTTP address of /metrics, /livez, /servez and /readyz. It has no TLS, so use it only in"
               + " networks that you trust. The word off: none.");
   public static final Setting INSECURE =
       text(

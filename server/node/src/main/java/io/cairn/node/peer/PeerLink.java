@@ -187,6 +187,12 @@ final class PeerLink implements AutoCloseable {
     }
   }
 
+  synchronized void probeIfLossy() {
+    if (meter.hasLosses()) {
+      probe(Probe.newBuilder(), false);
+    }
+  }
+
   synchronized void tellMeter(Consumer<LinkMeter> event) {
     event.accept(meter);
   }

@@ -249,6 +249,11 @@ public final class PeerNetwork implements AutoCloseable {
     links.values().forEach(link -> link.probe(probe, withMarkers));
   }
 
+  /** See {@link LinkMeter#hasLosses}. */
+  public void probeLossyLinks() {
+    links.values().forEach(PeerLink::probeIfLossy);
+  }
+
   /** Passes an event of a node's connection to this one to the meter of their link. */
   public void tellMeter(int nodeId, Consumer<LinkMeter> event) {
     PeerLink link = links.get(nodeId);

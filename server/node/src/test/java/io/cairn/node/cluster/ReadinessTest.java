@@ -71,7 +71,8 @@ class ReadinessTest {
         List.of(1, 2, 3),
         Set.of(absent),
         List.of(),
-        null);
+        null,
+        shard -> true);
   }
 
   @Test
@@ -122,6 +123,27 @@ class ReadinessTest {
         .containsExactly("This node stands aside because of a broken link.");
   }
 
+  /** Otherwise a rolling restart would wait for it for ever. */
+  @Test
+  void aDistantNodeIsReadyWhileItKeepsUp() {
+    assertThat(whenDistant(true)).isEmpty();
+    assertThat(whenDistant(false))
+        .containsExactly("This node stands aside because of slow or lossy links.");
+    assertThat(whenCutOff(false, StandAside.Reason.SLOW_LINK)).containsExactly("Cut off.");
+  }
+
+  private static List<String> whenDistant(boolean keepsUp) {
+    return Readiness.problems(
+        new ProcessId(1, store(1), 2),
+        true,
+        metadata(false, shard(2, 2, 3)),
+        List.of(1, 2, 3),
+        Set.of(),
+        List.of(),
+        StandAside.Reason.SLOW_LINK,
+        shard -> keepsUp);
+  }
+
   private static List<String> whenCutOff(
       boolean alive, StandAside.@Nullable Reason aside, Integer... absent) {
     return Readiness.problems(
@@ -131,6 +153,7 @@ class ReadinessTest {
         List.of(1, 2, 3),
         Set.of(absent),
         List.of("Cut off."),
-        aside);
+        aside,
+        shard -> true);
   }
 }

@@ -97,6 +97,14 @@ public final class LinkMeter {
     return true;
   }
 
+  /**
+   * True if the link should be probed with every tick, to tell a chance loss from a bad cable
+   * sooner.
+   */
+  public boolean hasLosses() {
+    return !losses.isEmpty();
+  }
+
   /** Like {@link #maybeProbe}, for a marker. Only one is under way at a time. */
   public boolean maybeMark() {
     if (!connected || !takesProbes || markedAt != NONE) {

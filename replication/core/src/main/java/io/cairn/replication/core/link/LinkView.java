@@ -80,10 +80,24 @@ public final class LinkView {
 
   /** True if the node reports, or answers a node that does. */
   public boolean isRunning(int nodeId) {
-    return hasReport(nodeId)
-        || entries.values().stream()
-            .map(entry -> entry.byPeer.get(nodeId))
-            .anyMatch(link -> link != null && link.state() != State.UNREACHABLE);
+    return hasReport(nodeId) || isReached(nodeId);
+  }
+
+  private boolean isReached(int nodeId) {
+    return entries.values().stream()
+        .map(entry -> entry.byPeer.get(nodeId))
+        .anyMatch(link -> link != null && link.state() != State.UNREACHABLE);
+  }
+
+  /**
+   * True if the node has probably stopped since its last report. Nobody reaches it, yet it does not
+   * report that, as a running node behind a closed port does.
+   */
+  public boolean hasJustStopped(int nodeId) {
+    Entry last = entries.get(nodeId);
+    return last != null
+        && last.report.links().stream().noneMatch(link -> link.state() == State.UNHEARD)
+        && !isReached(nodeId);
   }
 
   /** True unless the two nodes reach each other in both directions, on all ports. */
@@ -126,6 +140,15 @@ public final class LinkView {
 
   /** Returns the round trip between two nodes plus a penalty for losses; 0 if it is unknown. */
   public long delayMicros(int a, int b) {
+    return delayMicros(a, b, MICROS_PER_LOSS);
+  }
+
+  /** The same with more weight on losses, whose count varies, for a link that must prove itself. */
+  public long cautiousDelayMicros(int a, int b) {
+    return delayMicros(a, b, MICROS_PER_LOSS * 3 / 2);
+  }
+
+  private long delayMicros(int a, int b, long microsPerLoss) {
     long roundTrip = Long.MAX_VALUE;
     long losses = 0;
     for (Link link : new @Nullable Link[] {linkOrNull(a, b), linkOrNull(b, a)}) {
@@ -134,7 +157,7 @@ public final class LinkView {
         losses += link.losses();
       }
     }
-    return roundTrip == Long.MAX_VALUE ? 0 : roundTrip + losses * MICROS_PER_LOSS;
+    return roundTrip == Long.MAX_VALUE ? 0 : roundTrip + losses * microsPerLoss;
   }
 
   /**

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +78,7 @@ final class BadLinks {
     // Lossy links break now and then. Their nodes must not outvote a quick one at that moment.
     List<Integer> candidates = new ArrayList<>(running);
     quick.forEach(kept -> candidates.removeIf(other -> view.isBroken(kept, other)));
-    connected = HealthySet.of(candidates, quorum.members(), view::isBroken);
+    connected = choose(candidates, metadata, quorum.members(), view::isBroken);
     probations.forEach(
         (nodeId, probation) -> {
           if (isCutOff(nodeId)) {
@@ -115,23 +116,60 @@ final class BadLinks {
                 Comparator.comparing((Integer node) -> isAlive(node, metadata) ? 0 : 1)
                     .thenComparing(node -> delays.getOrDefault(node, best) - best >= limit / 5))
             .toList();
-    return HealthySet.of(
+    return choose(
         preferred,
+        metadata,
         members,
-        (a, b) ->
-            view.isBroken(a, b)
-                || view.delayMicros(a, b) >= (isSlow(a) || isSlow(b) ? recovered(limit) : limit));
+        (a, b) -> view.isBroken(a, b) || isTooSlow(a, b, limit, metadata));
+  }
+
+  private boolean isTooSlow(int a, int b, long limit, ClusterMetadata metadata) {
+    if (isSlow(a) || isSlow(b)) {
+      return view.cautiousDelayMicros(a, b) >= recovered(limit);
+    }
+    boolean isInUse = isAlive(a, metadata) && isAlive(b, metadata);
+    return (isInUse ? view.delayMicros(a, b) : view.cautiousDelayMicros(a, b)) >= limit;
+  }
+
+  /**
+   * Returns the {@link HealthySet}, or an equally large one in which more shards have a majority.
+   */
+  private SortedSet<Integer> choose(
+      List<Integer> nodes,
+      ClusterMetadata metadata,
+      List<Integer> members,
+      BiPredicate<Integer, Integer> isBad) {
+    SortedSet<Integer> best = HealthySet.of(nodes, members, isBad);
+    for (Integer node : nodes) {
+      if (!best.contains(node) && !disks.isAtFault(node) && stranded(best, metadata) > 0) {
+        List<Integer> reordered = new ArrayList<>(nodes);
+        reordered.remove(node);
+        reordered.add(0, node);
+        SortedSet<Integer> other = HealthySet.of(reordered, members, isBad);
+        best = stranded(other, metadata) < stranded(best, metadata) ? other : best;
+      }
+    }
+    return best;
+  }
+
+  /** Counts the shards that have no majority of their replicas on these nodes. */
+  private static long stranded(Set<Integer> nodes, ClusterMetadata metadata) {
+    return metadata.shards().values().stream()
+        .map(ShardMetadata::replicas)
+        .filter(
+            replicas -> 2 * replicas.stream().filter(nodes::contains).count() <= replicas.size())
+        .count();
   }
 
   /** A slow link must get clearly below the limit, so that one near it does not come and go. */
   private static long recovered(long limitMicros) {
-    return limitMicros * 2 / 3;
+    return limitMicros * 9 / 10;
   }
 
   private boolean anyMayBeSlow(List<Integer> nodes) {
     for (int a : nodes) {
       for (int b : nodes) {
-        if (a < b && view.delayMicros(a, b) >= recovered(SLOW_MICROS)) {
+        if (a < b && view.cautiousDelayMicros(a, b) >= recovered(SLOW_MICROS)) {
           return true;
         }
       }

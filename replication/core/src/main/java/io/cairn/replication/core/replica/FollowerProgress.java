@@ -34,6 +34,9 @@ final class FollowerProgress {
   /** False if the follower must join, or join again, before it is sent anything. */
   private boolean joined;
 
+  /** True once it has acknowledged the answer to its Join. Until then it may drop all records. */
+  private boolean accepts;
+
   /** The version of the cluster metadata that the follower knew when it joined. */
   private long metadataVersion;
 
@@ -175,6 +178,7 @@ final class FollowerProgress {
     }
     ackedOffset = Math.min(ackedOffset, commonEndOffset); // it may have deleted its replica since
     process = from;
+    accepts &= isRepeated;
     joined = true;
     connectionLost = false;
     ackedLogEndOffset = commonEndOffset;
@@ -247,6 +251,7 @@ final class FollowerProgress {
   }
 
   void onAck(PeerMessage.Ack ack) {
+    accepts = true;
     ackedOffset = Math.max(ackedOffset, ack.durableEndOffset());
     ackedRound = Math.max(ackedRound, ack.round());
     heardNanos = ack.tickNanos();
@@ -284,10 +289,14 @@ final class FollowerProgress {
     return nextOffset;
   }
 
-  /** True if records have to be read from the log for the follower now. */
-  boolean needsRead(long logEndOffset, long maxInFlightBytes) {
+  /**
+   * True if records have to be read from the log for the follower now. A backlog of committed
+   * records waits until the follower accepts records, because the answer to its Join may be lost.
+   */
+  boolean needsRead(long highWatermark, long logEndOffset, long maxInFlightBytes) {
     return joined
         && readingFromOffset == NOT_READING
+        && (accepts || nextOffset >= highWatermark)
         && nextOffset < logEndOffset
         && inFlightBytes <= maxInFlightBytes / 2;
   }

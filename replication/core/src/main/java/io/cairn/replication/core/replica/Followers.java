@@ -181,7 +181,7 @@ final class Followers {
   }
 
   private void maybeRead(FollowerProgress follower, Consumer<Effect> effects) {
-    if (follower.needsRead(status.logEndOffset(), maxInFlightBytes)) {
+    if (follower.needsRead(status.highWatermark(), status.logEndOffset(), maxInFlightBytes)) {
       effects.accept(
           new Effect.ReadLog(follower.process(), follower.startRead(), options.readBytes()));
     }
@@ -265,10 +265,14 @@ final class Followers {
     return begins;
   }
 
-  /** True if a follower outside the ISR has caught up, and now has to show that it keeps up. */
+  /**
+   * True if a follower outside the ISR has caught up, and has yet to show that it keeps up. A node
+   * that stands aside may stay outside for days after that.
+   */
   private boolean isAnyComingBack(List<IsrMember> inSync) {
     for (FollowerProgress follower : byNode.values()) {
       if (follower.isJoined()
+          && !follower.hasKeptUp()
           && follower.lagTicks() <= options.isrRejoinTicks()
           && !inSync.contains(follower.process().member())) {
         return true;

@@ -43,6 +43,7 @@ final class InSyncReplicas {
    */
   private boolean proposed;
 
+  private int proposedSize;
   private int ticksSinceProposal;
 
   /** How long to wait before repeating a proposal. Grows, because the quorum may be busy. */
@@ -111,6 +112,10 @@ final class InSyncReplicas {
     absentReplicas
         .keep(absent, agreed, metadata, isAwaited, anyLags)
         .forEach(member -> wanted.add(unseen(member)));
+    int usual = context.options().replication().proposalTicks();
+    if (wanted.size() < proposedSize) {
+      patienceTicks = usual; // a further failure is news, not a repetition
+    }
     boolean isDue =
         proposed
             ? ticksSinceProposal >= patienceTicks
@@ -118,9 +123,9 @@ final class InSyncReplicas {
     if (!isDue) {
       return null;
     }
-    int usual = context.options().replication().proposalTicks();
     patienceTicks = proposed ? Math.min(2 * patienceTicks, MOST_PATIENCE * usual) : usual;
     proposed = true;
+    proposedSize = wanted.size();
     ticksSinceProposal = 0;
     List<IsrMember> counted = new ArrayList<>(maximal);
     for (ProcessId process : wanted) {

@@ -90,6 +90,7 @@ class CatchUpTest {
 
     step(leader, new Input.PeerDisconnected(TWO));
     List<Effect> onOldJoin = step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    List<Effect> onOldAck = step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 0, 0, 0)));
     step(leader, fromTwo(new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
     LogRecord second = record(1, first, 1);
@@ -102,7 +103,8 @@ class CatchUpTest {
             new Input.Propose(
                 List.of(new Proposal(write, Consistency.EVENTUAL, 0, 0, 0, true, "w")), 0, 0));
 
-    assertThat(onOldJoin).contains(new Effect.ReadLog(TWO, 0, 1 << 20));
+    assertThat(onOldJoin).noneMatch(Effect.ReadLog.class::isInstance);
+    assertThat(onOldAck).contains(new Effect.ReadLog(TWO, 0, 1 << 20));
     assertThat(read.fromOffset()).isEqualTo(1);
     assertThat(onWrite)
         .filteredOn(Effect.Send.class::isInstance)

@@ -122,6 +122,10 @@ public final class ClusterMember implements Wiring {
         standAside.tick(TICKS_PER_HEARTBEAT, new StandAside.Quorum(controllerOrNone(), members));
       }
       sendHeartbeat(NONE);
+    } else if (reportsLinks) {
+      links.values().stream()
+          .filter(link -> link.meter.hasLosses())
+          .forEach(link -> link.probe(null));
     }
     for (int sender : senders) {
       if (detector.onSignOfLife(processOf(sender))) {

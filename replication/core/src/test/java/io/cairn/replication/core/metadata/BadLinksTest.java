@@ -1,0 +1,89 @@
+package io.cairn.replication.core.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.link.LinkReport.Link;
+import io.cairn.replication.core.link.LinkReport.State;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Three nodes report their links. Node 1 is the controller. */
+class BadLinksTest {
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+
+  private final StandAside rule = new StandAside(20);
+  private int distant;
+
+  @BeforeEach
+  void knowTheCluster() {
+    rule.onMetadata(MetadataFixture.ofNodesWithShard(3).metadata);
+  }
+
+  @Test
+  void nobodyStandsAsideIfAllLinksAreEquallySlow() {
+    assertThat(asideAfter(60, (from, to) -> new Link(to, State.UP, 200_000, 0, true))).isEmpty();
+  }
+
+  @Test
+  void aFarNodeStandsAsideUnlessItIsMeantToBeDistant() {
+    distant = 3;
+    assertThat(asideAfter(60, third(State.UP, 100, 0))).isEmpty();
+    distant = 0;
+    assertThat(asideAfter(3, third(State.UP, 100, 0))).containsExactly(3);
+  }
+
+  @Test
+  void aNodeThatWasCloseEnoughBeforeItsLossesReturnsAfterThem() {
+    assertThat(asideAfter(60, third(State.UP, 15, 0))).isEmpty();
+    assertThat(asideAfter(15, third(State.UP, 15, 1))).containsExactly(3);
+    assertThat(asideAfter(6, third(State.UP, 15, 0))).isEmpty();
+  }
+
+  @Test
+  void aRelapseLengthensTheQuietPeriod() {
+    assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+    assertThat(asideAfter(3, third(State.UP, 1, 0))).isEmpty();
+    assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+    assertThat(asideAfter(9, third(State.UP, 1, 0))).containsExactly(3);
+    assertThat(asideAfter(2, third(State.UP, 1, 0))).isEmpty();
+  }
+
+  /** Otherwise a script could not forget a node right after it has stopped it. */
+  @Test
+  void aNodeThatHasJustStoppedDiffersFromOneBehindAClosedPort() {
+    assertThat(seemsStopped(State.UNREACHABLE, State.UP)).isTrue();
+    assertThat(seemsStopped(State.UNREACHABLE, State.UNHEARD)).isFalse();
+    assertThat(seemsStopped(State.UP, State.UP)).isFalse();
+  }
+
+  private boolean seemsStopped(State toNode, State fromNode) {
+    asideAfter(
+        1,
+        (from, to) ->
+            new Link(to, to == 3 ? toNode : from == 3 ? fromNode : State.UP, 1_000, 0, false));
+    return rule.view().hasJustStopped(3);
+  }
+
+  /** The links of node 3 are like this, and the others are good. */
+  private static BiFunction<Integer, Integer, Link> third(State state, long millis, int losses) {
+    return (from, to) ->
+        from == 3 || to == 3
+            ? new Link(to, state, 1_000 * millis, losses, false)
+            : new Link(to, State.UP, 1_000, 0, false);
+  }
+
+  private List<Integer> asideAfter(int seconds, BiFunction<Integer, Integer, Link> network) {
+    for (int tick = 0; tick < 20 * seconds; tick++) {
+      for (int from : NODES) {
+        List<Link> links =
+            NODES.stream().filter(to -> to != from).map(to -> network.apply(from, to)).toList();
+        rule.view().onReport(from, new LinkReport(links, true, from == distant, 0));
+      }
+      rule.tick(1, new StandAside.Quorum(1, NODES));
+    }
+    return NODES.stream().filter(rule::standsAside).toList();
+  }
+}
