@@ -64,7 +64,7 @@ final class ClusterStatusCommand extends ClientCommand {
   protected int run(CairnClient client) throws InvalidProtocolBufferException {
     DescribeResponse agreed = client.describe();
     shards.forEach(shard -> ShardsOption.known(agreed, shard));
-    ClusterView view = ClusterView.ask(agreed, this::connectOnce);
+    ClusterView view = ClusterView.ask(agreed, this::connectOnce).withUnregistered(client);
     Diagnosis diagnosis = ClusterProblems.of(view);
     if (json || form == StatusCommand.Form.JSON) {
       printJson(view, diagnosis);

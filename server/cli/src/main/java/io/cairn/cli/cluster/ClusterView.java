@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -88,6 +89,22 @@ public record ClusterView(
             address -> clientOf.apply(address).async().status(),
             address -> clientOf.apply(address).async().describe())
         .ask(agreed);
+  }
+
+  /**
+   * Adds the status of the node that was asked if the metadata lacks it. Only it knows why it
+   * cannot join.
+   */
+  ClusterView withUnregistered(CairnClient asked) {
+    String askedId = agreed.getHeader().getNodeId();
+    if (agreed.getNodesList().stream()
+        .anyMatch(node -> askedId.equals(Integer.toString(node.getNodeId())))) {
+      return this;
+    }
+    StatusResponse status = asked.status();
+    Map<Integer, StatusResponse> all = new TreeMap<>(statuses);
+    all.put(Integer.parseInt(status.getHeader().getNodeId()), status);
+    return new ClusterView(agreed, all, silent);
   }
 
   ClusterLinks links() {
