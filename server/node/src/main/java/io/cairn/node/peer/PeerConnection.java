@@ -4,7 +4,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelException;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollTcpInfo;
+import io.grpc.netty.shaded.io.netty.channel.unix.RawUnixChannelOption;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,22 +22,34 @@ record PeerConnection(ManagedChannel channel, Supplier<@Nullable Channel> socket
   /** TCP doubles its timeout each time, so this takes 3 s in a data centre, and longer on a WAN. */
   private static final int DEAD_AFTER_TIMEOUTS = 4;
 
-  /** Returns the number of segments that this end has retransmitted. */
+  /** Linux's {@code struct tcp_info}. Netty's own class for it lacks the count of duplicates. */
+  private static final RawUnixChannelOption TCP_INFO =
+      new RawUnixChannelOption("TCP_INFO", /* level= */ 6, /* optname= */ 11, /* length= */ 220);
+
+  // The positions of tcpi_retransmits, tcpi_total_retrans and tcpi_dsack_dups (Linux 4.19)
+  private static final int TIMEOUTS = 2;
+  private static final int RETRANSMITTED = 100;
+  private static final int DUPLICATES = 216;
+
+  /**
+   * Returns the number of segments that this end had to retransmit. TCP also repeats segments when
+   * a busy peer is slow to answer. The peer reports those as duplicates, and they do not count.
+   */
   long retransmissions() {
-    EpollTcpInfo info = infoOrNull();
-    return info == null ? 0 : info.totalRetrans();
+    ByteBuffer info = infoOrNull();
+    return info == null ? 0 : (long) info.getInt(RETRANSMITTED) - info.getInt(DUPLICATES);
   }
 
   /** True if the other machine has stopped acknowledging packets. */
   boolean isDead() {
-    EpollTcpInfo info = infoOrNull();
-    return info != null && info.retransmits() >= DEAD_AFTER_TIMEOUTS;
+    ByteBuffer info = infoOrNull();
+    return info != null && info.get(TIMEOUTS) >= DEAD_AFTER_TIMEOUTS;
   }
 
-  private @Nullable EpollTcpInfo infoOrNull() {
+  private @Nullable ByteBuffer infoOrNull() {
     try {
       return socket.get() instanceof EpollSocketChannel epoll && epoll.isActive()
-          ? epoll.tcpInfo()
+          ? epoll.config().getOption(TCP_INFO).order(ByteOrder.nativeOrder())
           : null;
     } catch (ChannelException closedMeanwhile) {
       return null;
