@@ -24,7 +24,9 @@ final class NetworkDescription {
         network
             .addLinksBuilder()
             .setPeer(link.peer())
-            .setState(state(link.state()))
+            .setState(
+                state(
+                    link.state(), links.aside().get(link.peer()) == StandAside.Reason.BROKEN_LINK))
             .setRoundTripMicros(
                 link.state() == LinkReport.State.UNREACHABLE ? 0 : link.roundTripMicros())
             .setLosses(link.losses())
@@ -42,11 +44,14 @@ final class NetworkDescription {
     };
   }
 
-  private static LinkState state(LinkReport.State state) {
+  /** A client port that only clients reach is no problem, unless its node is blamed for it. */
+  private static LinkState state(LinkReport.State state, boolean isBlamed) {
     return switch (state) {
       case UP -> LinkState.LINK_STATE_UP;
       case UNREACHABLE -> LinkState.LINK_STATE_UNREACHABLE;
       case UNHEARD -> LinkState.LINK_STATE_UNHEARD;
+      case CLIENT_UNREACHABLE ->
+          isBlamed ? LinkState.LINK_STATE_CLIENT_UNREACHABLE : LinkState.LINK_STATE_UP;
       case METADATA_UNREACHABLE -> LinkState.LINK_STATE_METADATA_UNREACHABLE;
     };
   }

@@ -111,7 +111,10 @@ final class LinkProblems {
     }
     return view.agreed().getNodesList().stream()
         .filter(node -> node.getNodeId() == called(link))
-        .map(NodeDescription::getPeerAddress)
+        .map(
+            link.measured().getState() == LinkState.LINK_STATE_CLIENT_UNREACHABLE
+                ? NodeDescription::getClientAddress
+                : NodeDescription::getPeerAddress)
         .map(address -> "port " + address.substring(address.lastIndexOf(':') + 1))
         .findFirst()
         .orElse("the peer port");

@@ -2,6 +2,7 @@ package io.cairn.node.cluster;
 
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -41,6 +42,10 @@ final class Contact {
     boolean lacksLeader = leaders.isLost(canForward, nowNanos);
     if (majority.isLost(links.reachesMajority(), nowNanos)) {
       return List.of("This node does not reach a majority of the members.");
+    }
+    if (links.aside().get(self) == StandAside.Reason.BROKEN_LINK
+        && LinkReport.isClosedToClients(self, links.reports().values())) {
+      return List.of("No other node reaches the client port of this one.");
     }
     return lacksLeader ? List.of("This node does not reach the leaders of all shards.") : List.of();
   }

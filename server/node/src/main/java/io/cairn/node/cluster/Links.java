@@ -9,6 +9,7 @@ import io.cairn.replication.core.link.LinkView;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,12 @@ final class Links {
   /** The rate of sent bytes is a moving average over about this time. */
   private static final long RATE_MILLIS = 2_000;
 
+  private static final int CLIENT_PORT_TICKS = 20;
+  private static final int CLIENT_PORT_TICKS_AT_REST = 60;
+
+  /** Long enough for TCP to repeat a lost SYN. */
+  private static final long CLIENT_PORT_MILLIS = 1_200;
+
   private final int self;
   private final NodeConfig.Cluster config;
   private final PeerNetwork network;
@@ -46,6 +53,8 @@ final class Links {
   private long now;
   private long probedAt;
   private long reportedAt;
+  private long portsCheckedAt;
+  private Map<Integer, NodeMetadata> nodes = Map.of();
   private long hearsControllerUntil;
   private volatile LinkStatus status = LinkStatus.UNKNOWN;
 
@@ -96,6 +105,8 @@ final class Links {
     }
     probedAt = now;
     network.tick(elapsed);
+    nodes = metadata.nodes();
+    maybeCheckClientPorts();
     long expected = sentBytesPerSecond * elapsed * Shards.TICK_MILLIS;
     sentBytesPerSecond += Math.floorDiv(1_000 * network.takeSentBytes() - expected, RATE_MILLIS);
 
@@ -118,12 +129,42 @@ final class Links {
     publish(own, members, metadata);
   }
 
+  private void maybeCheckClientPorts() {
+    if (now - portsCheckedAt < (rest.isResting() ? CLIENT_PORT_TICKS_AT_REST : CLIENT_PORT_TICKS)) {
+      return;
+    }
+    List<LinkReport.Link> reached =
+        sent.links().stream().filter(link -> link.state() != LinkReport.State.UNREACHABLE).toList();
+    long roundTripMillis =
+        reached.stream().mapToLong(link -> link.roundTripMicros() / 1_000).max().orElse(0);
+    if (network
+        .clientPorts()
+        .maybeCheck(
+            reached.stream().map(this::clientAddress).toList(),
+            CLIENT_PORT_MILLIS + 2 * roundTripMillis)) {
+      portsCheckedAt = now;
+    }
+  }
+
+  private String clientAddress(LinkReport.Link link) {
+    NodeMetadata node = nodes.get(link.peer());
+    return node == null || network.isReplaced(node.process()) ? "" : node.clientAddress();
+  }
+
   private LinkReport measure() {
     LinkView view = standAside.view();
     Set<Integer> unreached = view.isVoter(self) ? quorum.unreachedMembers() : Set.of();
     List<LinkReport.Link> links =
-        network.measurements(
-            standAside.timeoutTicks(), peer -> !unreached.contains(peer) || !view.isVoter(peer));
+        network
+            .measurements(
+                standAside.timeoutTicks(), peer -> !unreached.contains(peer) || !view.isVoter(peer))
+            .stream()
+            .map(
+                link ->
+                    network.clientPorts().isClosed(clientAddress(link))
+                        ? link.withClosedClientPort()
+                        : link)
+            .toList();
     LinkReport own = new LinkReport(links, quorum.isVoting(), config.distant(), sentBytesPerSecond);
     view.onReport(self, own);
     return own;
@@ -139,11 +180,11 @@ final class Links {
   private void publish(LinkReport own, List<Integer> members, ClusterMetadata metadata) {
     LinkView view = standAside.view();
     Map<Integer, StandAside.Reason> aside = new TreeMap<>();
-    for (int nodeId : metadata.nodes().keySet()) {
+    for (NodeMetadata node : metadata.nodes().values()) {
+      int nodeId = node.nodeId();
       StandAside.Reason reason = standAside.reasonOrNull(nodeId);
       StandAside.Reason before = status.aside().get(nodeId);
-      if (reason != null
-          && (nodeId == self || (view.isRunning(nodeId) && !view.hasJustStopped(nodeId)))) {
+      if (reason != null && (nodeId == self || runs(node, view))) {
         aside.put(nodeId, reason);
         if (reason != before) {
           LOG.warn("Node {} stands aside, because {}", nodeId, words(reason));
@@ -162,6 +203,12 @@ final class Links {
     boolean reachesMajority = 2 * (reached + (members.contains(self) ? 1 : 0)) > members.size();
     status =
         new LinkStatus(view.reports(), aside, ports, now < hearsControllerUntil, reachesMajority);
+  }
+
+  private boolean runs(NodeMetadata node, LinkView view) {
+    return view.isRunning(node.nodeId())
+        && !view.hasJustStopped(node.nodeId())
+        && !network.isReplaced(node.process());
   }
 
   private static String words(StandAside.Reason reason) {

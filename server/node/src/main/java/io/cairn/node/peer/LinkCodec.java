@@ -33,6 +33,7 @@ public final class LinkCodec {
       case UP -> Probe.State.STATE_UP;
       case UNREACHABLE -> Probe.State.STATE_UNREACHABLE;
       case UNHEARD -> Probe.State.STATE_UNHEARD;
+      case CLIENT_UNREACHABLE -> Probe.State.STATE_CLIENT_UNREACHABLE;
       case METADATA_UNREACHABLE -> Probe.State.STATE_METADATA_UNREACHABLE;
     };
   }
@@ -51,6 +52,7 @@ public final class LinkCodec {
           case STATE_UP, UNRECOGNIZED -> State.UP;
           case STATE_UNREACHABLE -> State.UNREACHABLE;
           case STATE_UNHEARD -> State.UNHEARD;
+          case STATE_CLIENT_UNREACHABLE -> State.CLIENT_UNREACHABLE;
           case STATE_METADATA_UNREACHABLE -> State.METADATA_UNREACHABLE;
         };
     return new Link(

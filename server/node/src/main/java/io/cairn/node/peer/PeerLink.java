@@ -99,6 +99,10 @@ final class PeerLink implements AutoCloseable {
     return lastAnswer.getMetadataPort();
   }
 
+  synchronized boolean isReplaced(ProcessId process) {
+    return lastAnswer.getNodeId() != 0 && lastAnswer.getIncarnation() != process.incarnation();
+  }
+
   void connect() {
     Attempt next;
     synchronized (this) {

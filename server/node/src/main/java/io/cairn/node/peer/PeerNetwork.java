@@ -70,6 +70,7 @@ public final class PeerNetwork implements AutoCloseable {
   private final @Nullable TlsFiles tls;
   private final StrangerCheck strangers;
   private final PeerChannels channels;
+  private final ClientPorts clientPorts;
   private final ScheduledExecutorService timer;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
@@ -95,6 +96,7 @@ public final class PeerNetwork implements AutoCloseable {
     this.tls = tls;
     this.strangers = strangers;
     channels = new PeerChannels(tls, failStop);
+    clientPorts = new ClientPorts(failStop);
     this.timer = timer;
     this.listener = listener;
   }
@@ -278,6 +280,16 @@ public final class PeerNetwork implements AutoCloseable {
         + links.values().stream().mapToLong(PeerLink::takeSentBytes).sum();
   }
 
+  public ClientPorts clientPorts() {
+    return clientPorts;
+  }
+
+  /** True if another process of this node has answered last. */
+  public boolean isReplaced(ProcessId process) {
+    PeerLink link = links.get(process.nodeId());
+    return link != null && link.isReplaced(process);
+  }
+
   /** The metadata port of each member that has answered. */
   public Map<Integer, Integer> metadataPorts() {
     Map<Integer, Integer> ports = new TreeMap<>();
@@ -319,6 +331,7 @@ public final class PeerNetwork implements AutoCloseable {
     }
     links.values().forEach(PeerLink::close);
     links.clear();
+    clientPorts.close();
     Server started = server;
     if (started != null) {
       started.shutdownNow();

@@ -1,5 +1,6 @@
 package io.cairn.replication.core.link;
 
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -25,7 +26,9 @@ public record LinkReport(
     /** The peer answers, but its own probes do not reach the peer port of the reporter. */
     UNHEARD,
     /** The peer ports work, but the reporter cannot reach the metadata port of the peer. */
-    METADATA_UNREACHABLE
+    METADATA_UNREACHABLE,
+    /** Only the client port of the peer is unreachable, so replication works. */
+    CLIENT_UNREACHABLE
   }
 
   /**
@@ -36,7 +39,31 @@ public record LinkReport(
    *     15 seconds
    * @param backlogged true if records have waited for the link in the last seconds
    */
-  public record Link(int peer, State state, long roundTripMicros, int losses, boolean backlogged) {}
+  public record Link(int peer, State state, long roundTripMicros, int losses, boolean backlogged) {
+    public Link withClosedClientPort() {
+      return state == State.UP
+          ? new Link(peer, State.CLIENT_UNREACHABLE, roundTripMicros, losses, backlogged)
+          : this;
+    }
+  }
+
+  /**
+   * True if two or more of the reporters reach the node, but none of them reaches its client port.
+   */
+  public static boolean isClosedToClients(int nodeId, Collection<LinkReport> reports) {
+    int closed = 0;
+    for (LinkReport report : reports) {
+      for (Link link : report.links) {
+        if (link.peer == nodeId) {
+          if (link.state == State.UP) {
+            return false;
+          }
+          closed += link.state == State.CLIENT_UNREACHABLE ? 1 : 0;
+        }
+      }
+    }
+    return closed >= 2;
+  }
 
   /** True if a link's state or backlog differs, which the other nodes should learn at once. */
   public boolean hasNewsSince(LinkReport earlier) {

@@ -100,13 +100,15 @@ public final class LinkView {
         && !isReached(nodeId);
   }
 
-  /** True unless the two nodes reach each other in both directions, on all ports. */
+  /**
+   * True unless the two nodes reach each other in both directions, on the peer and metadata ports.
+   */
   public boolean isBroken(int a, int b) {
     return isDown(linkOrNull(a, b)) || isDown(linkOrNull(b, a));
   }
 
   private static boolean isDown(@Nullable Link link) {
-    return link != null && link.state() != State.UP;
+    return link != null && link.state() != State.UP && link.state() != State.CLIENT_UNREACHABLE;
   }
 
   /**

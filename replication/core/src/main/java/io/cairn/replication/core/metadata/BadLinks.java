@@ -1,9 +1,11 @@
 package io.cairn.replication.core.metadata;
 
 import io.cairn.replication.core.link.HealthySet;
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.link.LinkView;
 import io.cairn.replication.core.metadata.StandAside.Reason;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -79,9 +81,10 @@ final class BadLinks {
     List<Integer> candidates = new ArrayList<>(running);
     quick.forEach(kept -> candidates.removeIf(other -> view.isBroken(kept, other)));
     connected = choose(candidates, metadata, quorum.members(), view::isBroken);
+    Set<Integer> closed = closedToClients(quorum.members());
     probations.forEach(
         (nodeId, probation) -> {
-          if (isCutOff(nodeId)) {
+          if (isCutOff(nodeId) || closed.contains(nodeId)) {
             probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
           } else if (!quick.isEmpty() && !quick.contains(nodeId) && !view.maySlowOthers(nodeId)) {
             probation.onOutside(
@@ -91,6 +94,19 @@ final class BadLinks {
           }
         });
     recallWhereNeeded(quorum.members());
+  }
+
+  /**
+   * Returns the nodes whose client port nobody reaches. If that is true of most members, their
+   * addresses are probably meant only for clients, as behind a NAT, and nobody is blamed.
+   */
+  private Set<Integer> closedToClients(List<Integer> members) {
+    Collection<LinkReport> reports = view.reports().values();
+    Set<Integer> closed = new TreeSet<>(connected);
+    closed.removeIf(node -> !LinkReport.isClosedToClients(node, reports));
+    long open =
+        members.stream().filter(node -> connected.contains(node) && !closed.contains(node)).count();
+    return 2 * open > members.size() ? closed : Set.of();
   }
 
   /**

@@ -7,6 +7,7 @@ import io.cairn.replication.core.link.LinkReport.Link;
 import io.cairn.replication.core.link.LinkReport.State;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +41,20 @@ class BadLinksTest {
     assertThat(asideAfter(60, third(State.UP, 15, 0))).isEmpty();
     assertThat(asideAfter(15, third(State.UP, 15, 1))).containsExactly(3);
     assertThat(asideAfter(6, third(State.UP, 15, 0))).isEmpty();
+  }
+
+  @Test
+  void aClosedClientPortCountsOnlyIfTheOthersAreOpen() {
+    assertThat(asideAfter(9, clientPorts((from, to) -> true))).isEmpty();
+    assertThat(asideAfter(9, clientPorts((from, to) -> from == 3))).isEmpty();
+    assertThat(asideAfter(2, clientPorts((from, to) -> to == 3))).containsExactly(3);
+  }
+
+  private static BiFunction<Integer, Integer, Link> clientPorts(
+      BiPredicate<Integer, Integer> isClosed) {
+    return (from, to) ->
+        new Link(
+            to, isClosed.test(from, to) ? State.CLIENT_UNREACHABLE : State.UP, 1_000, 0, false);
   }
 
   @Test
