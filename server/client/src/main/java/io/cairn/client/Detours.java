@@ -41,6 +41,7 @@ final class Detours {
       Outage outage = new Outage(origin);
       if (outages.putIfAbsent(origin, outage) == null) {
         outage.probe();
+        client.timer().schedule(outage::scout, SILENCE_NANOS / 2);
       }
     }
   }
@@ -49,6 +50,7 @@ final class Detours {
   void onFailed(Node forwarder) {
     if (forwarder.forwards()) {
       outages.values().forEach(outage -> outage.leave(forwarder.origin()));
+      outages.values().forEach(Outage::scout);
     }
   }
 
@@ -96,13 +98,28 @@ final class Detours {
             client.nodes().all().stream()
                 .filter(other -> other.hasForwarder() && !other.equals(node) && !isCutOff(other))
                 .min(
-                    Comparator.<Node>comparingInt(tried::indexOf)
+                    Comparator.comparing((Node other) -> !other.pulse().wasHeardSince(lostNanos))
+                        .thenComparingInt(tried::indexOf)
                         .thenComparing(outages::containsKey)
-                        .thenComparing(other -> !other.pulse().wasHeardSince(lostNanos))
                         .thenComparing(other -> !map.aliveNodes().contains(other)))
                 .orElse(null);
       }
       return via;
+    }
+
+    /** Finds out which other nodes answer, because a detour through a silent one costs seconds. */
+    void scout() {
+      ShardMap map = client.cluster().mapOrNull();
+      if (!client.isClosed()
+          && equals(outages.get(node))
+          && map != null
+          && map.aliveNodes().contains(node)) {
+        client.nodes().all().stream()
+            .filter(other -> other.hasForwarder() && !other.equals(node))
+            .map(Node::pulse)
+            .filter(pulse -> !pulse.wasHeardSince(lostNanos))
+            .forEach(Pulse::check);
+      }
     }
 
     synchronized void leave(Node failed) {
