@@ -23,9 +23,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 
 /** Members of a quorum in this process, which may join and leave. */
 final class RatisCluster implements AutoCloseable {
+  static {
+    // Ratis' own threads may throw while it closes, which would fail a wait in any other test.
+    Awaitility.doNotCatchUncaughtExceptionsByDefault();
+  }
+
   static final Duration LIMIT = Duration.ofSeconds(30);
 
   /**
