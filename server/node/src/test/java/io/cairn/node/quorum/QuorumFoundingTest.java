@@ -183,7 +183,15 @@ class QuorumFoundingTest {
       second.begin();
       founding.beginIfKnown();
       founding.start();
-      await().atMost(LIMIT).until(second::isController);
+      await()
+          .atMost(LIMIT)
+          .until(
+              () -> {
+                if (metadata.isController()) {
+                  second.campaign(); // of two members, one that has won does not hand over
+                }
+                return second.isController();
+              });
       second.changeMembers(List.of(stays)).join();
 
       FoundingRecord joined = new FoundingRecord(true, Map.of());
