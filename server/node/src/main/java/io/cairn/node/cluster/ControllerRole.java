@@ -166,7 +166,7 @@ final class ControllerRole {
       }
     }
     if (from.nodeId() == self) {
-      quorum.standAside(standsAside);
+      quorum.standAside(standAside().yieldsControl(self));
     }
   }
 

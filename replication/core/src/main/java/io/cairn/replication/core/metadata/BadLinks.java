@@ -84,6 +84,7 @@ final class BadLinks {
     Set<Integer> closed = closedToClients(quorum.members());
     probations.forEach(
         (nodeId, probation) -> {
+          probation.faultTicks = probation.fault == null ? 0 : probation.faultTicks + ticks;
           if (isCutOff(nodeId) || closed.contains(nodeId)) {
             probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
           } else if (!quick.isEmpty() && !quick.contains(nodeId) && !view.maySlowOthers(nodeId)) {
@@ -222,6 +223,12 @@ final class BadLinks {
     return probation == null ? null : probation.fault;
   }
 
+  /** Returns how long the node has been at fault; 0 if it is not. */
+  long faultTicks(int nodeId) {
+    Probation probation = probations.get(nodeId);
+    return probation == null || probation.fault == null ? 0 : probation.faultTicks;
+  }
+
   /** True if the node is outside the set right now, if only for a moment so far. */
   boolean isOutside(int nodeId) {
     return outsideTicks(nodeId) > 0;
@@ -249,6 +256,7 @@ final class BadLinks {
     private long outsideTicks;
     private long insideTicks;
     private long quietTicks;
+    private long faultTicks;
 
     Probation(ProcessId process) {
       this.process = process;

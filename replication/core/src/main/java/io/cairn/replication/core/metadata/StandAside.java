@@ -85,6 +85,17 @@ public final class StandAside {
     return reasonOrNull(nodeId) != null;
   }
 
+  /**
+   * True if the node should leave the controller's role to another. A controller that still reaches
+   * the others first moves its shards: an election would delay those changes, and fail because of
+   * them.
+   */
+  public boolean yieldsControl(int nodeId) {
+    return disks.isAtFault(nodeId)
+        || isCutOff(nodeId)
+        || links.faultTicks(nodeId) >= 2L * timeoutTicks();
+  }
+
   /** True if the node stands aside, or will if its links stay as they are. */
   boolean isSuspect(int nodeId) {
     return standsAside(nodeId) || links.isOutside(nodeId);

@@ -58,6 +58,14 @@ class BadLinksTest {
   }
 
   @Test
+  void aSlowNodeGivesUpItsShardsBeforeTheControllersRole() {
+    assertThat(asideAfter(3, third(State.UP, 100, 0)))
+        .containsExactly(3)
+        .noneMatch(rule::yieldsControl);
+    assertThat(asideAfter(2, third(State.UP, 100, 0))).anyMatch(rule::yieldsControl);
+  }
+
+  @Test
   void aRelapseLengthensTheQuietPeriod() {
     assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
     assertThat(asideAfter(3, third(State.UP, 1, 0))).isEmpty();

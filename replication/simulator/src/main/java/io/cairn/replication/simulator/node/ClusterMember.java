@@ -201,7 +201,7 @@ public final class ClusterMember implements Wiring {
   private void sendHeartbeat(int suspect) {
     Heartbeat heartbeat = process.agent().heartbeat();
     onReport(self, heartbeat);
-    quorum.standAside(standAside.standsAside(self));
+    quorum.standAside(standAside.yieldsControl(self));
     int controller = controllerOrNone();
     boolean toAll =
         controller == self
