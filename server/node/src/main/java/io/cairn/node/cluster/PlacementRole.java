@@ -136,7 +136,8 @@ final class PlacementRole {
   /**
    * Notes the log ends of a node that stands aside because of its links. Its absence begins anew
    * each time that it has caught up with an earlier moment, so a node that keeps up is not
-   * replaced.
+   * replaced. That does not hold for a learner: it cannot enter the ISR, and its move would block
+   * other moves for as long as it is not cancelled.
    */
   void onFollowing(int nodeId, List<LogEnd> ends, ClusterMetadata metadata) {
     Map<Integer, Long> reached = new HashMap<>();
@@ -145,9 +146,8 @@ final class PlacementRole {
         targets.computeIfAbsent(nodeId, id -> Map.copyOf(shards));
     for (ShardMetadata shard : metadata.shards().values()) {
       Placement.ShardUsage led = target.get(shard.shard());
-      if (led != null
-          && shard.replicas().contains(nodeId)
-          && reached.getOrDefault(shard.shard(), 0L) < led.committed()) {
+      boolean isBehind = led != null && reached.getOrDefault(shard.shard(), 0L) < led.committed();
+      if (shard.involves(nodeId) && (isBehind || !shard.replicas().contains(nodeId))) {
         return;
       }
     }

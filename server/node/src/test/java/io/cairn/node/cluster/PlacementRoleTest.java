@@ -14,6 +14,7 @@ import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -92,6 +93,24 @@ class PlacementRoleTest {
     }
 
     assertThat(isReplaced).isEqualTo(!keepsUp);
+  }
+
+  /** The move cannot finish, and no other replica leaves node 3 while it is pending. */
+  @Test
+  void aMoveToANodeThatStandsAsideIsCancelledEvenIfItKeepsUp() {
+    UUID spare = new UUID(0, 4);
+    apply(new NodeChange.Register(4, spare, 1, List.of(), metadata.version(), Release.UNKNOWN));
+    apply(new NodeChange.Ready(4, spare, 1, List.of()));
+    apply(new ReplicaChange.AddReplica(0, 4, 3));
+    apply(new NodeChange.Failed(4, spare, 1, List.of()));
+
+    List<MetadataChange> changes = new ArrayList<>();
+    for (int second = 0; second < 700; second++) {
+      role.onFollowing(4, List.of(new LogEnd(0, 4, 1, second)), metadata);
+      changes.addAll(role.tick(SECOND_TICKS, metadata));
+    }
+
+    assertThat(changes).containsExactly(new ReplicaChange.CancelAdd(0));
   }
 
   private void makeNodeOneBusy() {
