@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import com.google.protobuf.ByteString;
 import io.cairn.client.tls.Handshakes;
 import io.cairn.node.thread.Round;
 import io.cairn.peer.v1.Hello;
@@ -47,6 +48,12 @@ final class PeerLink implements AutoCloseable {
 
   private static final String NO_GREETING = "nobody has answered for " + GREETING_MILLIS + " ms";
 
+  /**
+   * Fills a jumbo frame, and fits in TCP's initial window. A path that drops only large packets
+   * would otherwise pass the greeting and the probes, and look healthy after each reconnect.
+   */
+  private static final ByteString PADDING = ByteString.copyFrom(new byte[9_216]);
+
   private final int nodeId;
   private final PeerAddresses addresses;
   private final Function<String, PeerConnection> newConnection;
@@ -84,7 +91,7 @@ final class PeerLink implements AutoCloseable {
     this.addresses = new PeerAddresses(nodeId, addresses, newConnection);
     this.newConnection = newConnection;
     this.loop = loop;
-    this.hello = hello;
+    this.hello = hello.toBuilder().setPadding(PADDING).build();
     this.timer = timer;
     this.listener = listener;
     meter = new LinkMeter(nodeId);

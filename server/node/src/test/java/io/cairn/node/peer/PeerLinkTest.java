@@ -121,6 +121,31 @@ class PeerLinkTest {
     }
   }
 
+  /** Otherwise a path with a wrong MTU would look healthy again after each reconnect. */
+  @Test
+  void aGreetingDoesNotFitInAJumboFrame() throws IOException {
+    String name = InProcessServerBuilder.generateName();
+    OtherNode other = new OtherNode(List.of());
+    Server server = InProcessServerBuilder.forName(name).addService(other).build().start();
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    try (PeerLink link =
+        new PeerLink(
+            2,
+            List.of("two:7401"),
+            address -> connectionTo(name),
+            timer,
+            Hello.newBuilder().setNodeId(1).build(),
+            timer,
+            new Listener())) {
+      link.connect();
+      await().until(() -> other.greetingBytes.get() > 0);
+      assertThat(other.greetingBytes).hasValueGreaterThan(9_216);
+    } finally {
+      timer.shutdownNow();
+      server.shutdownNow();
+    }
+  }
+
   /** The receiver reads no record, as if a large one were on its way. */
   @Test
   void aHeartbeatDoesNotWaitBehindRecords() throws IOException {
@@ -239,6 +264,7 @@ class PeerLinkTest {
   /** Answers a greeting with these messages. Without any, it stays silent. */
   private final class OtherNode extends PeerGrpc.PeerImplBase {
     final List<Heartbeat> heard = new CopyOnWriteArrayList<>();
+    final AtomicInteger greetingBytes = new AtomicInteger();
     private final List<Hello> greetings;
 
     OtherNode(List<Hello> greetings) {
@@ -254,6 +280,7 @@ class PeerLinkTest {
           if (message.hasHeartbeat()) {
             heard.add(message.getHeartbeat());
           } else {
+            greetingBytes.set(message.getSerializedSize());
             greetings.forEach(answers::onNext);
           }
         }

@@ -40,6 +40,7 @@ final class Cases {
     all.put("cut-controller-one-end", atController(BrokenLinks::cutWithClientAtOneEnd));
     all.put("cut-others-one-end", atOther(BrokenLinks::cutWithClientAtOneEnd));
     addBoth("isolated", BrokenLinks::isolated);
+    addBoth("mtu", LargePackets::dropped);
     all.put("forgotten", atController(BrokenLinks::forgotten));
     all.put("blackhole", atOther(BrokenLinks::blackholeThenKill));
     all.put("slow", atOther(SlowLinks::delayed));
