@@ -194,7 +194,7 @@ final class BadLinks {
     return false;
   }
 
-  private static boolean isAlive(int nodeId, ClusterMetadata metadata) {
+  static boolean isAlive(int nodeId, ClusterMetadata metadata) {
     NodeMetadata node = metadata.nodes().get(nodeId);
     return node != null && node.alive();
   }

@@ -428,9 +428,10 @@ public final class FailureDetector {
     private boolean allOthersGaveAHint() {
       int others = 0;
       for (WatchedProcess other : processes.values()) {
-        if (other != this && other.node.alive() && !other.isInDoubt()) {
-          others++;
-          if (!reporters.contains(other.node.nodeId())) {
+        if (other != this && !other.isInDoubt()) {
+          if (reporters.contains(other.node.nodeId())) {
+            others++; // also if it stands aside
+          } else if (other.node.alive()) {
             return false;
           }
         }

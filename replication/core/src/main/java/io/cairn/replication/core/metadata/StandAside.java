@@ -2,6 +2,7 @@ package io.cairn.replication.core.metadata;
 
 import io.cairn.replication.core.link.LinkView;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +110,8 @@ public final class StandAside {
   /**
    * Returns the member that should stand for election because the controller is cut off, which the
    * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}. The members
-   * take turns, because one that the controller does not reach has a stale log and cannot win.
+   * take turns, because one that the controller does not reach has a stale log and cannot win. For
+   * the same reason, one that has stood aside until now comes last.
    */
   int successorOrNone(int controller) {
     if (!isCutOff(controller)) {
@@ -118,7 +120,9 @@ public final class StandAside {
     List<Integer> fit =
         quorum.members.stream()
             .filter(member -> view.hasReport(member) && !isSuspect(member))
-            .sorted()
+            .sorted(
+                Comparator.comparing((Integer id) -> !BadLinks.isAlive(id, metadata))
+                    .thenComparing(id -> id))
             .toList();
     long turn = Math.max(0, links.outsideTicks(controller) / timeoutTicks() - 1);
     return fit.isEmpty() ? NodeMetadata.NONE : fit.get((int) (turn % fit.size()));

@@ -74,6 +74,19 @@ class BadLinksTest {
     assertThat(asideAfter(2, third(State.UP, 1, 0))).isEmpty();
   }
 
+  @Test
+  void aNodeThatStoodAsideIsNotTheFirstToReplaceTheController() {
+    MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
+    NodeMetadata far = MetadataFixture.node(cluster.metadata, 1);
+    cluster.apply(new NodeChange.Failed(1, far.storeId(), far.incarnation(), List.of()));
+    rule.onMetadata(cluster.metadata);
+
+    assertThat(asideAfter(1, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+    assertThat(rule.successorOrNone(3)).isEqualTo(2);
+    asideAfter(1, third(State.UNREACHABLE, 1, 0));
+    assertThat(rule.successorOrNone(3)).isEqualTo(1);
+  }
+
   /** Otherwise a script could not forget a node right after it has stopped it. */
   @Test
   void aNodeThatHasJustStoppedDiffersFromOneBehindAClosedPort() {

@@ -235,6 +235,16 @@ class FailureDetectorTest {
   }
 
   @Test
+  void aNodeThatStandsAsideIsAWitnessButNoCandidate() {
+    applyAll(failed(2));
+    detector.onHint(3, 1, disk(1), 1);
+    assertThat(detector.candidateOrNone(1, List.of(1, 2, 3))).isEqualTo(NodeMetadata.NONE);
+
+    detector.onHint(2, 1, disk(1), 1);
+    assertThat(detector.candidateOrNone(1, List.of(1, 2, 3))).isEqualTo(3);
+  }
+
+  @Test
   void whoIsInDoubtDoesNotStandForElection() {
     cluster.start(4, 4, 1);
     detector.onMetadata(cluster.metadata);
