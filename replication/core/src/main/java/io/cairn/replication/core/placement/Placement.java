@@ -31,16 +31,13 @@ import org.jspecify.annotations.Nullable;
  * leave, separate replicas in one zone, relieve full disks, spread the data, spread the leaders,
  * divide a shard that keeps a node busy, merge a small one that nobody uses. Each move that spreads
  * data or leaders lowers a measure of imbalance, so the moves come to an end.
+ *
+ * <p>Each node sends one copy at a time and receives one at a time, so a larger cluster moves more
+ * at once.
  */
 public final class Placement {
   /** The number of replicas of each shard, unless a cluster setting overrides it. */
   public static final int DEFAULT_FACTOR = 3;
-
-  /**
-   * The maximum number of concurrent moves in the cluster. Moves that replace or drain a node are
-   * not limited by it.
-   */
-  private static final int MAX_MOVES = 2;
 
   /** A node gives replicas away if its disk is fuller than this fraction. */
   private static final double FULL = 0.85;
@@ -152,6 +149,11 @@ public final class Placement {
   private final List<MetadataChange> changes = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
   private final Map<String, Integer> stuck = new TreeMap<>();
+
+  /**
+   * True if a repair or a drain waits for a busy node. Moves for balance would delay it further.
+   */
+  private boolean isWaiting;
 
   private Placement(ClusterMetadata metadata, Facts facts) {
     this.metadata = metadata;
@@ -397,6 +399,7 @@ public final class Placement {
     }
     List<String> reasons = new ArrayList<>();
     Integer target = layout.bestOrNull(shard, removing, maxFill, reasons);
+    isWaiting |= reasons.isEmpty() && layout.hasMoves();
     if (target != null) {
       add(shard, target, removing);
     } else if (!reasons.isEmpty() || !layout.hasMoves()) {
@@ -417,11 +420,11 @@ public final class Placement {
   }
 
   /**
-   * Proposes a move, unless the target is already receiving a replica or the source is already
-   * giving one away.
+   * Proposes a move, unless the target is already receiving a replica or the shard's leader is
+   * already sending one.
    */
   private boolean add(ShardMetadata shard, int adding, int removing) {
-    if (layout.isReceiving(adding) || layout.isGiving(removing)) {
+    if (layout.isReceiving(adding) || layout.isSending(shard.leader())) {
       return false;
     }
     changes.add(new AddReplica(shard.shard(), adding, removing));
@@ -435,12 +438,11 @@ public final class Placement {
    * @param wholeOnly true if all their replicas must be in sync
    */
   private List<ShardMetadata> movable(boolean wholeOnly) {
-    long moving =
-        metadata.shards().values().stream().filter(shard -> shard.pending() != null).count();
-    return moving + changes.size() >= MAX_MOVES
+    return wholeOnly && isWaiting
         ? List.of()
         : metadata.shards().values().stream()
             .filter(shard -> shard.pending() == null && shard.hasLeader())
+            .filter(shard -> !layout.isSending(shard.leader()))
             .filter(shard -> !wholeOnly || isWhole(shard))
             .toList();
   }

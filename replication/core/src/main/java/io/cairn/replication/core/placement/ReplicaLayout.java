@@ -27,6 +27,9 @@ final class ReplicaLayout {
   /** Nodes that get a replica now. */
   private final Set<Integer> receiving = new TreeSet<>();
 
+  /** Leaders that send a copy now. */
+  private final Set<Integer> sending = new TreeSet<>();
+
   /** Nodes that will lose a replica once its replacement is in sync. */
   private final Set<Integer> giving = new TreeSet<>();
 
@@ -51,6 +54,9 @@ final class ReplicaLayout {
   /** Counts a move as under way. */
   void begin(ShardMetadata shard, int adding, int removing) {
     receiving.add(adding);
+    if (isAlive(adding)) {
+      sending.add(shard.leader());
+    }
     weights.merge(adding, weight(shard), Long::sum);
     if (removing != NodeMetadata.NONE) {
       giving.add(removing);
@@ -66,13 +72,18 @@ final class ReplicaLayout {
     return receiving.contains(nodeId);
   }
 
+  boolean isSending(int nodeId) {
+    return sending.contains(nodeId);
+  }
+
   boolean isGiving(int nodeId) {
     return giving.contains(nodeId);
   }
 
   /**
    * Returns the best node for a new replica, or null. Prefers the node that spreads the shard over
-   * the most zones, then the node whose disk the shards would fill least.
+   * the most zones, then the node whose disk the shards would fill least. Returns null while all
+   * nodes that give the most zones are receiving other replicas.
    *
    * @param reasons receives the reason for each node that cannot take the replica. It stays empty
    *     if some node can take it, now or later.
@@ -81,27 +92,23 @@ final class ReplicaLayout {
       ShardMetadata shard, int removing, double maxFill, List<String> reasons) {
     List<Integer> candidates = new ArrayList<>();
     List<String> obstaclesOfNodes = new ArrayList<>();
-    boolean later = false;
+
     for (NodeMetadata node : metadata.nodes().values()) {
       String obstacle = obstacleOrNull(shard, node, maxFill);
-      if (obstacle == null && receiving.contains(node.nodeId())) {
-        later = true;
-      } else if (obstacle == null) {
+      if (obstacle == null) {
         candidates.add(node.nodeId());
       } else if (!obstacle.isEmpty()) {
         obstaclesOfNodes.add("node " + node.nodeId() + " " + obstacle);
       }
     }
-    if (candidates.isEmpty() && !later) {
+    if (candidates.isEmpty()) {
       reasons.addAll(obstaclesOfNodes);
     }
+    int mostZones =
+        candidates.stream().mapToInt(nodeId -> zones(shard, removing, nodeId)).max().orElse(0);
     return candidates.stream()
-        .max(
-            Comparator.<Integer, Integer>comparing(nodeId -> zones(shard, removing, nodeId))
-                .thenComparing(
-                    Comparator.<Integer, Double>comparing(
-                            nodeId -> (weightOf(nodeId) + weight(shard)) / size(nodeId))
-                        .reversed()))
+        .filter(nodeId -> !isReceiving(nodeId) && zones(shard, removing, nodeId) == mostZones)
+        .min(Comparator.comparing(nodeId -> (weightOf(nodeId) + weight(shard)) / size(nodeId)))
         .orElse(null);
   }
 

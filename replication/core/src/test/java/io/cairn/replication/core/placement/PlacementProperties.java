@@ -35,6 +35,8 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
@@ -59,7 +61,7 @@ class PlacementProperties {
 
   private void apply(MetadataChange change) {
     ChangeResult result = metadata.apply(change);
-    assertThat(result).as("%s of %s", change, metadata).isInstanceOf(Applied.class);
+    assertThat(result).as(() -> change + " of " + metadata).isInstanceOf(Applied.class);
     metadata = ((Applied) result).metadata();
   }
 
@@ -146,7 +148,7 @@ class PlacementProperties {
       apply(
           new ReplicaChange.CreateShard(
               number,
-              number == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) number}),
+              number == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) (number >> 8), (byte) number}),
               nodes.subList(0, Math.min(nodes.size(), replicas)),
               0));
     }
@@ -209,6 +211,72 @@ class PlacementProperties {
       int led = nodeId;
       assertThat(metadata.shards().values()).filteredOn(shard -> shard.leader() == led).hasSize(10);
     }
+  }
+
+  @Test
+  void allNodesRepairTheLossOfOne() {
+    largeCluster(1_700);
+    lose(30);
+    long replicas = held(30);
+    assertThat(roundsUntil(() -> held(30) == 0)).isLessThanOrEqualTo(replicas / 10);
+  }
+
+  @Test
+  void allNodesDrainOne() {
+    largeCluster(600);
+    apply(new NodeChange.Leave(30, true));
+    long replicas = held(30);
+    assertThat(roundsUntil(() -> held(30) == 0)).isLessThanOrEqualTo(replicas / 5);
+  }
+
+  @Test
+  void newNodesAreFilledSideBySide() {
+    largeCluster(300);
+    IntStream.rangeClosed(31, 40).forEach(nodeId -> start(nodeId, ""));
+    assertThat(
+            roundsUntil(() -> IntStream.rangeClosed(31, 40).allMatch(nodeId -> held(nodeId) >= 3)))
+        .isEqualTo(3);
+  }
+
+  @Test
+  void aRepairWaitsForTheNodeInTheMissingZone() {
+    IntStream.rangeClosed(1, 6).forEach(nodeId -> start(nodeId, "z" + nodeId % 3));
+    apply(new ReplicaChange.CreateShard(0, List.of(1, 2, 3), 0));
+    apply(new ReplicaChange.CreateShard(1, Key.of(new byte[] {1}), List.of(2, 1, 3), 0));
+    lose(3);
+    assertThat(plan().changes()).containsExactly(new ReplicaChange.AddReplica(0, 6, 3));
+  }
+
+  private void largeCluster(int shards) {
+    IntStream.rangeClosed(1, 30).forEach(nodeId -> start(nodeId, ""));
+    create(shards, new Random(1), 3);
+  }
+
+  private long held(int nodeId) {
+    return metadata.shards().values().stream()
+        .filter(shard -> shard.replicas().contains(nodeId))
+        .count();
+  }
+
+  /** A round is the time of one copy, in which no node may send two or receive two. */
+  private long roundsUntil(BooleanSupplier isDone) {
+    long rounds = 0;
+    for (; !isDone.getAsBoolean() && rounds < 200; rounds++) {
+      List<ShardMetadata> copied = new ArrayList<>();
+      for (int before = -1; before < copied.size(); ) {
+        before = copied.size();
+        for (MetadataChange change : plan().changes()) {
+          apply(change);
+          if (change instanceof ReplicaChange.AddReplica add) {
+            copied.add(shard(add.shard()));
+          }
+        }
+      }
+      assertThat(copied).extracting(ShardMetadata::leader).doesNotHaveDuplicates();
+      assertThat(copied).extracting(shard -> shard.pending().adding()).doesNotHaveDuplicates();
+      copied.forEach(shard -> letInAll(shard(shard.shard())));
+    }
+    return rounds;
   }
 
   @Test
