@@ -195,12 +195,12 @@ public final class ChronicleLog implements ReplicaLog {
   private long retentionBytes() {
     // Once damaged records are gone, a follower that needs them gets the store instead.
     boolean keepsLeast = housekeeper.isShortOfSpace() || damageOrNull() != null;
-    return keepsLeast ? 0 : Math.min(options.retentionBytes(), housekeeping.shareBytes());
+    return keepsLeast ? 0 : Math.min(options.retentionBytes(), housekeeping.retentionBytes(this));
   }
 
-  /** The part of the node's retention that this log could use now. Any thread. */
-  long retainableBytes() {
-    return Math.min(options.retentionBytes(), writer.contents().segments().bytes());
+  /** Any thread. */
+  SegmentList segmentList() {
+    return writer.contents().segments();
   }
 
   void onTick() {

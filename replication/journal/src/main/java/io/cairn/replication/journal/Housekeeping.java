@@ -3,8 +3,7 @@ package io.cairn.replication.journal;
 import io.cairn.replication.core.log.Shares;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -27,9 +26,13 @@ final class Housekeeping implements AutoCloseable {
   /** Few, because after a failover hundreds of logs have work, and heartbeats need a processor. */
   private static final int THREADS = 3;
 
+  /** A log keeps so many bytes before this end, and all that it has written since. */
+  private record Claim(SegmentList.End end, long bytes) {}
+
   private final Path directory;
   private final Disk.FreeSpace freeSpace;
-  private final long retentionBytes;
+  private final Retention<ChronicleLog> retention; // guarded by itself
+
   private final ScheduledThreadPoolExecutor threads;
 
   /** Ticks on a thread of its own, because a timer among several threads wakes two each time. */
@@ -39,10 +42,10 @@ final class Housekeeping implements AutoCloseable {
 
   private final AtomicInteger threadCount = new AtomicInteger();
   private final AtomicBoolean isTicking = new AtomicBoolean();
-  private final Set<ChronicleLog> logs = ConcurrentHashMap.newKeySet();
+  private final Map<ChronicleLog, Claim> logs = new ConcurrentHashMap<>();
   private volatile long usableBytes;
   private boolean spaceUnknown; // guarded by this
-  private volatile long shareBytes;
+
   private final Shares shares = new Shares();
 
   /** The space that all logs have filled ahead, or may fill. */
@@ -56,8 +59,7 @@ final class Housekeeping implements AutoCloseable {
    */
   Housekeeping(Path directory, long retentionBytes, Disk disk) throws IOException {
     this.directory = directory;
-    this.retentionBytes = retentionBytes;
-    shareBytes = retentionBytes;
+    retention = new Retention<>(retentionBytes);
     Directories.warnOfCopyOnWrite(directory);
     freeSpace = disk.freeSpace(directory);
     usableBytes = freeSpace.usableBytes();
@@ -77,14 +79,21 @@ final class Housekeeping implements AutoCloseable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // a tick reports its failure to the logs
   void add(ChronicleLog log) {
-    logs.add(log);
+    SegmentList segments = log.segmentList();
+    synchronized (retention) {
+      logs.put(log, new Claim(segments.end(), segments.bytes()));
+      retention.onOpened(log, segments.bytes());
+    }
     if (isTicking.compareAndSet(false, true)) {
       clock.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
   void remove(ChronicleLog log) {
-    logs.remove(log);
+    synchronized (retention) {
+      logs.remove(log);
+      retention.onClosed(log);
+    }
   }
 
   /** Returns the share of a new log. Its work is the bytes that it appends. */
@@ -106,34 +115,38 @@ final class Housekeeping implements AutoCloseable {
     threads.execute(work);
   }
 
-  private void tick() {
+  void tick() {
     try {
       measureSpace();
-      logs.forEach(ChronicleLog::onTick);
-      shareBytes =
-          share(retentionBytes, logs.stream().mapToLong(ChronicleLog::retainableBytes).toArray());
+      logs.keySet().forEach(ChronicleLog::onTick);
+      divideRetention();
     } catch (Throwable e) {
-      logs.forEach(log -> log.failInBackground(e));
+      logs.keySet().forEach(log -> log.failInBackground(e));
     }
   }
 
-  /**
-   * Returns the most that one log may keep. Logs below an equal share keep all they have, and the
-   * others divide the rest equally.
-   */
-  static long share(long totalBytes, long[] sizes) {
-    Arrays.sort(sizes);
-    long left = totalBytes;
-    int small = 0;
-    while (small < sizes.length - 1 && sizes[small] < left / (sizes.length - small)) {
-      left -= sizes[small++];
+  private void divideRetention() {
+    synchronized (retention) {
+      logs.replaceAll(
+          (log, claim) -> {
+            SegmentList segments = log.segmentList();
+            SegmentList.End end = segments.end();
+            long written = segments.bytesBetween(claim.end, end);
+            retention.onWritten(log, written);
+            return new Claim(end, claim.bytes + written);
+          });
+      retention.age();
+      logs.replaceAll((log, claim) -> new Claim(claim.end, retention.bytesOf(log)));
     }
-    return left / Math.max(1, sizes.length - small);
   }
 
-  /** The {@link #share} of the last tick. */
-  long shareBytes() {
-    return shareBytes;
+  /** Returns the log's part of the {@link Retention}. */
+  long retentionBytes(ChronicleLog log) {
+    Claim claim = logs.get(log);
+    SegmentList segments = log.segmentList();
+    return claim == null
+        ? Long.MAX_VALUE
+        : claim.bytes + segments.bytesBetween(claim.end, segments.end());
   }
 
   /** The free space at the last measurement. Never waits for the disk. */

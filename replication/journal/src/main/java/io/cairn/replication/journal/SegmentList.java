@@ -139,6 +139,30 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
     return bytes;
   }
 
+  /** A place in the files of a log. */
+  record End(long number, long position) {}
+
+  End end() {
+    return segments.isEmpty()
+        ? new End(nextNumber, 0)
+        : new End(last().info().number(), last().endPosition());
+  }
+
+  /**
+   * Returns the bytes between two {@linkplain #end ends} of the log, as far as it still has them.
+   */
+  long bytesBetween(End from, End to) {
+    long bytes = 0;
+    for (Segment segment : segments) {
+      long number = segment.info().number();
+      if (from.number <= number && number <= to.number) {
+        long last = number == to.number ? to.position : segment.endPosition();
+        bytes += Math.max(0, last - (number == from.number ? from.position : 0));
+      }
+    }
+    return bytes;
+  }
+
   private SegmentList startingWith(int first) {
     SegmentInfo before = segments.get(first - 1).info();
     SegmentInfo info = segments.get(first).info();

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,17 +43,7 @@ final class HousekeepingTest {
   }
 
   @Test
-  void smallLogsKeepAllAndTheOthersDivideTheRest() {
-    assertThat(Housekeeping.share(100, new long[] {})).isEqualTo(100);
-    assertThat(Housekeeping.share(100, new long[] {1})).isEqualTo(100);
-    assertThat(Housekeeping.share(100, new long[] {20, 0, 10})).isEqualTo(90);
-    assertThat(Housekeeping.share(100, new long[] {70, 10, 50})).isEqualTo(45);
-    assertThat(Housekeeping.share(100, new long[] {90, 90, 90, 90})).isEqualTo(25);
-    assertThat(Housekeeping.share(0, new long[] {0, 5})).isZero();
-  }
-
-  @Test
-  void aBusyLogKeepsWhatQuietOnesLeaveUntilTheyNeedIt() {
+  void theOldestRecordsGoFirstWhicheverLogHasThem() {
     ChronicleLog first = logs.get(0);
     fill(first);
     first.trim(first.endOffset());
@@ -60,12 +51,30 @@ final class HousekeepingTest {
     assertThat(first.startOffset()).isPositive();
     assertThat(first.canTrim(first.endOffset())).isFalse();
 
-    fill(logs.get(1));
-    await().until(() -> journal.housekeeping().shareBytes() == RETENTION_BYTES / 2);
-    assertThat(first.canTrim(first.endOffset())).isTrue();
+    journal.housekeeping().tick();
+    ChronicleLog second = logs.get(1);
+    for (int i = 0; i < 150; i++) {
+      TestLogs.append(second, 10_000);
+    }
+    journal.housekeeping().tick();
+
+    assertThat(second.canTrim(second.endOffset())).isFalse();
     first.trim(first.endOffset());
-    assertThat(first.retainableBytes())
-        .isBetween(RETENTION_BYTES / 2, RETENTION_BYTES / 2 + OPTIONS.segmentBytes());
+    assertThat(first.endOffset() - first.startOffset()).as("records of 10 kB").isBetween(10L, 85L);
+  }
+
+  @Test
+  void aBusyLogTakesTheRetentionFromLogsOfAnEarlierStart() {
+    Retention<Integer> retention = new Retention<>(6_400);
+    IntStream.range(0, 64).forEach(log -> retention.onOpened(log, 100));
+    for (int written = 100; written <= 20_000; written += 100) {
+      retention.onWritten(0, 100);
+      retention.age();
+      assertThat(retention.bytesOf(0)).isGreaterThanOrEqualTo(Math.min(written, 6_400));
+      assertThat(IntStream.range(0, 64).mapToLong(retention::bytesOf).sum())
+          .isBetween(6_300L, 8_000L);
+    }
+    assertThat(retention.bytesOf(1)).isEqualTo(25);
   }
 
   @Test
@@ -100,9 +109,10 @@ final class HousekeepingTest {
     assertThat(recent.findOrNull(0)).isNull();
   }
 
-  private static void fill(ChronicleLog log) {
+  private void fill(ChronicleLog log) {
     for (int i = 0; i < 300; i++) {
       TestLogs.append(log, 10_000);
+      journal.housekeeping().tick();
     }
   }
 
