@@ -69,6 +69,9 @@ final class FollowerProgress {
 
   private long inFlightBytes;
 
+  /** How much its backlog has grown since it was shortest. */
+  private long lostGroundBytes;
+
   /**
    * The start offset of the log read that is under way for the follower, or {@link #NOT_READING}.
    */
@@ -179,6 +182,7 @@ final class FollowerProgress {
     ackedOffset = Math.min(ackedOffset, commonEndOffset); // it may have deleted its replica since
     process = from;
     accepts &= isRepeated;
+    lostGroundBytes = isRepeated ? lostGroundBytes : 0;
     joined = true;
     connectionLost = false;
     ackedLogEndOffset = commonEndOffset;
@@ -279,7 +283,17 @@ final class FollowerProgress {
         && (inFlightBytes == 0 || inFlightBytes + record.lengthBytes() <= maxInFlightBytes);
   }
 
+  /** The log has a new record, which the follower cannot take now. */
+  void onMissed(LogRecord record) {
+    lostGroundBytes += record.lengthBytes();
+  }
+
+  long lostGroundBytes() {
+    return lostGroundBytes;
+  }
+
   void onSent(LogRecord record) {
+    lostGroundBytes = Math.max(0, lostGroundBytes - record.lengthBytes());
     inFlight.add(record.endOffset() - 1, record.lengthBytes());
     inFlightBytes += record.lengthBytes();
     nextOffset = record.endOffset();

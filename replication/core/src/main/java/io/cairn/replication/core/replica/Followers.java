@@ -22,6 +22,12 @@ import java.util.function.Consumer;
  * docs/internals/replica-protocol.md.
  */
 final class Followers {
+  /**
+   * A follower may lose so many of its windows of records in flight before the log stops waiting
+   * for it.
+   */
+  private static final int LOST_WINDOWS = 16;
+
   private final int self;
   private final ReplicaOptions.Replication options;
   private final ReplicaStatus status;
@@ -103,11 +109,15 @@ final class Followers {
     return acked;
   }
 
-  /** Returns the lowest offset that a joined follower may still need from the log. */
+  /**
+   * Returns the lowest offset that a joined follower may still need from the log. A follower that
+   * is slower than the writes does not count, or the log would grow for ever. It gets a snapshot
+   * once the retention no longer covers it.
+   */
   long neededOffset() {
     long needed = Long.MAX_VALUE;
     for (FollowerProgress follower : byNode.values()) {
-      if (follower.isJoined()) {
+      if (follower.isJoined() && follower.lostGroundBytes() / LOST_WINDOWS <= maxInFlightBytes) {
         needed = Math.min(needed, follower.neededOffset());
       }
     }
@@ -166,6 +176,8 @@ final class Followers {
       if (follower.canTake(record, maxInFlightBytes)) {
         follower.onSent(record);
         send(follower, List.of(record), effects);
+      } else {
+        follower.onMissed(record);
       }
     }
   }

@@ -139,6 +139,40 @@ class CatchUpTest {
   }
 
   @Test
+  void aFollowerThatKeepsLosingGroundDoesNotHoldTheLog() {
+    ReplicaOptions.Replication window =
+        new ReplicaOptions.Replication(20, 4, 10, 5, 20, 1_000, 1_000, 100);
+    Replica leader =
+        new Replica(
+            ONE, 0, new ReplicaOptions(1_000, 1 << 20, 8, 100, 100, 1, 1, window), Start.empty());
+    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, List.of(ONE)), 0, 0));
+    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    byte[] write =
+        Operation.put(
+            Operation.ByteSource.of(new byte[1]),
+            Operation.ByteSource.of(new byte[500]),
+            Operation.NO_CLIENT,
+            0);
+    List<Long> trimmedAt = new ArrayList<>();
+    for (long end = 1; end < 60; end++) {
+      for (Input input :
+          List.of(
+              new Input.LogDurable(0, end, 0),
+              new Input.Applied(end),
+              new Input.Flushed(end),
+              new Input.Tick(0),
+              new Input.Propose(
+                  List.of(new Proposal(write, Consistency.EVENTUAL, 0, 0, 0, true, "w")), 0, 0))) {
+        if (step(leader, input).stream().anyMatch(Effect.TrimLog.class::isInstance)) {
+          trimmedAt.add(end);
+        }
+      }
+    }
+
+    assertThat(trimmedAt).isNotEmpty().allMatch(end -> end > 25);
+  }
+
+  @Test
   void theAnswerToAnEarlierJoinCountsUntilTheLogChanges() {
     Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
     step(follower, new Input.MetadataChanged(ledByOne(), 0, 0));
