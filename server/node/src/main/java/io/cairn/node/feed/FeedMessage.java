@@ -66,6 +66,15 @@ final class FeedMessage implements ShardFeed.Sink {
     return wishes.maxChanges() <= 0 || changes() < wishes.maxChanges();
   }
 
+  boolean hasEntries() {
+    return fullBytes == COPY_BYTES;
+  }
+
+  /** Its size. A short message counts as a full one, because it is nearly as much work. */
+  long costBytes() {
+    return Math.max(bytes, BYTES);
+  }
+
   int changes() {
     return message.getChangesCount();
   }

@@ -33,6 +33,9 @@ final class Subscription extends OpenFeed {
     /** True if the replica cannot continue this feed yet. The next tick tries again. */
     private boolean waits;
 
+    /** True if its last message ended before the log did. */
+    private boolean isBehind;
+
     private volatile long sentEndOffset;
 
     private Part(ShardFeeds feeds, ShardFeed feed) {
@@ -50,6 +53,12 @@ final class Subscription extends OpenFeed {
   /** The time that a replica gets to learn that the changes before a cursor are committed. */
   private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /**
+   * For each byte of a copy, so many bytes of changes may be sent out of turn. The log is trimmed,
+   * and the store is not, so changes are more urgent. But the copy must end too.
+   */
+  private static final int CHANGES_PER_COPY = 7;
+
   private final FeedMessage.Wishes wishes;
   private volatile List<Part> parts = List.of();
   private volatile boolean keepsFiles;
@@ -57,6 +66,8 @@ final class Subscription extends OpenFeed {
   private @Nullable WatchRequest unanswered;
   private List<Place> waiting = List.of();
   private int nextPart;
+  private int nextBehind;
+  private long outOfTurnBytes;
 
   Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
     super(request, caller, all, answers);
@@ -159,6 +170,13 @@ final class Subscription extends OpenFeed {
 
   /** Returns the next shard that may have something to send; null if none has. */
   private @Nullable Part nextOrNull() {
+    for (int i = 0; i < parts.size() && outOfTurnBytes > 0; i++) {
+      nextBehind = (nextBehind + 1) % parts.size();
+      if (parts.get(nextBehind).isBehind) {
+        return parts.get(nextBehind);
+      }
+    }
+    outOfTurnBytes = 0;
     for (int i = 0; i < parts.size(); i++) {
       Part part = parts.get((nextPart + i) % parts.size());
       if (!part.parked && !part.waits) {
@@ -176,6 +194,11 @@ final class Subscription extends OpenFeed {
     ShardFeed.Progress progress = part.feed.advance(shard.feedSource(), message);
     Place place = part.feed.place();
     part.sentEndOffset = place.bound().offset();
+    part.isBehind = progress == ShardFeed.Progress.MORE && !message.hasEntries();
+    outOfTurnBytes =
+        message.hasEntries()
+            ? CHANGES_PER_COPY * message.costBytes()
+            : outOfTurnBytes - message.costBytes();
     if (message.changes() > 0
         || (toldCopying && place.copyFrom() == null && !isCopying(places()))) {
       send(message.message().setHeader(answers.header(shard)), places());
