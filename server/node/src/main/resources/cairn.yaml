@@ -175,7 +175,7 @@
 # 1MiB to 1024GiB
 #retry-window-bytes: 64MiB
 
-# Memory for data read from files, for all shards. 0: a quarter of the memory of the machine or container, at most four times the Java heap, and less if that does not fit.
+# Memory for data read from files, for all shards. 0: a quarter of the memory of the machine or container, less if that does not fit, and at most four times a Java heap below 768MiB.
 # 0B to 1024GiB
 #storage.block-cache: 0B
 
@@ -183,9 +183,9 @@
 # 64KiB to 1GiB
 #storage.write-buffer: 32MiB
 
-# Memory of all shards for data that is not in files yet. Beyond it, files are written early.
-# 1MiB to 1024GiB
-#storage.write-memory: 256MiB
+# Memory of all shards for data that is not in files yet. Beyond it, files are written early. 0: an eighth of the memory of the machine or container, at most 256MiB.
+# 0B to 1024GiB
+#storage.write-memory: 0B
 
 # Flush the store after this much log. A restart after a crash replays about as much.
 # 1MiB to 1024GiB

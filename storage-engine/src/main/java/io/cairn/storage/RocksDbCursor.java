@@ -10,6 +10,8 @@ final class RocksDbCursor implements StoreCursor {
   private static final int FIRST_KEY_BYTES = 256;
   private static final int FIRST_VALUE_BYTES = 4096;
 
+  private static final int KEPT_VALUE_BYTES = 64 << 10;
+
   /** Walking over this many deleted keys costs about as much as a short scan. */
   private static final int LEAST_GAP_KEYS = 16;
 
@@ -25,6 +27,7 @@ final class RocksDbCursor implements StoreCursor {
   /** Doubles with each gap, so that a long scan does not stop at thousands of small ones. */
   private long leastGapKeys = LEAST_GAP_KEYS;
 
+  private boolean started;
   private boolean ended;
   private boolean freed;
 
@@ -75,7 +78,8 @@ final class RocksDbCursor implements StoreCursor {
   }
 
   private boolean step() throws RocksDBException {
-    boolean isFirst = current == null;
+    boolean isFirst = !started;
+    started = true;
     current = null;
     ended = !keys.step();
     if (usesCaches && keys.skipped() >= leastGapKeys) {
@@ -131,6 +135,14 @@ final class RocksDbCursor implements StoreCursor {
       throw new IllegalStateException("the cursor stands on no record");
     }
     return record;
+  }
+
+  @Override
+  public void release() {
+    current = null;
+    if (valueScratch.length > KEPT_VALUE_BYTES) {
+      valueScratch = new byte[FIRST_VALUE_BYTES];
+    }
   }
 
   @Override

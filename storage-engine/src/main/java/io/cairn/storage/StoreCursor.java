@@ -16,6 +16,12 @@ public interface StoreCursor extends AutoCloseable {
   /** The current record. Its value is empty if the scan reads only keys. */
   StoredRecord record();
 
+  /**
+   * Frees the memory of the current record, before a pause. The next call must be {@link #next} or
+   * {@link #close}.
+   */
+  default void release() {}
+
   /** The applied offset of the snapshot. */
   long appliedOffset();
 

@@ -176,11 +176,13 @@ public final class CairnNode implements NodeView, AutoCloseable {
             joined.replicaLinks(),
             opened.process());
     shards = all;
-    Upkeep chores = new Upkeep(all, opened, config);
+    Upkeep chores =
+        new Upkeep(all, opened, config, MemoryPlan.ofThisProcess(config).writeBuffers());
     upkeep = chores;
     parts.add(chores::stopDiskWatch);
     parts.add(() -> chores.stopWithShards(parts.drainMillisLeft()));
     chores.start();
+    transport.limitConnections(chores.files());
     opened.noteStart();
     new NodeGauges(metrics).register(this, all, chores, admission);
     NetworkGauges.register(metrics, this, healthBoard);

@@ -22,6 +22,10 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
   static final long JAVA_BYTES = 150 * MIB;
 
   static final long LEAST_CACHE_BYTES = 16 * MIB;
+
+  /** Below what Java reports for the largest default heap, 1 GiB. */
+  private static final long SMALL_HEAP_BYTES = 768 * MIB;
+
   private static final long MOST_EMBEDDED_CACHE_BYTES = 256 * MIB;
 
   static MemoryPlan ofThisProcess(NodeConfig config) {
@@ -30,16 +34,16 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
 
   /**
    * Divides the available memory. Unless the block cache's size is configured, it is a quarter of
-   * the memory, but at most half of what the other parts leave, and at most four times the heap: a
-   * node with a small heap stays small.
+   * the memory, but at most half of what the other parts leave, and at most four times a small
+   * heap: such a node stays small.
    */
   static MemoryPlan of(long available, long heap, NodeConfig.Storage storage) {
-    long writeBuffers = storage.writeMemoryBytes(); // all of it, because shards split
+    long writeBuffers = storage.writeMemoryBytes(available); // all of it, because shards split
     long blockCache = Math.max(MIB, storage.blockCacheBytes());
     if (storage.blockCacheBytes() == 0) {
+      long most = heap < SMALL_HEAP_BYTES ? 4 * heap : available;
       long left = available - 2 * heap - writeBuffers - JAVA_BYTES;
-      blockCache =
-          Math.max(LEAST_CACHE_BYTES, Math.min(4 * heap, Math.min(available / 4, left / 2)));
+      blockCache = Math.max(LEAST_CACHE_BYTES, Math.min(most, Math.min(available / 4, left / 2)));
     }
     return new MemoryPlan(available, heap, heap, writeBuffers, blockCache);
   }

@@ -4,12 +4,15 @@ import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
+import io.cairn.node.request.StreamResets;
 import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.upkeep.FileBudget;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +28,7 @@ final class NettyTransport implements Transport {
   private final EventLoops loops;
   private final Lanes lanes;
   private volatile @Nullable Server server;
+  private volatile @Nullable FileBudget files;
 
   NettyTransport(NodeConfig config, FailStop failStop) {
     this.config = config;
@@ -38,15 +42,21 @@ final class NettyTransport implements Transport {
   }
 
   @Override
+  public void limitConnections(FileBudget budget) {
+    files = budget;
+  }
+
+  @Override
   public void start(List<BindableService> services, Security security) throws IOException {
     Access access = security.access();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 config.network().listen().resolve(), TlsFiles.ofClientPort(security.tlsOrNull()))
             .addTransportFilter(access.connections())
+            .addStreamTracerFactory(new StreamResets())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(TlsFiles.listening(security.tlsOrNull(), "client"))
+            .channelFactory(() -> listen(security))
             .directExecutor()
             .maxInboundMessageSize(config.limits().maxMessageBytes())
             .maxConcurrentCallsPerConnection(config.limits().maxCallsPerConnection())
@@ -57,6 +67,15 @@ final class NettyTransport implements Transport {
     services.forEach(
         service -> builder.addService(Malformed.refusedBy(access.guard(service.bindService()))));
     server = builder.build().start();
+  }
+
+  private ServerChannel listen(Security security) {
+    ServerChannel listening = TlsFiles.listening(security.tlsOrNull(), "client").newChannel();
+    FileBudget budget = files;
+    if (budget != null) {
+      listening.pipeline().addFirst(new ConnectionLimit(budget));
+    }
+    return listening;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.cairn.node;
 
 import io.cairn.node.request.Lanes;
+import io.cairn.node.upkeep.FileBudget;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.util.List;
@@ -9,6 +10,9 @@ import java.util.List;
 interface Transport {
 
   Lanes lanes();
+
+  /** Refuses the connections for which the budget has no file. Call it before {@link #start}. */
+  default void limitConnections(FileBudget files) {}
 
   /**
    * Starts to accept calls.

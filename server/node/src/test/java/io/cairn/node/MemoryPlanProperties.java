@@ -3,6 +3,8 @@ package io.cairn.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.config.NodeConfigLoader;
+import java.util.Map;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -48,7 +50,16 @@ class MemoryPlanProperties {
     assertThat(blockCacheMib(1, 256)).isEqualTo(53);
     assertThat(blockCacheMib(4, 1024)).isEqualTo(821);
     assertThat(blockCacheMib(16, 1024)).isEqualTo(4096);
+    assertThat(blockCacheMib(64, 911)).isEqualTo(16_384);
     assertThat(blockCacheMib(16, 128)).isEqualTo(512);
+  }
+
+  @Property
+  void theDefaultsFitFromHalfAGibibyteOn(
+      @ForAll @LongRange(min = 512 * MIB, max = 64 * GIB) long available) {
+    NodeConfig.Storage defaults =
+        NodeConfigLoader.load(Map.of(), Map.of(), null).config().storage();
+    assertThat(MemoryPlan.of(available, Math.min(GIB, available / 4), defaults).fits()).isTrue();
   }
 
   private static long blockCacheMib(long availableGib, long heapMib) {

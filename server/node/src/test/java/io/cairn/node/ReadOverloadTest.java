@@ -108,7 +108,7 @@ class ReadOverloadTest {
       ListenableFuture<GetResponse> get = kv.get(get("k"));
       ListenableFuture<MultiGetResponse> multiGet =
           kv.multiGet(multiGet("k", 2).toBuilder().clearConsistency().build());
-      await().until(() -> inFlightBytes(node) > writing + (64 << 10));
+      await().until(() -> inFlightBytes(node) > writing + (96 << 10));
       assertThat(get.cancel(true) && multiGet.cancel(true)).isTrue();
       await().until(() -> inFlightBytes(node) == writing);
 

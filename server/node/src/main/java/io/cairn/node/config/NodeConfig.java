@@ -137,7 +137,16 @@ public record NodeConfig(
       long flushAfterBytes,
       long scrubEveryMillis,
       long scrubBytesPerSecond,
-      int readThreads) {}
+      int readThreads) {
+    /**
+     * Returns the configured write memory, or else the default for a machine with so much memory.
+     */
+    public long writeMemoryBytes(long machineBytes) {
+      return writeMemoryBytes == 0
+          ? Math.max(writeBufferBytes, Math.min(machineBytes / 8, 256L << 20))
+          : Math.max(writeMemoryBytes, 1 << 20);
+    }
+  }
 
   /** Returns the most bytes that a transaction may write. A change feed sends it in one message. */
   public int maxTransactionBytes() {
@@ -200,13 +209,15 @@ public record NodeConfig(
         log.diskReserveBytes(),
         Settings.MAX_UNAPPLIED,
         limits.maxUnappliedBytes());
-    atLeastTimes(
-        problems,
-        1,
-        Settings.WRITE_MEMORY,
-        storage.writeMemoryBytes(),
-        Settings.WRITE_BUFFER,
-        storage.writeBufferBytes());
+    if (storage.writeMemoryBytes() != 0) {
+      atLeastTimes(
+          problems,
+          1,
+          Settings.WRITE_MEMORY,
+          storage.writeMemoryBytes(),
+          Settings.WRITE_BUFFER,
+          storage.writeBufferBytes());
+    }
     checkOpenToOthers(problems, network);
     checkPeers(problems, network, cluster);
     checkAccess(problems, network, cluster);

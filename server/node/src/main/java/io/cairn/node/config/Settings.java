@@ -341,8 +341,8 @@ public final class Settings {
           0,
           TIB,
           "Memory for data read from files, for all shards. 0: a quarter of the memory of the"
-              + " machine or container, at most four times the Java heap, and less if that does not"
-              + " fit.");
+              + " machine or container, less if that does not fit, and at most four times a Java"
+              + " heap below 768MiB.");
   public static final Setting WRITE_BUFFER =
       size(
           "storage.write-buffer",
@@ -354,11 +354,11 @@ public final class Settings {
   public static final Setting WRITE_MEMORY =
       size(
           "storage.write-memory",
-          256 * MIB,
-          MIB,
+          0,
+          0,
           TIB,
           "Memory of all shards for data that is not in files yet. Beyond it, files are written"
-              + " early.");
+              + " early. 0: an eighth of the memory of the machine or container, at most 256MiB.");
   public static final Setting FLUSH_AFTER =
       size(
           "storage.flush-after",

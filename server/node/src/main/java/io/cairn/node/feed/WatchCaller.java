@@ -7,12 +7,10 @@ import io.cairn.node.request.Refusable;
 import io.cairn.node.request.Wakeups;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
-import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +19,7 @@ final class WatchCaller implements Refusable {
   private final ServerCallStreamObserver<WatchResponse> observer;
   private final Timer timer;
   private final String principal = Principals.current();
-  private final Context context = Context.current();
+
   private final long arrivedNanos = System.nanoTime();
   private final Wakeups wakeups;
 
@@ -87,15 +85,9 @@ final class WatchCaller implements Refusable {
     observer.onError(status.toException());
   }
 
-  /**
-   * Resets a stream that the client does not read, and frees its queued messages. An error status
-   * would only wait behind those messages. So this cancels the context with a timeout, which makes
-   * gRPC reset the stream.
-   */
+  /** See {@link Wakeups#reset}. */
   void reset(FailureStatus status) {
-    if (context instanceof Context.CancellableContext cancellable) {
-      cancellable.cancel(new TimeoutException(status.message()));
-    } else {
+    if (!wakeups.reset(status.message())) {
       fail(status);
     }
   }

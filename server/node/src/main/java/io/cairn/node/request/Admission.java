@@ -89,7 +89,7 @@ public final class Admission {
     return inFlightBytes.get();
   }
 
-  long limitBytes() {
+  public long limitBytes() {
     return limitBytes;
   }
 }

@@ -1,6 +1,9 @@
 package io.cairn.node.request;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the sender of a stream that its client takes messages again, or has gone. gRPC accepts such
@@ -8,14 +11,40 @@ import io.grpc.stub.ServerCallStreamObserver;
  */
 public final class Wakeups {
 
+  private final Context.@Nullable CancellableContext context = StreamResets.currentOrNull();
   private volatile Runnable sender = () -> {};
+  private volatile Runnable onCancel = () -> {};
 
   /**
    * Must be called on the thread that received the request, before the service's method returns.
    */
   public Wakeups(ServerCallStreamObserver<?> observer) {
     observer.setOnReadyHandler(() -> sender.run());
-    observer.setOnCancelHandler(() -> sender.run());
+    observer.setOnCancelHandler(
+        () -> {
+          onCancel.run();
+          sender.run();
+        });
+  }
+
+  /** Runs the task when the stream is cancelled, whoever sends then. */
+  public void whenCancelled(Runnable task) {
+    onCancel = task;
+  }
+
+  /**
+   * Resets a stream that the client does not read, and frees its queued messages. An error status
+   * would only wait behind those messages. So this cancels the context with a timeout, which makes
+   * gRPC reset the stream. Any thread.
+   *
+   * @return false if the stream cannot be reset
+   */
+  public boolean reset(String reason) {
+    if (context != null) {
+      context.cancel(new TimeoutException(reason));
+      return true;
+    }
+    return false;
   }
 
   /** The new sender must then look at the stream once, because it may have missed a wake-up. */

@@ -6,6 +6,7 @@ import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,13 +28,20 @@ public final class FileBudget {
   /** RocksDB keeps at least so many table files of a store open. */
   static final int LEAST_TABLE_FILES = 10;
 
+  /** Stays free for the files that the node opens until the next check. */
+  private static final int SPARE_FILES = 100;
+
   private final long limit;
   private final LongSupplier open;
   private volatile @Nullable String problem;
+  private final AtomicInteger connections = new AtomicInteger();
+  private final AtomicInteger refused = new AtomicInteger();
+  private volatile long mostConnections;
 
   FileBudget(long limit, LongSupplier open) {
     this.limit = limit;
     this.open = open;
+    mostConnections = mostConnections(1, 0);
   }
 
   public static FileBudget ofThisProcess() {
@@ -51,11 +59,39 @@ public final class FileBudget {
     }
   }
 
+  /**
+   * Takes a file for a client's connection. Returns false if the node needs the rest itself. Any
+   * thread.
+   */
+  public boolean tryConnect() {
+    if (connections.incrementAndGet() <= mostConnections) {
+      return true;
+    }
+    connections.decrementAndGet();
+    refused.incrementAndGet();
+    return false;
+  }
+
+  public void onDisconnected() {
+    connections.decrementAndGet();
+  }
+
+  /** A node whose limit is too low for its shards still takes some clients. */
+  private long mostConnections(int shards, long ownFiles) {
+    return Math.max(limit / 16, limit - Math.max(neededFiles(shards), ownFiles + SPARE_FILES));
+  }
+
+  private static long neededFiles(int shards) {
+    return NODE_FILES + (long) (SHARD_FILES + LEAST_TABLE_FILES) * shards;
+  }
+
   /** Returns how many table files each of so many stores may keep open. */
   public int tableFiles(int shards) {
     long left = limit - NODE_FILES - (long) SHARD_FILES * shards;
-    // Half is left for clients. A power of two seldom changes, and each change writes a file.
-    long share = Math.max(LEAST_TABLE_FILES, Long.highestOneBit(Math.max(0, left) / 2 / shards));
+    // At least half is left for clients. A power of two seldom changes, and each change writes a
+    // file.
+    long forTables = Math.max(0, Math.min(left / 2, left - connections.get()));
+    long share = Math.max(LEAST_TABLE_FILES, Long.highestOneBit(forTables / shards));
     return (int) Math.min(Integer.MAX_VALUE, share);
   }
 
@@ -68,10 +104,12 @@ public final class FileBudget {
         LOG.debug("A store keeps its limit of open files for now: {}", failed.getMessage());
       }
     }
-    long needed = NODE_FILES + (long) (SHARD_FILES + LEAST_TABLE_FILES) * shards;
+    long needed = neededFiles(shards);
     long used = open.getAsLong();
+    mostConnections = mostConnections(shards, used - connections.get());
+    int turnedAway = refused.getAndSet(0);
     String found =
-        needed <= limit && used <= limit / 10 * 9
+        needed <= limit && used <= limit / 10 * 9 && turnedAway == 0
             ? null
             : "The node may open "
                 + limit
@@ -81,7 +119,11 @@ public final class FileBudget {
                 + needed
                 + " for its "
                 + shards
-                + " shards and one more for each connection. It stops if they run out: raise the"
+                + " shards and one more for each connection. "
+                + (turnedAway == 0
+                    ? "It stops if they run out"
+                    : "It refuses connections beyond " + mostConnections)
+                + ": raise the"
                 + " limit (ulimit -n, LimitNOFILE), and restart it.";
     if (found != null && problem == null) {
       LOG.warn(found);

@@ -58,19 +58,19 @@ public final class Upkeep {
   private final Map<On, NodeThread> threads = new ConcurrentHashMap<>();
   private final List<Chore> chores;
 
-  public Upkeep(Shards shards, DataDirectory directory, NodeConfig config) {
+  public Upkeep(Shards shards, DataDirectory directory, NodeConfig config, long writeMemoryBytes) {
     this.shards = shards;
     heap = HeapBudget.ofThisProcess(config);
     meter = new UsageMeter(shards.engines());
     disk = new DiskWatch(shards.known(), shards.engines(), directory, config);
     probe = new DiskProbe(directory.path(), disk::folders);
     scrub = new Scrub(shards, directory.shards(), config.storage());
-    chores = table(config, directory);
+    chores = table(config, directory, new WriteMemory(writeMemoryBytes));
   }
 
-  private List<Chore> table(NodeConfig config, DataDirectory directory) {
+  private List<Chore> table(NodeConfig config, DataDirectory directory, WriteMemory memory) {
     Flusher flusher = new Flusher();
-    WriteMemory memory = new WriteMemory(config.storage().writeMemoryBytes());
+
     Reclaimer reclaimer = new Reclaimer();
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
@@ -156,6 +156,10 @@ public final class Upkeep {
   /** Returns the last estimate of the number of keys in a shard's store. Reads no data. */
   public long estimatedKeys(int shard) {
     return keyCounts.of(shard);
+  }
+
+  public FileBudget files() {
+    return files;
   }
 
   public DiskWatch disk() {

@@ -4,12 +4,12 @@ import com.sun.management.OperatingSystemMXBean;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.ReplicaFeedSource;
 import io.cairn.node.shard.Shard;
-import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement.ShardUsage;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreClosedException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -128,6 +128,7 @@ final class UsageMeter {
     Map<Integer, ShardUsage> shards = new HashMap<>();
     Map<Integer, Look> newerLooks = new HashMap<>();
     Set<Integer> copied = new HashSet<>();
+    Map<Integer, ScanRange> ranges = ranges(metadata);
     for (Shard shard : held) {
       if (shard.feedSourceOrNull() instanceof ReplicaFeedSource feeds && feeds.takeCopied()) {
         copied.add(shard.number());
@@ -140,7 +141,7 @@ final class UsageMeter {
       shards.put(
           shard.number(),
           new ShardUsage(
-              bytes(shard, metadata),
+              bytes(shard, ranges.get(shard.number())),
               Math.round(load.operations.perSecond()),
               middleOrNull(shard, limits && load.operations.perSecond() >= LEAST_LOAD),
               shard.status().highWatermark(),
@@ -167,10 +168,21 @@ final class UsageMeter {
     return load > 0 ? load : 0; // also for NaN
   }
 
-  private static long bytes(Shard shard, ClusterMetadata metadata) {
-    ShardMetadata agreed = metadata.shards().get(shard.number());
+  private static Map<Integer, ScanRange> ranges(ClusterMetadata metadata) {
+    List<ShardMetadata> inOrder = metadata.shardsByKey();
+    Map<Integer, ScanRange> ranges = new HashMap<>();
+    byte[] end = new byte[0];
+    for (int i = inOrder.size() - 1; i >= 0; i--) {
+      byte[] start = inOrder.get(i).start().toByteArray();
+      ranges.put(inOrder.get(i).shard(), new ScanRange(start, end, false, false));
+      end = start;
+    }
+    return ranges;
+  }
+
+  private static long bytes(Shard shard, @Nullable ScanRange range) {
     try {
-      return agreed == null ? 0 : shard.store().bytesIn(Shards.rangeOf(metadata, agreed));
+      return range == null ? 0 : shard.store().bytesIn(range);
     } catch (StoreClosedException closed) {
       LOG.debug("Shard {} is not measured: {}", shard.number(), closed.getMessage());
       return 0;

@@ -95,7 +95,7 @@ class ConfigurationDocsTest {
           space runs out, it takes the writes that were accepted before.
         - `log.disk-reserve` >= 4 x `limits.max-unapplied`. A quarter of the reserve takes the writes
           that were accepted before space ran out. The rest is for deletes and the store.
-        - `storage.write-memory` >= `storage.write-buffer`.
+        - `storage.write-memory` >= `storage.write-buffer`, unless it is 0.
 
         **Addresses**
 

@@ -30,7 +30,7 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
         Shards.open(
             List.of(0), config, engines, failStop, new NodeMetrics(), ReplicaLinks.NONE, self);
     DataDirectory directory = DataDirectory.open(config);
-    Upkeep upkeep = new Upkeep(shards, directory, config);
+    Upkeep upkeep = new Upkeep(shards, directory, config, 256 << 20);
     upkeep.start();
     shards.all().get(0).slot().onMetadata(TestMetadata.alone(self, 1));
     ShardWaits.awaitServing(shards, () -> {}, upkeep::problems);

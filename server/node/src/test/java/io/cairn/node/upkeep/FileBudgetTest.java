@@ -7,6 +7,7 @@ import java.lang.reflect.Proxy;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FileBudgetTest {
@@ -39,6 +40,22 @@ class FileBudgetTest {
     budget.check(stores(1));
     assertThat(budget.problemOrNull()).contains("has 1200 open");
     open.set(200);
+    budget.check(stores(1));
+    assertThat(budget.problemOrNull()).isNull();
+  }
+
+  @Test
+  void connectionsNeverTakeTheFilesThatTheNodeNeeds() {
+    FileBudget budget = new FileBudget(1_024, open::get);
+    assertThat(IntStream.range(0, 900).filter(client -> budget.tryConnect()).count())
+        .isEqualTo(599);
+    open.addAndGet(599);
+    budget.check(stores(1));
+    assertThat(share).isEqualTo(FileBudget.LEAST_TABLE_FILES);
+    assertThat(budget.problemOrNull()).contains("refuses connections beyond 599");
+
+    budget.onDisconnected();
+    assertThat(budget.tryConnect()).isTrue();
     budget.check(stores(1));
     assertThat(budget.problemOrNull()).isNull();
   }

@@ -31,6 +31,9 @@ final class ForwardedScan implements Runnable {
     private static final long serialVersionUID = 1L;
   }
 
+  /** One message waits for the client, three are in the relay, and one in its connection. */
+  private static final int HELD_MESSAGES = 5;
+
   private final Relay relay;
   private final ScanQuery query;
   private final ScanSink<?> sink;
@@ -58,6 +61,7 @@ final class ForwardedScan implements Runnable {
   @Override
   public void run() {
     setThread(Thread.currentThread());
+    sink.holdMessages(HELD_MESSAGES);
     sink.wakeups().goTo(this::wake);
     place.onLost(this::wake);
     FailureStatus failure = null;

@@ -112,8 +112,8 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     }
 
     @Override
-    long answerBytes(@Nullable Value value) {
-      return value == null ? 0 : value.getData().size();
+    @Nullable Value neededOf(@Nullable Value value) {
+      return value;
     }
   }
 
@@ -142,14 +142,15 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     }
 
     @Override
-    long answerBytes(@Nullable Value value) {
-      return 0;
+    @Nullable Value neededOf(@Nullable Value value) {
+      return value == null ? null : Value.getDefaultInstance();
     }
   }
 
   abstract R response(ResponseHeader header, @Nullable Value value);
 
-  abstract long answerBytes(@Nullable Value value);
+  /** Returns the part of the value that the answer needs. */
+  abstract @Nullable Value neededOf(@Nullable Value value);
 
   /**
    * Starts the read. Runs on the thread that received the request, before the service's method
@@ -243,6 +244,9 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   /** Reads from the disk. Runs on a reader thread. */
   @Override
   public void read() {
+    if (caller.isGone()) {
+      return;
+    }
     try {
       found = Lookup.valueOrNull(shard.store().get(key), shard.clock());
       respondWhenCertain(ReadBarrier.NOTHING_PENDING);
@@ -259,6 +263,12 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   private void respondWhenCertain(long pendingOffset) {
     if (!shards.of(key).equals(shard)) { // the shard was divided before or during the read
       onRefused(WriteResult.Refusal.MOVED);
+      return;
+    }
+    found = neededOf(found);
+    // Charged before the wait, in which thousands of reads may hold their values.
+    if (!share.tryGrowByValue(found == null ? 0 : found.getData().size())) {
+      answers.refuseRead(caller, answers.notAdmitted(Failure.OVERLOADED));
       return;
     }
     boolean certain =
@@ -279,10 +289,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     if (caller.isGone()) {
       return;
     }
-    if (!share.tryGrowByValue(answerBytes(found))) {
-      answers.refuseRead(caller, answers.notAdmitted(Failure.OVERLOADED));
-      return;
-    }
+
     caller.answer(response(answers.header(shard), found));
   }
 

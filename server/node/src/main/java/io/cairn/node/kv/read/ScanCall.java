@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An open scan. It reads one shard after the other, in key order. It uses a scan thread only while
  * the client takes messages. So a slow client costs a slot in {@link OpenScans} and a snapshot, but
- * no thread and no memory. If another scan needs the slot, the slow scan loses it. The scan runs in
- * short tasks, called turns, which never overlap.
+ * no thread, and only the {@linkplain ScanMemory memory} of one message. If another scan needs the
+ * slot, the slow scan loses it. The scan runs in short tasks, called turns, which never overlap.
  */
 final class ScanCall {
 
@@ -240,6 +240,9 @@ final class ScanCall {
       // The scan's slot in OpenScans may belong to another scan by now, so it must never be
       // scheduled again. Leaving the counter "asked" above 0 ensures that.
       return;
+    }
+    if (cursor != null) {
+      cursor.release();
     }
     // If work remains or another run was requested meanwhile, queue this scan behind the others.
     if (more || asked.addAndGet(-seen) != 0) {

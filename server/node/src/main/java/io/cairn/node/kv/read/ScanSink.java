@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Gathers entries into the messages of a scan. One thread at a time. */
 public abstract class ScanSink<R> implements Refusable {
@@ -33,6 +34,8 @@ public abstract class ScanSink<R> implements Refusable {
   private final long beganNanos = System.nanoTime();
   private final Wakeups wakeups;
   private long gatheredBytes;
+  private ScanMemory.@Nullable Claim claim;
+  private int heldMessages = 1;
 
   // The position, from which another node can continue
   private ByteString lastKey = ByteString.EMPTY;
@@ -51,6 +54,22 @@ public abstract class ScanSink<R> implements Refusable {
     this.timer = timer;
     this.chunkBytes = chunkBytes;
     wakeups = new Wakeups(this.observer);
+  }
+
+  /**
+   * Must be called on the thread that received the request, before the service's method returns.
+   */
+  final void chargeTo(ScanMemory memory) {
+    ScanMemory.Claim opened =
+        memory.open(() -> wakeups.reset("Other scans need the memory of this one."));
+    claim = opened;
+    wakeups.whenCancelled(opened::end);
+    observer.setOnCloseHandler(opened::end);
+  }
+
+  /** Charges each message so many times, for a sender that holds further ones. */
+  final void holdMessages(int count) {
+    heldMessages = count;
   }
 
   /**
@@ -170,6 +189,9 @@ public abstract class ScanSink<R> implements Refusable {
 
   final void flush() {
     if (gatheredBytes > 0) {
+      if (claim != null) {
+        claim.onMessage(heldMessages * gatheredBytes);
+      }
       gatheredBytes = 0;
       observer.onNext(takeMessage());
     }

@@ -18,6 +18,7 @@ public final class Scans {
 
   private final HeldCursors heldCursors;
   private final OpenScans openScans;
+  private final ScanMemory memory;
 
   public Scans(Surroundings around, ReadPool pool, NodeMetrics metrics, int maxScans) {
     this.around = around;
@@ -25,6 +26,7 @@ public final class Scans {
     heldCursors = pool.heldCursors();
 
     openScans = new OpenScans(maxScans, System::nanoTime);
+    memory = new ScanMemory(3 * around.admission().limitBytes());
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
 
@@ -50,6 +52,7 @@ public final class Scans {
    *     copies that a scan makes when it opens are charged in addition.
    */
   public void begin(ScanQuery query, long bytes, ScanSink<?> sink) {
+    sink.chargeTo(memory);
     Share share = new Share(around.admission(), bytes);
     OpenScans.Place place = openScans.takeOrNull();
     if (place == null) {

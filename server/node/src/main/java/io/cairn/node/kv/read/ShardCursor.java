@@ -21,7 +21,12 @@ final class ShardCursor implements AutoCloseable {
   private final @Nullable TailCopy tail;
   private final Deque<TailCopy.Pending> pending;
   private LongSupplier nanoTime = System::nanoTime;
-  private boolean started;
+
+  /**
+   * True if the store's record is used up. It steps only on demand, so that a pause holds no value.
+   */
+  private boolean mustStep = true;
+
   private boolean storedAtRecord;
   private byte[] key = new byte[0];
   private @Nullable Value value;
@@ -57,11 +62,11 @@ final class ShardCursor implements AutoCloseable {
 
   /** Steps to the next entry; false at the end. */
   boolean next() {
-    if (!started) {
-      started = true;
-      storedAtRecord = stored.next();
-    }
     while (true) {
+      if (mustStep) {
+        storedAtRecord = stored.next();
+        mustStep = false;
+      }
       TailCopy.Pending newer = pending.peekFirst();
       if (newer == null && !storedAtRecord) {
         return false;
@@ -69,9 +74,7 @@ final class ShardCursor implements AutoCloseable {
       int order = newer == null ? 1 : storedAtRecord ? compare(newer.key(), stored.key()) : -1;
       if (order <= 0 && newer != null) {
         pending.removeFirst();
-        if (order == 0) {
-          storedAtRecord = stored.next();
-        }
+        mustStep = order == 0;
         value = newer.value();
         if (value != null) {
           key = newer.key();
@@ -87,8 +90,16 @@ final class ShardCursor implements AutoCloseable {
     key = stored.key();
     boolean deleted = tail != null && tail.isDeleted(key, Long.MIN_VALUE);
     value = deleted ? null : Lookup.value(stored.record(), clock, nanoTime);
-    storedAtRecord = stored.next();
+    mustStep = true;
     return !deleted;
+  }
+
+  /** Frees the current entry, while the client does not read. */
+  void release() {
+    value = null;
+    if (mustStep) {
+      stored.release();
+    }
   }
 
   private int compare(byte[] a, byte[] b) {

@@ -1,0 +1,44 @@
+package io.cairn.node.request;
+
+import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.KvGrpc;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a server reset its scans and watches. gRPC resets a stream whose context times out, but
+ * gives a service no way to cancel that context. So this puts a context above it that can be
+ * cancelled.
+ */
+public final class StreamResets extends ServerStreamTracer.Factory {
+  private static final Context.Key<Context.CancellableContext> PARENT = Context.key("reset");
+  private static final Set<String> METHODS =
+      Set.of(
+          KvGrpc.getScanMethod().getFullMethodName(),
+          KvGrpc.getKeysMethod().getFullMethodName(),
+          ChangeFeedGrpc.getWatchMethod().getFullMethodName());
+  private static final ServerStreamTracer PLAIN = new ServerStreamTracer() {};
+  private static final ServerStreamTracer RESETTABLE =
+      new ServerStreamTracer() {
+        @Override
+        public Context filterContext(Context context) {
+          Context.CancellableContext parent = context.withCancellation();
+          return parent.withValue(PARENT, parent);
+        }
+      };
+
+  @Override
+  public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+    return METHODS.contains(method) ? RESETTABLE : PLAIN;
+  }
+
+  /**
+   * Returns the context above the current call's; null if the call did not come over the network.
+   */
+  static Context.@Nullable CancellableContext currentOrNull() {
+    return PARENT.get();
+  }
+}

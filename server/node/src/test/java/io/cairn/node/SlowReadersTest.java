@@ -1,0 +1,141 @@
+package io.cairn.node;
+
+import static io.cairn.node.TestNodes.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.cairn.v1.Change;
+import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.ChangeType;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.ScanRequest;
+import io.cairn.v1.ScanResponse;
+import io.cairn.v1.WatchRequest;
+import io.cairn.v1.WatchResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Scans and watches whose clients read more slowly than the node could send. */
+class SlowReadersTest {
+  @TempDir Path directory;
+  private CairnNode node;
+  private ManagedChannel channel;
+
+  private void start(Map<String, String> settings) {
+    node = TestNodes.start(directory, settings);
+    channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
+            .usePlaintext()
+            .flowControlWindow(64 << 10)
+            .build();
+  }
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    TestNodes.close(channel);
+    node.close();
+  }
+
+  @Test
+  void theChangesOfABusyShardGoBeforeTheCopyWithoutStoppingIt() {
+    start(Map.of("split-keys", "b,c,d,e"));
+    for (int i = 0; i < 40; i++) {
+      put((char) ('b' + i % 4) + "/" + i, 128 << 10);
+    }
+    put("a", 1);
+    Iterator<WatchResponse> feed =
+        ChangeFeedGrpc.newBlockingStub(channel)
+            .watch(
+                WatchRequest.newBuilder()
+                    .addRanges(KeyRange.getDefaultInstance())
+                    .setSnapshot(true)
+                    .build());
+    while (feed.next().getChangesList().stream()
+        .noneMatch(change -> change.getKey().equals(bytes("a")))) {}
+    for (int i = 0; i < 130; i++) {
+      put("a", 16 << 10);
+    }
+
+    int puts = 0;
+    int entriesBetween = 0;
+    while (puts < 130) {
+      for (Change change : feed.next().getChangesList()) {
+        if (change.getType() == ChangeType.CHANGE_TYPE_PUT) {
+          puts++;
+        } else if (puts > 0) {
+          entriesBetween++;
+        }
+      }
+    }
+
+    assertThat(entriesBetween).isBetween(1, 5);
+  }
+
+  /** Three times limits.max-in-flight holds eight of these messages. */
+  @Test
+  void scansThatNobodyReadsAreResetWhenTheyHoldTooMuch() {
+    start(Map.of("limits.max-in-flight", "3MiB", "limits.scan-chunk", "16KiB"));
+    put("k", 1 << 20);
+    AtomicInteger messages = new AtomicInteger();
+    List<ClientCall<?, ?>> calls = new ArrayList<>();
+    Queue<Status.Code> ends = new ConcurrentLinkedQueue<>();
+    for (int i = 0; i < 20; i++) {
+      ClientCall<ScanRequest, ScanResponse> unread =
+          channel.newCall(KvGrpc.getScanMethod(), CallOptions.DEFAULT);
+      unread.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onMessage(ScanResponse message) {
+              messages.incrementAndGet();
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              ends.add(status.getCode());
+            }
+          },
+          new Metadata());
+      unread.request(1); // only the header
+      unread.sendMessage(ScanRequest.getDefaultInstance());
+      unread.halfClose();
+      calls.add(unread);
+      await().until(() -> messages.get() == calls.size());
+    }
+
+    await()
+        .untilAsserted(() -> assertThat(TestNodes.metric(node, "cairn_scans_open")).isEqualTo(8));
+    calls.forEach(call -> call.request(10));
+    await().until(() -> ends.size() == 20);
+    assertThat(ends)
+        .containsOnly(Status.Code.OK, Status.Code.CANCELLED)
+        .filteredOn(Status.Code.OK::equals)
+        .hasSize(8);
+  }
+
+  private void put(String key, int valueBytes) {
+    KvGrpc.newBlockingStub(channel)
+        .put(
+            PutRequest.newBuilder()
+                .setKey(bytes(key))
+                .setValue(ByteString.copyFrom(new byte[valueBytes]))
+                .build());
+  }
+}
