@@ -96,7 +96,7 @@ final class NodeServices {
     KvService kv = new KvService(around, pool, metrics, config, commits);
     ChangeFeedService feed =
         new ChangeFeedService(around, directory.identity(), config, metrics, failStop);
-    parts.add(Expiry.start(shards, transport.lanes(), metrics)::close);
+    parts.add(Expiry.start(shards, metrics)::close);
     ClusterService service = new ClusterService(node, shards, upkeep, transport.lanes(), metrics);
     parts.add(service::close);
     upkeep.startScrub();

@@ -3,6 +3,7 @@ package io.cairn.replication.core.replica;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.ReplicaStatus.Due;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,11 @@ public final class ExpirySweep {
      */
     List<Deadline> deadlines(@Nullable Deadline after, long untilMillis, int limit);
 
+    /** True if the batch may take further keys, after it has taken so many. */
+    default boolean mayExtend(int keys, long keyBytes) {
+      return false;
+    }
+
     /** Looks for the newest state of a key, in the store too. */
     Look look(Key key);
 
@@ -44,7 +50,7 @@ public final class ExpirySweep {
     /**
      * Called when a batch of expired keys has been handled.
      *
-     * @param lateMillis how long the batch's first key was overdue; 0 if no further batch is due
+     * @param lateMillis how long the batch's last key is overdue now; 0 if no further batch is due
      */
     void onBatch(int expired, long lateMillis);
   }
@@ -99,10 +105,12 @@ public final class ExpirySweep {
   private int unanswered;
 
   private int expired;
+  private final List<Deadline> batch = new ArrayList<>();
+  private boolean more;
   private boolean failed;
 
   /**
-   * @param batchKeys how many keys are deleted at a time
+   * @param batchKeys how many keys a batch takes at a time
    * @param markMillis the longest time between two CLOCK operations in the log
    */
   public ExpirySweep(Node node, int batchKeys, long markMillis) {
@@ -155,15 +163,24 @@ public final class ExpirySweep {
   }
 
   private void begin(Due end) {
-    List<Deadline> batch = node.deadlines(place, end.millis(), batchKeys);
+    batch.clear();
     unanswered = 1;
     expired = 0;
     failed = false;
-    Runnable answered = () -> onAnswered(batch, end);
+    Runnable answered = () -> onAnswered(end);
     try {
-      for (Deadline deadline : batch) {
-        expire(deadline.key(), end, answered);
-      }
+      long keyBytes = 0;
+      do {
+        List<Deadline> next =
+            node.deadlines(
+                batch.isEmpty() ? place : batch.get(batch.size() - 1), end.millis(), batchKeys);
+        more = next.size() == batchKeys;
+        batch.addAll(next);
+        for (Deadline deadline : next) {
+          keyBytes += deadline.key().length();
+          expire(deadline.key(), end, answered);
+        }
+      } while (more && node.mayExtend(batch.size(), keyBytes));
     } catch (RuntimeException notRead) {
       failed = true;
       throw notRead;
@@ -194,13 +211,13 @@ public final class ExpirySweep {
         });
   }
 
-  private void onAnswered(List<Deadline> batch, Due end) {
+  private void onAnswered(Due end) {
     unanswered--;
     if (unanswered > 0 || failed) {
       return; // after a failure the next turn does the same batch again
     }
     done += batch.size();
-    boolean more = batch.size() == batchKeys;
+
     if (!batch.isEmpty()) {
       place = batch.get(batch.size() - 1);
     }
@@ -208,7 +225,11 @@ public final class ExpirySweep {
       until = null;
       maybeMark(end);
     }
-    node.onBatch(expired, more ? end.millis() - batch.get(0).millis() : 0);
+    Due now = node.status().dueOrNull();
+    long lateMillis =
+        more && now != null ? Math.max(1, now.millis() - batch.get(batch.size() - 1).millis()) : 0;
+    batch.clear();
+    node.onBatch(expired, lateMillis);
   }
 
   private void maybeMark(Due end) {

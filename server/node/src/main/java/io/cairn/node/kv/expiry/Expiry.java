@@ -1,16 +1,16 @@
 package io.cairn.node.kv.expiry;
 
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Lanes;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,22 +18,15 @@ import org.slf4j.LoggerFactory;
 public final class Expiry implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
   private static final long PERIOD_MILLIS = 200;
-  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
+
   private static final int PERIODS_AT_REST = 5;
 
   /** A node ends its rest this long before a key expires, so that the key is not late. */
   private static final long NOTICE_MILLIS = 2 * PERIODS_AT_REST * PERIOD_MILLIS;
 
-  /**
-   * After deleting a batch of a shard's expired keys, the shard's sweep pauses for this many times
-   * as long as the batch took. So even a million keys that expire in the same second do not hold up
-   * requests.
-   */
-  private static final int REST = 3;
-
   private final NodeThread thread;
   private final Rest nodeRest;
-  private boolean hasEarlyTurn; // used by the thread alone
+  private final Set<ShardExpiry> hurried = new HashSet<>(); // used by the thread alone
 
   /** By shard. Used by the thread alone. */
   private final Map<Integer, ShardExpiry> sweeps = new TreeMap<>();
@@ -44,51 +37,43 @@ public final class Expiry implements AutoCloseable {
   }
 
   /** Starts sweeping the shards that are open now, and each shard that is opened later. */
-  public static Expiry start(Shards shards, Lanes lanes, NodeMetrics metrics) {
+  public static Expiry start(Shards shards, NodeMetrics metrics) {
     Expiry expiry = new Expiry(new NodeThread("cairn-expiry", shards.failStop()), shards.rest());
-    ReplyLane lane = lanes.addThread(expiry.thread, expiry.thread::isCurrent);
+    // Each deletion goes to its replica at once. At the end of a batch, its look would be outdated.
+    ReplyLane lane = new ReplyLane(expiry.thread);
     shards.whenHeld(
         shard ->
             expiry.thread.execute(
                 () ->
                     expiry.sweeps.computeIfAbsent(
-                        shard.number(), unused -> new ShardExpiry(shard, lane, metrics))));
-    shards
-        .rest()
-        .every(expiry.thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> expiry.turn(true));
+                        shard.number(),
+                        unused -> new ShardExpiry(shard, lane, metrics, expiry::hurry))));
+    shards.rest().every(expiry.thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> expiry.turn());
     return expiry;
   }
 
   /**
    * Deletes expired keys in all shards whose sweep is due. One task handles them all, because most
    * of them have nothing to do.
-   *
-   * @param isRegular false for an early turn, which serves only the shards that are late
    */
-  private void turn(boolean isRegular) {
+  private void turn() {
     sweeps.values().removeIf(sweep -> !sweep.shard().isHeld());
-    long now = System.nanoTime();
-    long pause = PERIOD_NANOS;
+
     for (ShardExpiry sweep : sweeps.values()) {
-      if (sweep.isLate() ? sweep.dueNanos() - now <= 0 : isRegular) {
-        sweep(sweep);
-        sweep.dueNanos(now + Math.min(REST * sweep.batchNanos(), PERIOD_NANOS));
-      }
-      if (sweep.isLate()) {
-        pause = Math.min(pause, sweep.dueNanos() - now);
-      }
+      sweep(sweep);
       if (sweep.hasDeadlineWithin(NOTICE_MILLIS)) {
         nodeRest.disturb();
       }
     }
-    if (pause < PERIOD_NANOS && !hasEarlyTurn) {
-      hasEarlyTurn = true;
-      thread.after(
-          pause,
-          TimeUnit.NANOSECONDS,
+  }
+
+  /** Continues a late sweep without a pause, because writers do not pause either. */
+  private void hurry(ShardExpiry sweep) {
+    if (hurried.add(sweep)) {
+      thread.execute(
           () -> {
-            hasEarlyTurn = false;
-            turn(false);
+            hurried.remove(sweep);
+            sweep(sweep);
           });
     }
   }

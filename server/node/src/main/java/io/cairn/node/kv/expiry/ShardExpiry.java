@@ -1,6 +1,5 @@
 package io.cairn.node.kv.expiry;
 
-import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.kv.write.OwnWrite;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.ReplyLane;
@@ -9,9 +8,11 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ExpirySweep;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.Deadline;
+import io.cairn.storage.StoredRecord;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,6 +21,15 @@ import org.jspecify.annotations.Nullable;
 /** Connects the {@link ExpirySweep} of a shard with its replica and its store. */
 final class ShardExpiry implements ExpirySweep.Node {
   private static final int BATCH_KEYS = 100;
+
+  // A batch waits for one commit, as a write does, so it must hold more keys than all writers have
+  // under way.
+  private static final int MOST_BATCH_KEYS = 5_000;
+  private static final long MOST_BATCH_BYTES = 256 << 10;
+
+  /** After this time the other shards get their turn. */
+  private static final long MOST_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
   private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   private final Shard shard;
@@ -31,12 +41,15 @@ final class ShardExpiry implements ExpirySweep.Node {
   private long nothingUntilOffset = -1;
 
   private long firstDeadlineMillis = Long.MAX_VALUE;
-  private long dueNanos = System.nanoTime();
-  private long beganNanos;
-  private long batchNanos;
-  private boolean late;
 
-  ShardExpiry(Shard shard, ReplyLane lane, NodeMetrics metrics) {
+  private long beganNanos;
+  private final Consumer<ShardExpiry> onLate;
+
+  /**
+   * @param onLate asks for another turn, because more keys are due than the last batch could take
+   */
+  ShardExpiry(Shard shard, ReplyLane lane, NodeMetrics metrics, Consumer<ShardExpiry> onLate) {
+    this.onLate = onLate;
     this.shard = shard;
     this.lane = lane;
     this.metrics = metrics;
@@ -67,23 +80,11 @@ final class ShardExpiry implements ExpirySweep.Node {
     return shard;
   }
 
-  /** Returns when the next sweep of a late shard is due, by {@link System#nanoTime}. */
-  long dueNanos() {
-    return dueNanos;
-  }
-
-  void dueNanos(long nanos) {
-    dueNanos = nanos;
-  }
-
-  /** Returns how long the last batch took. */
-  long batchNanos() {
-    return batchNanos;
-  }
-
-  /** True if more keys had expired than the last batch could delete. */
-  boolean isLate() {
-    return late;
+  @Override
+  public boolean mayExtend(int keys, long keyBytes) {
+    return keys < MOST_BATCH_KEYS
+        && keyBytes < MOST_BATCH_BYTES
+        && System.nanoTime() - beganNanos < MOST_BATCH_NANOS;
   }
 
   @Override
@@ -103,9 +104,18 @@ final class ShardExpiry implements ExpirySweep.Node {
   @Override
   public Look look(Key key) {
     Look look = Look.at(shard.status(), shard.pendingTail(), key);
-    return look.found(0) == null
-        ? look.inStore(0, Lookup.entryOrNull(shard.store().get(key.toByteArray())))
-        : look;
+    StoredRecord stored = look.found(0) == null ? shard.store().get(key.toByteArray()) : null;
+    // Without its value, of which a batch would hold thousands.
+    return stored == null
+        ? look
+        : look.inStore(
+            0,
+            new PendingTail.Entry(
+                stored.version(),
+                false,
+                stored.modifiedMillis(),
+                stored.expiryMillis(),
+                Key.EMPTY));
   }
 
   @Override
@@ -115,8 +125,9 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   @Override
   public void onBatch(int expired, long lateMillis) {
-    batchNanos = System.nanoTime() - beganNanos;
-    late = lateMillis > 0;
+    if (lateMillis > 0) {
+      onLate.accept(this);
+    }
     metrics.shard(shard.number()).expired(expired, lateMillis);
   }
 }
