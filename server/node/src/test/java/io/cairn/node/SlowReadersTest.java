@@ -30,6 +30,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,7 +40,11 @@ class SlowReadersTest {
   private CairnNode node;
   private ManagedChannel channel;
 
-  private void start(Map<String, String> settings) {
+  @BeforeEach
+  void start() {
+    Map<String, String> settings =
+        Map.of(
+            "split-keys", "b,c,d,e", "limits.max-in-flight", "3MiB", "limits.scan-chunk", "16KiB");
     node = TestNodes.start(directory, settings);
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
@@ -56,7 +61,7 @@ class SlowReadersTest {
 
   @Test
   void theChangesOfABusyShardGoBeforeTheCopyWithoutStoppingIt() {
-    start(Map.of("split-keys", "b,c,d,e"));
+
     for (int i = 0; i < 40; i++) {
       put((char) ('b' + i % 4) + "/" + i, 128 << 10);
     }
@@ -92,8 +97,8 @@ class SlowReadersTest {
   /** Three times limits.max-in-flight holds eight of these messages. */
   @Test
   void scansThatNobodyReadsAreResetWhenTheyHoldTooMuch() {
-    start(Map.of("limits.max-in-flight", "3MiB", "limits.scan-chunk", "16KiB"));
-    put("k", 1 << 20);
+
+    put("a", 1 << 20);
     AtomicInteger messages = new AtomicInteger();
     List<ClientCall<?, ?>> calls = new ArrayList<>();
     Queue<Status.Code> ends = new ConcurrentLinkedQueue<>();

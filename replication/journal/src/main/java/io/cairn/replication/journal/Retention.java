@@ -64,7 +64,8 @@ final class Retention<L> {
       oldest.forEach((log, gone) -> kept.merge(log, -gone, Long::sum));
       bytes -= sum(oldest);
     }
-    inheritedShare = Math.min(1, Math.max(0.0, totalBytes - bytes) / Math.max(1, sum(inherited)));
+    inheritedShare =
+        Math.min(1, (double) Math.max(0, totalBytes - bytes) / Math.max(1, sum(inherited)));
   }
 
   /**

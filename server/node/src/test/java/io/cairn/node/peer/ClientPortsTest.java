@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ClientPortsTest {
   @Test
   void aPortIsClosedOnlyIfItTakesNoConnection() throws IOException {
-    InetAddress loopback = InetAddress.getByName("127.0.0.1");
+    InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
     try (ClientPorts ports = new ClientPorts(new FailStop(failure -> {}));
         ServerSocket neverAccepts = new ServerSocket(0, 5, loopback);
         Socket bound = new Socket()) {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -89,7 +90,7 @@ final class SteadyLoad {
           shard,
           100,
           () -> {
-            if (!lock.get().isHeld()) {
+            if (!Objects.requireNonNull(lock.get()).isHeld()) {
               lostLocks.add(new Mishap(Moment.now(), shard));
               lock.getAndSet(lock(client, shard)).close();
             }

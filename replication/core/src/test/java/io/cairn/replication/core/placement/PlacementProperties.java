@@ -273,7 +273,9 @@ class PlacementProperties {
         }
       }
       assertThat(copied).extracting(ShardMetadata::leader).doesNotHaveDuplicates();
-      assertThat(copied).extracting(shard -> shard.pending().adding()).doesNotHaveDuplicates();
+      assertThat(copied)
+          .extracting(shard -> Objects.requireNonNull(shard.pending()).adding())
+          .doesNotHaveDuplicates();
       copied.forEach(shard -> letInAll(shard(shard.shard())));
     }
     return rounds;
