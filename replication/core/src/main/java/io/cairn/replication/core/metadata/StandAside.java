@@ -31,6 +31,11 @@ public final class StandAside {
    */
   public record Quorum(int controller, List<Integer> members) {}
 
+  /**
+   * For so many failure timeouts after a failure, a replica outside the ISR is expected to step in.
+   */
+  private static final int STEP_IN_TIMEOUTS = 7;
+
   private final int timeoutTicks;
   private final LinkView view = new LinkView();
   private final SickDisks disks = new SickDisks();
@@ -141,14 +146,27 @@ public final class StandAside {
       return change;
     }
     boolean allowsWrites = change.isr().size() >= metadata.smallestIsr(shard);
-    return change.keepingOrNull(shard, member -> !mayDrop(change.leader(), member, allowsWrites));
+    boolean hasSpare =
+        !allowsWrites
+            && shard.replicas().stream()
+                .anyMatch(
+                    node ->
+                        shard.memberOrNull(node) == null
+                            && view.isConfirmed(change.leader(), node));
+    return change.keepingOrNull(
+        shard, member -> !mayDrop(change.leader(), member, allowsWrites, hasSpare));
   }
 
-  private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites) {
+  private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites, boolean hasSpare) {
     int nodeId = member.nodeId();
     NodeMetadata node = metadata.nodes().get(nodeId);
     if (node == null || !node.holds(member) || (node.alive() && view.isClear(leader, nodeId))) {
       return true; // the network is not the cause
+    }
+    if (hasSpare
+        && links.isOutside(nodeId)
+        && links.outsideTicks(nodeId) < (long) STEP_IN_TIMEOUTS * timeoutTicks()) {
+      return false; // writes wait for the spare, instead of ending below their level
     }
     return links.isConnected(leader)
         && reachesMajority(leader)

@@ -113,8 +113,8 @@ final class InSyncReplicas {
         .keep(absent, agreed, metadata, isAwaited, anyLags)
         .forEach(member -> wanted.add(unseen(member)));
     int usual = context.options().replication().proposalTicks();
-    if (wanted.size() < proposedSize) {
-      patienceTicks = usual; // a further failure is news, not a repetition
+    if (wanted.size() != proposedSize) {
+      patienceTicks = usual; // another set is news, not a repetition
     }
     boolean isDue =
         proposed

@@ -65,6 +65,21 @@ class BadLinksTest {
     assertThat(asideAfter(2, third(State.UP, 100, 0))).anyMatch(rule::yieldsControl);
   }
 
+  /** Otherwise the writes under way would be committed with one copy, and end with BELOW_LEVEL. */
+  @Test
+  void aLeaderWaitsAWhileForTheReplicaThatCanStepIn() {
+    MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
+    cluster.apply(cluster.alterIsr(1, 3));
+    cluster.fail(3);
+    rule.onMetadata(cluster.metadata);
+
+    asideAfter(3, third(State.UNREACHABLE, 1, 0));
+    assertThat(rule.keepMajorityOrNull(cluster.alterIsr(1))).isNull();
+    assertThat(rule.keepMajorityOrNull(cluster.alterIsr(1, 2))).isNotNull();
+    asideAfter(5, third(State.UNREACHABLE, 1, 0));
+    assertThat(rule.keepMajorityOrNull(cluster.alterIsr(1))).isNotNull();
+  }
+
   @Test
   void aRelapseLengthensTheQuietPeriod() {
     assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
