@@ -26,8 +26,10 @@ record PeerConnection(ManagedChannel channel, Supplier<@Nullable Channel> socket
   private static final RawUnixChannelOption TCP_INFO =
       new RawUnixChannelOption("TCP_INFO", /* level= */ 6, /* optname= */ 11, /* length= */ 220);
 
-  // The positions of tcpi_retransmits, tcpi_total_retrans and tcpi_dsack_dups (Linux 4.19)
+  // The positions of tcpi_retransmits, tcpi_snd_mss, tcpi_total_retrans and tcpi_dsack_dups (Linux
+  // 4.19)
   private static final int TIMEOUTS = 2;
+  private static final int SEGMENT_BYTES = 16;
   private static final int RETRANSMITTED = 100;
   private static final int DUPLICATES = 216;
 
@@ -38,6 +40,12 @@ record PeerConnection(ManagedChannel channel, Supplier<@Nullable Channel> socket
   long retransmissions() {
     ByteBuffer info = infoOrNull();
     return info == null ? 0 : (long) info.getInt(RETRANSMITTED) - info.getInt(DUPLICATES);
+  }
+
+  /** Returns the bytes that fill a packet; 0 if that is unknown. */
+  int segmentBytes() {
+    ByteBuffer info = infoOrNull();
+    return info == null ? 0 : info.getInt(SEGMENT_BYTES);
   }
 
   /** True if the other machine has stopped acknowledging packets. */

@@ -49,8 +49,9 @@ final class PeerLink implements AutoCloseable {
   private static final String NO_GREETING = "nobody has answered for " + GREETING_MILLIS + " ms";
 
   /**
-   * Fills a jumbo frame, and fits in TCP's initial window. A path that drops only large packets
-   * would otherwise pass the greeting and the probes, and look healthy after each reconnect.
+   * Fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so do two
+   * probes a second unless the node rests. A path that drops only large packets would otherwise
+   * look healthy.
    */
   private static final ByteString PADDING = ByteString.copyFrom(new byte[9_216]);
 
@@ -190,6 +191,9 @@ final class PeerLink implements AutoCloseable {
   synchronized void probe(Probe.Builder probe, boolean withMarker) {
     PeerSession open = session;
     if (open != null && meter.maybeProbe()) {
+      int fullBytes =
+          withMarker && probe.hasReport() ? open.control.connection().segmentBytes() : 0;
+      probe.setPadding(PADDING.substring(0, Math.min(fullBytes, PADDING.size())));
       open.control.send(
           PeerMessage.newBuilder().setProbe(probe.setSentNanos(System.nanoTime())).build());
       if (withMarker && open.maybeMark()) {
