@@ -373,6 +373,18 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     }
   }
 
+  /** Ends an attempt that can be repeated, so that the next one takes the detour to this node. */
+  void leaveSilentPath(Node node) {
+    Exchange current = exchange;
+    if (current != null
+        && route.isMeantFor(node)
+        && !isPatient
+        && rpc.retryRule() != RetryRule.WRITE_ONCE
+        && attempts < client.options().maxAttempts()) {
+      current.cancel("its connection is silent");
+    }
+  }
+
   /**
    * Sends the request again after a pause if that is safe and the deadline allows it.
    *

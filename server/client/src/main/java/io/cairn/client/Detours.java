@@ -151,7 +151,11 @@ final class Detours {
       node.onLost();
       node.pulse().check();
       long nowNanos = client.timer().nanoTime();
+      boolean wasCutOff = isCutOff;
       isCutOff = nowNanos - lostNanos >= SILENCE_NANOS;
+      if (isCutOff && !wasCutOff && !client.wayTo(node).equals(node)) {
+        client.waiting().onDetour(node);
+      }
       client.timer().schedule(this::probe, Math.max(0, sentNanos + SILENCE_NANOS - nowNanos));
     }
   }

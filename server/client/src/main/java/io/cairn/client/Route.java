@@ -93,6 +93,10 @@ final class Route {
     return Key.of(map().placeOf(keys.get(0)));
   }
 
+  boolean isMeantFor(Node node) {
+    return node.equals(meant);
+  }
+
   boolean isToLeader() {
     return toLeader;
   }

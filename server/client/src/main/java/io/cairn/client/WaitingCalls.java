@@ -117,6 +117,11 @@ final class WaitingCalls {
     atSilentLeaders.remove(call);
   }
 
+  /** The calls that wait at this silent leader now have another way to it. */
+  void onDetour(Node leader) {
+    atSilentLeaders.forEach(call -> call.leaveSilentPath(leader));
+  }
+
   /** Makes the next attempt of all calls now. */
   void retryAll() {
     pausing.forEach(this::retry);
