@@ -31,6 +31,7 @@ public final class CairnClientBuilder {
   private ClientOptions options = ClientOptions.DEFAULTS;
   private boolean onlyEndpoints;
   private boolean ownThread;
+  private int windowBytes;
   private @Nullable CallListener listener;
 
   CairnClientBuilder() {}
@@ -311,6 +312,12 @@ public final class CairnClientBuilder {
     return state;
   }
 
+  /** See {@link Network#setWindowBytes}. */
+  CairnClientBuilder windowBytes(int bytes) {
+    windowBytes = bytes;
+    return this;
+  }
+
   private Nodes nodes(Timer timer) {
     Supplier<ManagedChannel> given = channel;
     if (given != null) {
@@ -323,6 +330,7 @@ public final class CairnClientBuilder {
     List<Endpoints.Endpoint> parsed = here == null ? Endpoints.parse(endpoints) : List.of();
     ChannelCredentials shown = token == null ? credentials : token.apply(credentials);
     Network network = ownThread ? Network.withOwnThread() : Network.shared();
+    network.setWindowBytes(windowBytes);
     try {
       List<Node> seeds =
           here == null

@@ -25,6 +25,7 @@ final class Network implements AutoCloseable {
 
   private final @Nullable EventLoopGroup ownThread;
   private @Nullable SharedLoop shared; // guarded by this
+  private int windowBytes; // guarded by this
   private boolean isClosed; // guarded by this
 
   private Network(@Nullable EventLoopGroup ownThread) {
@@ -42,6 +43,11 @@ final class Network implements AutoCloseable {
     return new Network(new NioEventLoopGroup(1, new DefaultThreadFactory("cairn-client", true)));
   }
 
+  /** Fixes the flow-control window of later channels. With 0, gRPC adapts it to the link. */
+  synchronized void setWindowBytes(int bytes) {
+    windowBytes = bytes;
+  }
+
   synchronized ManagedChannel open(Endpoints.Endpoint endpoint, ChannelCredentials credentials) {
     GrpcProviders.complete();
     NettyChannelBuilder builder =
@@ -55,6 +61,9 @@ final class Network implements AutoCloseable {
         // Detects within 15 s that a node has vanished while a call waits for it.
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(5, TimeUnit.SECONDS);
+    if (windowBytes > 0) {
+      builder.flowControlWindow(windowBytes);
+    }
     if (ownThread != null) {
       builder.eventLoopGroup(ownThread).channelType(NioSocketChannel.class);
     } else if (!isClosed) {

@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #hold} block. Thread-safe.
  */
 public final class Relay implements AutoCloseable {
+  /** The unread bytes that one stream may hold. gRPC would raise that to 8 MiB for each. */
+  public static final int WINDOW_BYTES = 1 << 20;
 
   private static final Rpc<GetRequest, GetResponse, GetResponse> GET = Rpc.GET.whole();
   private static final Rpc<ExistsRequest, ExistsResponse, ExistsResponse> EXISTS =
@@ -76,6 +78,7 @@ public final class Relay implements AutoCloseable {
             .embedded(node)
             .listener(CallListener.NONE)
             .maxOutstanding(Integer.MAX_VALUE)
+            .windowBytes(WINDOW_BYTES)
             .buildState();
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.node.kv.read;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
@@ -18,6 +19,7 @@ import io.cairn.v1.ScanRequest;
 import io.cairn.v1.Seen;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +33,14 @@ final class ForwardedScan implements Runnable {
     private static final long serialVersionUID = 1L;
   }
 
-  /** One message waits for the client, three are in the relay, and one in its connection. */
-  private static final int HELD_MESSAGES = 5;
+  /**
+   * One message waits for the client, and three are in the relay. A long scan also fills its
+   * window.
+   */
+  private static final int HELD_MESSAGES = 4;
+
+  /** A scan waits no longer for those that began before it, which may be waiting for a leader. */
+  private static final long START_SECONDS = 3;
 
   private final Relay relay;
   private final ScanQuery query;
@@ -40,6 +48,8 @@ final class ForwardedScan implements Runnable {
   private final Answers answers;
   private final Share share;
   private final OpenScans.Place place;
+  private final Semaphore starts;
+  private boolean isStarting;
   private final Semaphore news = new Semaphore(0);
   private @Nullable Thread thread; // guarded by this
 
@@ -49,7 +59,9 @@ final class ForwardedScan implements Runnable {
       ScanSink<?> sink,
       Answers answers,
       Share share,
-      OpenScans.Place place) {
+      OpenScans.Place place,
+      Semaphore starts) {
+    this.starts = starts;
     this.relay = relay;
     this.query = query;
     this.sink = sink;
@@ -61,7 +73,7 @@ final class ForwardedScan implements Runnable {
   @Override
   public void run() {
     setThread(Thread.currentThread());
-    sink.holdMessages(HELD_MESSAGES);
+    sink.setHeldBytes(bytes -> HELD_MESSAGES * bytes + Math.min(16 * bytes, Relay.WINDOW_BYTES));
     sink.wakeups().goTo(this::wake);
     place.onLost(this::wake);
     FailureStatus failure = null;
@@ -74,6 +86,7 @@ final class ForwardedScan implements Runnable {
     } catch (RuntimeException failed) {
       failure = Answers.of(failed);
     } finally {
+      endStart();
       setThread(null);
       share.end();
       place.giveBack();
@@ -92,6 +105,8 @@ final class ForwardedScan implements Runnable {
     awaitClient();
     long left = query.maxEntries() - sink.entries();
     if (left > 0) {
+      isStarting =
+          Uninterruptibles.tryAcquireUninterruptibly(starts, START_SECONDS, TimeUnit.SECONDS);
       try (CloseableIterator<Entry> entries =
           relay.scan(rest(left), sink.keysOnly(), this::onHeader)) {
         while (entries.hasNext()) {
@@ -99,12 +114,20 @@ final class ForwardedScan implements Runnable {
           sink.add(entry.getKey(), entry.getValue());
           if (sink.isFull()) {
             sink.flush();
+            endStart();
             awaitClient();
           }
         }
       }
     }
     sink.flush();
+  }
+
+  private void endStart() {
+    if (isStarting) {
+      isStarting = false;
+      starts.release();
+    }
   }
 
   private ScanRequest rest(long limit) {
@@ -151,6 +174,7 @@ final class ForwardedScan implements Runnable {
         place.onRead();
         return;
       }
+      endStart();
       place.onIdle();
       try {
         news.acquire();

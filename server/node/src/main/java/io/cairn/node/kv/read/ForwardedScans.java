@@ -13,6 +13,7 @@ import io.cairn.node.request.Surroundings;
 import io.cairn.v1.Seen;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 
 /**
  * Continues the scans that this node cannot read, or no longer can. They have slots of their own,
@@ -23,6 +24,9 @@ public final class ForwardedScans {
   private final Forwarder forwarder;
   private final Surroundings around;
   private final OpenScans slots;
+
+  /** A scan is charged only from its first message on, so few may wait for that at once. */
+  private final Semaphore starts = new Semaphore(8, true);
 
   public ForwardedScans(Forwarder forwarder, int maxScans) {
     this.forwarder = forwarder;
@@ -71,7 +75,7 @@ public final class ForwardedScans {
     try {
       forwarder
           .threads()
-          .execute(new ForwardedScan(relay, query, sink, around.answers(), share, place));
+          .execute(new ForwardedScan(relay, query, sink, around.answers(), share, place, starts));
       return true;
     } catch (RejectedExecutionException stopped) {
       share.end();

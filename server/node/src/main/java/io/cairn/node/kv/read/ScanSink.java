@@ -20,6 +20,7 @@ import io.micrometer.core.instrument.Timer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,7 @@ public abstract class ScanSink<R> implements Refusable {
   private final Wakeups wakeups;
   private long gatheredBytes;
   private ScanMemory.@Nullable Claim claim;
-  private int heldMessages = 1;
+  private LongUnaryOperator heldBytes = LongUnaryOperator.identity();
 
   // The position, from which another node can continue
   private ByteString lastKey = ByteString.EMPTY;
@@ -67,9 +68,9 @@ public abstract class ScanSink<R> implements Refusable {
     observer.setOnCloseHandler(opened::end);
   }
 
-  /** Charges each message so many times, for a sender that holds further ones. */
-  final void holdMessages(int count) {
-    heldMessages = count;
+  /** Sets the memory that the sender holds for a message of a given size. */
+  final void setHeldBytes(LongUnaryOperator ofMessage) {
+    heldBytes = ofMessage;
   }
 
   /**
@@ -190,7 +191,7 @@ public abstract class ScanSink<R> implements Refusable {
   final void flush() {
     if (gatheredBytes > 0) {
       if (claim != null) {
-        claim.onMessage(heldMessages * gatheredBytes);
+        claim.onMessage(heldBytes.applyAsLong(gatheredBytes));
       }
       gatheredBytes = 0;
       observer.onNext(takeMessage());
