@@ -33,6 +33,7 @@ import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.cairn.v1.WriteId;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -93,6 +94,20 @@ public final class Relay implements AutoCloseable {
     return principal.isEmpty()
         ? this
         : new Relay(new ClientState(client, principal, client.isLastHop()));
+  }
+
+  /** Begins to look for ways around these nodes, before any call has failed at them. */
+  public void suspect(List<Integer> nodeIds) {
+    var unused = // without a map, the first calls find out by themselves
+        client
+            .cluster()
+            .fetch()
+            .thenAccept(
+                map ->
+                    nodeIds.stream()
+                        .map(map::nodeOrNull)
+                        .filter(Objects::nonNull)
+                        .forEach(client.detours()::onLost));
   }
 
   /** Returns a view for calls that another node has forwarded. No further node forwards them. */

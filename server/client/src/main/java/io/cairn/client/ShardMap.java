@@ -124,7 +124,7 @@ final class ShardMap {
   }
 
   /** A node that lists itself as failed has news of a controller, even if it hears none itself. */
-  private static boolean standsAside(DescribeResponse answer) {
+  static boolean standsAside(DescribeResponse answer) {
     String id = answer.getHeader().getNodeId();
     return answer.getNodesList().stream()
         .anyMatch(node -> !node.getAlive() && id.equals(Integer.toString(node.getNodeId())));

@@ -20,6 +20,7 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.Upkeep;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.protobuf.services.ProtoReflectionService;
@@ -107,6 +108,14 @@ final class NodeServices {
             this::newChannel,
             TlsFiles.ofCalls(security.tlsOrNull()));
     Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
+    shards.onTick(
+        () -> {
+          NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());
+          forwarder.onUnreached(
+              own != null && !own.alive() && own.process().equals(directory.process())
+                  ? cluster.links().reachedOnlyByOthers(self.nodeId())
+                  : List.of());
+        });
     MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(

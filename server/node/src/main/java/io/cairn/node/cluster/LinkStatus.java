@@ -2,6 +2,7 @@ package io.cairn.node.cluster;
 
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.StandAside;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -26,4 +27,22 @@ public record LinkStatus(
   /** The status of a node that has not measured its links yet. */
   public static final LinkStatus UNKNOWN =
       new LinkStatus(Map.of(), Map.of(), Map.of(), false, false);
+
+  /** Returns the nodes that this node does not reach, although others do. */
+  public List<Integer> reachedOnlyByOthers(int self) {
+    LinkReport own = reports.get(self);
+    return own == null
+        ? List.of()
+        : own.links().stream()
+            .filter(link -> link.state() == LinkReport.State.UNREACHABLE)
+            .map(LinkReport.Link::peer)
+            .filter(this::isReached)
+            .toList();
+  }
+
+  private boolean isReached(int nodeId) {
+    return reports.values().stream()
+        .flatMap(report -> report.links().stream())
+        .anyMatch(link -> link.peer() == nodeId && link.state() == LinkReport.State.UP);
+  }
 }

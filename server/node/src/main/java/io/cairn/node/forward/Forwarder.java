@@ -18,9 +18,12 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,7 @@ public final class Forwarder implements AutoCloseable {
   private final long clientId = new SecureRandom().nextLong() | 1;
   private final AtomicLong lastSequence = new AtomicLong();
   private volatile @Nullable Relay relay; // written under the lock
+  private List<Integer> unreached = List.of(); // used only by the thread that ticks
   private volatile boolean closed; // written under the lock
 
   public Forwarder(Surroundings around, Self self, NodeMetrics metrics, FailStop failStop) {
@@ -118,6 +122,20 @@ public final class Forwarder implements AutoCloseable {
   public @Nullable Relay relayOrNull(String principal, Routing routing) {
     Relay open = relayOrNull(principal);
     return open != null && routing == Routing.LAST_HOP ? open.asLastHop() : open;
+  }
+
+  /** Prepares detours to these nodes. A client on a detour has already lost seconds itself. */
+  public void onUnreached(List<Integer> nodeIds) {
+    boolean isNews = !unreached.containsAll(nodeIds);
+    unreached = nodeIds;
+    if (isNews) {
+      try {
+        threads.execute(
+            () -> Optional.ofNullable(openOrNull()).ifPresent(open -> open.suspect(nodeIds)));
+      } catch (RejectedExecutionException stopping) {
+        // no call is forwarded any more
+      }
+    }
   }
 
   private synchronized @Nullable Relay openOrNull() {
