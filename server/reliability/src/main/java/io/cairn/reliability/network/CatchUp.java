@@ -15,8 +15,11 @@ import java.util.List;
 record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastShare) {
   private static final int VALUE_BYTES = 50_000;
 
-  /** More than handshakes and probes need. The transfer is timed from when so much has passed. */
-  private static final int BEGUN_BYTES = 200_000;
+  /**
+   * The transfer is timed from when this part of it has passed, which is more than handshakes and
+   * probes need.
+   */
+  private static final double BEGUN = 0.05;
 
   void byRecords(Site site, Trial trial) throws IOException {
     String shard = site.roles().lead(site.roles().controller());
@@ -77,7 +80,7 @@ record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastSha
     double idealSeconds = missedBytes * 8 / (megabits * 1e6);
     double limitSeconds = trial.start().ageSeconds() + 30 + idealSeconds / leastShare;
     Moment returned = Moment.now();
-    trial.within(limitSeconds, () -> link.sentBytes() > BEGUN_BYTES);
+    trial.within(limitSeconds, () -> link.sentBytes() > BEGUN * missedBytes);
     Moment begun = Moment.now();
     long earlyBytes = link.sentBytes();
     boolean hasAll =
