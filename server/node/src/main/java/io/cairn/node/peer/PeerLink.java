@@ -194,8 +194,9 @@ final class PeerLink implements AutoCloseable {
       int fullBytes =
           withMarker && probe.hasReport() ? open.control.connection().segmentBytes() : 0;
       probe.setPadding(PADDING.substring(0, Math.min(fullBytes, PADDING.size())));
-      open.control.send(
-          PeerMessage.newBuilder().setProbe(probe.setSentNanos(System.nanoTime())).build());
+      long sentNanos = System.nanoTime();
+      loop.execute(() -> tellMeter(link -> link.onBusy((System.nanoTime() - sentNanos) / 1_000)));
+      open.control.send(PeerMessage.newBuilder().setProbe(probe.setSentNanos(sentNanos)).build());
       if (withMarker && open.maybeMark()) {
         wakeLoop();
       }

@@ -83,7 +83,8 @@ public final class LinkView {
     return hasReport(nodeId) || isReached(nodeId);
   }
 
-  private boolean isReached(int nodeId) {
+  /** True if any node reports that this one answers. */
+  public boolean isReached(int nodeId) {
     return entries.values().stream()
         .map(entry -> entry.byPeer.get(nodeId))
         .anyMatch(link -> link != null && link.state() != State.UNREACHABLE);

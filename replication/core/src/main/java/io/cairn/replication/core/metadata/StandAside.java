@@ -163,7 +163,7 @@ public final class StandAside {
     if (node == null || !node.holds(member) || (node.alive() && view.isClear(leader, nodeId))) {
       return true; // the network is not the cause
     }
-    boolean mayReturn = !allowsWrites && view.isConfirmed(leader, nodeId);
+    boolean mayReturn = !allowsWrites && view.isReached(nodeId);
     if ((hasSpare || mayReturn)
         && links.isOutside(nodeId)
         && links.outsideTicks(nodeId) < (long) STEP_IN_TIMEOUTS * timeoutTicks()) {
