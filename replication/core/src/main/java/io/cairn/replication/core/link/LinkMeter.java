@@ -130,12 +130,9 @@ public final class LinkMeter {
     if (retransmitted && micros >= roundTripMicros + LATE_MICROS) {
       losses.add(now);
     }
-    if (sampleCount > 0
-        && micros > roundTripMicros
-        && micros - roundTripMicros < WAITS_PER_ECHO * busyMicros) {
-      return; // it says nothing about the network
-    }
-    samples[(int) (sampleCount++ % SAMPLES)] = micros;
+    boolean isOwnDelay = sampleCount > 0 && micros - roundTripMicros < WAITS_PER_ECHO * busyMicros;
+    samples[(int) (sampleCount++ % SAMPLES)] =
+        isOwnDelay ? Math.min(micros, roundTripMicros) : micros;
     long[] sorted = Arrays.copyOf(samples, (int) Math.min(sampleCount, SAMPLES));
     Arrays.sort(sorted);
     roundTripMicros = Math.max(1, sorted[(sorted.length - 1) / 4]);

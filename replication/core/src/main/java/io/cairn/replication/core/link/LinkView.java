@@ -72,6 +72,12 @@ public final class LinkView {
     return entries.containsKey(nodeId);
   }
 
+  /** True if the node reported until a moment ago, and its next report should have come. */
+  public boolean isOverdue(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry != null && now - entry.at > TICKS_PER_REPORT * 3 / 2;
+  }
+
   /** True if the node has voted for so long that a silent metadata port is the network's fault. */
   public boolean isVoter(int nodeId) {
     Entry entry = entries.get(nodeId);
@@ -83,8 +89,7 @@ public final class LinkView {
     return hasReport(nodeId) || isReached(nodeId);
   }
 
-  /** True if any node reports that this one answers. */
-  public boolean isReached(int nodeId) {
+  private boolean isReached(int nodeId) {
     return entries.values().stream()
         .map(entry -> entry.byPeer.get(nodeId))
         .anyMatch(link -> link != null && link.state() != State.UNREACHABLE);
@@ -136,9 +141,7 @@ public final class LinkView {
     if (entry == null) {
       return out.roundTripMicros() == 0; // a node of an earlier release
     }
-    return now - entry.at <= TICKS_PER_REPORT * 3 / 2
-        && entry.byPeer.containsKey(self)
-        && !doubted.contains(peer);
+    return !isOverdue(peer) && entry.byPeer.containsKey(self) && !doubted.contains(peer);
   }
 
   /** Returns the round trip between two nodes plus a penalty for losses; 0 if it is unknown. */

@@ -249,6 +249,7 @@ public final class FailureDetector {
     long recently = Math.max(hintTicks, patience * timeoutTicks / 2);
     long heard =
         members.stream()
+            .filter(member -> !standAside.view().isOverdue(member))
             .map(member -> processes.get(member))
             .filter(process -> process != null && now - process.heardAt <= recently)
             .count();

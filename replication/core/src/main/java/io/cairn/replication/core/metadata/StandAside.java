@@ -163,11 +163,11 @@ public final class StandAside {
     if (node == null || !node.holds(member) || (node.alive() && view.isClear(leader, nodeId))) {
       return true; // the network is not the cause
     }
-    boolean mayReturn = !allowsWrites && view.isReached(nodeId);
-    if ((hasSpare || mayReturn)
+
+    if (hasSpare
         && links.isOutside(nodeId)
         && links.outsideTicks(nodeId) < (long) STEP_IN_TIMEOUTS * timeoutTicks()) {
-      return false; // writes wait for a moment, instead of ending below their level
+      return false; // writes wait for the spare, instead of ending below their level
     }
     return links.isConnected(leader)
         && reachesMajority(leader)
