@@ -39,6 +39,9 @@ public final class LinkView {
   /** The nodes to which a connection has broken since their last report. */
   private final Set<Integer> doubted = new TreeSet<>();
 
+  /** Outlasts the reports, but not for ever: the node may return with a release that sends none. */
+  private final Map<Integer, Long> reportedAt = new TreeMap<>();
+
   private long now;
 
   /** Takes the report of a node, which may be this one. */
@@ -49,6 +52,7 @@ public final class LinkView {
     long votesSince = before != null && before.report.votes() ? before.votesSince : now;
     entries.put(nodeId, new Entry(report, byPeer, now, votesSince));
     doubted.remove(nodeId);
+    reportedAt.put(nodeId, now);
   }
 
   /** A connection to the node has broken, so its last report no longer vouches for its links. */
@@ -59,6 +63,7 @@ public final class LinkView {
   public void tick(int ticks) {
     now += ticks;
     entries.values().removeIf(entry -> now - entry.at > EXPIRY_TICKS);
+    reportedAt.values().removeIf(at -> now - at > 5 * EXPIRY_TICKS);
   }
 
   /** Returns the reports of the last two seconds, by node. */
@@ -72,10 +77,10 @@ public final class LinkView {
     return entries.containsKey(nodeId);
   }
 
-  /** True if the node reported until a moment ago, and its next report should have come. */
+  /** True if the node reported until some seconds ago, and its next report should have come. */
   public boolean isOverdue(int nodeId) {
-    Entry entry = entries.get(nodeId);
-    return entry != null && now - entry.at > TICKS_PER_REPORT * 3 / 2;
+    Long at = reportedAt.get(nodeId);
+    return at != null && now - at > TICKS_PER_REPORT * 3 / 2;
   }
 
   /** True if the node has voted for so long that a silent metadata port is the network's fault. */

@@ -4,6 +4,7 @@ import static io.cairn.replication.core.metadata.MetadataFixture.SHARD;
 import static io.cairn.replication.core.metadata.MetadataFixture.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.List;
@@ -232,6 +233,19 @@ class FailureDetectorTest {
     assertThat(detector.candidateOrNone(2, members)).isEqualTo(NodeMetadata.NONE);
     heard(1);
     assertThat(detector.candidateOrNone(1, members)).isEqualTo(NodeMetadata.NONE);
+  }
+
+  /** Behind a wrong MTU, the controller still gets the small messages of some nodes. */
+  @Test
+  void aControllerThatMissesMostReportsFailsNobody() {
+    StandAside links = detector.standAside();
+    LinkReport report = new LinkReport(List.of(), true, false, 0);
+    links.view().onReport(2, report);
+    links.tick(60, new StandAside.Quorum(1, List.of(1, 2, 3)));
+    assertThat(ticksWith(2 * TIMEOUT_TICKS, 1, 2)).isEmpty();
+
+    links.view().onReport(2, report);
+    assertThat(ticksWith(1, 1, 2)).containsExactly(failed(3));
   }
 
   @Test
