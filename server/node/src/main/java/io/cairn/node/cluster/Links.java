@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -187,7 +188,10 @@ final class Links {
       if (reason != null && (nodeId == self || runs(node, view))) {
         aside.put(nodeId, reason);
         if (reason != before) {
-          LOG.warn("Node {} stands aside, because {}", nodeId, words(reason));
+          LOG.warn(
+              "Node {} stands aside, because {}",
+              nodeId,
+              words(reason, view.reports().get(nodeId)));
         }
       } else if (reason == null && before != null) {
         LOG.info("Node {} may take part again", nodeId);
@@ -211,10 +215,25 @@ final class Links {
         && !network.isReplaced(node.process());
   }
 
-  private static String words(StandAside.Reason reason) {
+  private static String figures(LinkReport report) {
+    return report.links().stream()
+        .map(
+            link ->
+                "node "
+                    + link.peer()
+                    + ": "
+                    + link.roundTripMicros() / 1_000
+                    + " ms, "
+                    + link.losses()
+                    + " lost")
+        .collect(Collectors.joining("; ", " (", ")"));
+  }
+
+  private static String words(StandAside.Reason reason, @Nullable LinkReport report) {
     return switch (reason) {
       case BROKEN_LINK -> "one of its links is broken, or was a moment ago";
-      case SLOW_LINK -> "one of its links is slow or loses packets";
+      case SLOW_LINK ->
+          "one of its links is slow or loses packets" + (report == null ? "" : figures(report));
       case SICK_DISK -> "its disk is sick";
     };
   }
