@@ -4,6 +4,7 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.simulator.check.HistoryChecks;
 import io.cairn.replication.simulator.node.Cluster;
@@ -107,6 +108,9 @@ public final class LivenessSimulation {
             check.run();
             requireProgress(canary, callMicros);
           };
+      if (mayBeNeeded) {
+        canary.keepTo(chosenMajority(fault), callMicros / 2);
+      }
       pass(mayBeNeeded ? callMicros : 0, check); // for a call that begins now
       pass(reshapes ? PROMISE_MICROS : 0, serves); // placement finishes its moves
       boolean settles = fault.demand() != LastingFault.Demand.PROGRESS && !mayBeNeeded;
@@ -118,6 +122,27 @@ public final class LivenessSimulation {
       }
     }
     return finish(canary);
+  }
+
+  /**
+   * Two faults may leave several healthy majorities, each without some shard. The cluster may
+   * choose another than the fault names, if that one has as many shards.
+   */
+  private List<Integer> chosenMajority(LastingFault fault) {
+    StandAside judge = cluster.member(fault.healthy().get(0)).standAside();
+    List<Integer> chosen = nodeIds().stream().filter(node -> !judge.standsAside(node)).toList();
+    boolean isAsGood =
+        chosen.size() == fault.healthy().size()
+            && fault.spared().containsAll(chosen)
+            && shardsOf(chosen) >= shardsOf(fault.healthy());
+    return isAsGood ? chosen : fault.healthy();
+  }
+
+  private long shardsOf(List<Integer> nodes) {
+    return cluster.metadata().shards().values().stream()
+        .map(ShardMetadata::replicas)
+        .filter(replicas -> 2 * replicas.stream().filter(nodes::contains).count() > replicas.size())
+        .count();
   }
 
   /**

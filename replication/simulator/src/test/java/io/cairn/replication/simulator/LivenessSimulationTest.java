@@ -46,10 +46,11 @@ class LivenessSimulationTest {
     assertAllPass(LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).mapToObj(LivenessCase::seed));
   }
 
-  /** A lost answer to a Join, a tie that strands a shard, a second failure, and sparse losses. */
+  /** A lost answer to a Join, ties that strand a shard, a second failure, and sparse losses. */
   @Test
   void rareFaultsAreSurvived() {
-    assertAllPass(LongStream.of(857, 2300, 3091, 5683, 8604, 8870).mapToObj(LivenessCase::seed));
+    assertAllPass(
+        LongStream.of(857, 2300, 3091, 5476, 5683, 8604, 8870).mapToObj(LivenessCase::seed));
   }
 
   @Test
