@@ -114,6 +114,8 @@ public final class FailureDetector {
     WatchedProcess process = processes.get(nodeId);
     if (process != null && process.is(storeId, incarnation)) {
       process.onHeard(ready, ends, knownVersion);
+    } else if (process != null) {
+      process.successorHeardAt = now;
     }
   }
 
@@ -249,9 +251,8 @@ public final class FailureDetector {
     long recently = Math.max(hintTicks, patience * timeoutTicks / 2);
     long heard =
         members.stream()
-            .filter(member -> !standAside.view().isOverdue(member))
             .map(member -> processes.get(member))
-            .filter(process -> process != null && now - process.heardAt <= recently)
+            .filter(process -> process != null && process.isNodeHeardSince(now - recently))
             .count();
     return members.isEmpty() || 2 * heard > members.size();
   }
@@ -333,6 +334,9 @@ public final class FailureDetector {
     private NodeMetadata node;
     private long heardAt;
 
+    /** The last heartbeat of another process of this node, which may wait for this one to fail. */
+    private long successorHeardAt = NEVER;
+
     /**
      * Counts the ticks in which a message other than a heartbeat arrived. A heartbeat resets it.
      */
@@ -391,6 +395,11 @@ public final class FailureDetector {
             .filter(end -> end.nodeId() == node.nodeId())
             .forEach(end -> ends.put(end.shard(), end));
       }
+    }
+
+    boolean isNodeHeardSince(long tick) {
+      return successorHeardAt >= tick
+          || (heardAt >= tick && !standAside.view().isOverdue(node.nodeId()));
     }
 
     boolean counts(LogEnd end) {

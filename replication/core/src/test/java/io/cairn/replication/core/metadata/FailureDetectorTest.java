@@ -235,6 +235,17 @@ class FailureDetectorTest {
     assertThat(detector.candidateOrNone(1, members)).isEqualTo(NodeMetadata.NONE);
   }
 
+  /** They cannot register while their killed predecessors count as alive elsewhere. */
+  @Test
+  void membersThatAllReturnAtNewAddressesAreAMajority() {
+    detector.standAside().tick(1, new StandAside.Quorum(1, List.of(1, 2, 3)));
+    assertThat(ticks(TIMEOUT_TICKS)).isEmpty();
+    for (int node = 1; node <= 3; node++) {
+      detector.onHeartbeat(node, disk(node), 2, false, List.of(), 0);
+    }
+    assertThat(ticks(1)).containsExactly(failed(1), failed(2), failed(3));
+  }
+
   /** Behind a wrong MTU, the controller still gets the small messages of some nodes. */
   @Test
   void aControllerThatMissesMostReportsFailsNobody() {
