@@ -24,9 +24,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupDirectory implements AutoCloseable {
 
   /** A run that can be continued, and the feed's place after its last part. */
-  record OpenRun(RunWriter writer, byte[] cursor, boolean hasCut) {}
+  record OpenRun(RunWriter writer, byte[] cursor, Run listed) {}
 
   /** A cut that a restore is to read. Its parts exist. */
   record Choice(RunReader reader, CutFile file, StoredCut cut) {}
@@ -69,6 +72,9 @@ public final class BackupDirectory implements AutoCloseable {
   private final BackupListener listener;
   private int leastRuns = DEFAULT_LEAST_RUNS;
 
+  /** The names of runs that this process is writing, and so must not delete. */
+  private Set<String> recorded = Set.of();
+
   /** The number of the last cut that this process has stored. It outlasts the loss of files. */
   private long lastNumber;
 
@@ -86,6 +92,14 @@ public final class BackupDirectory implements AutoCloseable {
   /** Sets the number of sound runs that remain, however old they are. */
   public void keepAtLeast(int runs) {
     leastRuns = runs;
+  }
+
+  /** Returns the same directory for another thread, which leaves these runs alone. */
+  BackupDirectory forAudit(UnaryOperator<Target> access, Set<String> recordedRuns) {
+    BackupDirectory same = new BackupDirectory(access.apply(target), clock, listener);
+    same.leastRuns = leastRuns;
+    same.recorded = recordedRuns;
+    return same;
   }
 
   /** Returns the directory's name for messages. */
@@ -130,7 +144,10 @@ public final class BackupDirectory implements AutoCloseable {
     return RunWriter.begin(target, clock.millis());
   }
 
-  /** Continues the newest run of {@code follow} that has a cut, and a newer one that has none. */
+  /**
+   * Continues the newest run of {@code follow} that has a cut, and a newer one that has none. The
+   * caller must {@link #verify} them.
+   */
   List<OpenRun> continueRuns() throws IOException {
     List<OpenRun> open = new ArrayList<>();
     Catalog catalog = catalog();
@@ -147,12 +164,8 @@ public final class BackupDirectory implements AutoCloseable {
         reader.checkPresent(run.lastPart());
         RunReader.Part last = reader.part(run.lastPart());
         if (last.cursor().length > 0) {
-          List<BadFileException> bad = new ArrayList<>();
-          reader.verify(bad::add, bytes -> {});
-          if (!bad.isEmpty()) {
-            throw bad.get(0);
-          }
-          open.add(new OpenRun(RunWriter.after(target, run, last), last.cursor(), hasCut));
+
+          open.add(new OpenRun(RunWriter.after(target, run, last), last.cursor(), run));
           listener.say("Continuing the run " + run.name() + ".");
           if (hasCut) {
             break;
@@ -163,6 +176,10 @@ public final class BackupDirectory implements AutoCloseable {
       listener.say("The run cannot be continued: " + bad.getMessage() + ".");
     }
     return open;
+  }
+
+  void verify(Run run, Consumer<BadFileException> onBad) throws IOException {
+    reader(run).verify(onBad, bytes -> {});
   }
 
   /**
@@ -376,7 +393,7 @@ public final class BackupDirectory implements AutoCloseable {
       for (Run run : spare) {
         if (inUse.get().contains(run.name())) {
           listener.say("The run " + run.name() + " stays: its restore is unfinished.");
-        } else {
+        } else if (!recorded.contains(run.name())) {
           hasDeleted |= delete(run, retention);
         }
         if (isFull && hasDeleted) {

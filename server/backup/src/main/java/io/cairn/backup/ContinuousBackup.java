@@ -1,5 +1,6 @@
 package io.cairn.backup;
 
+import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;
@@ -7,13 +8,19 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.UnavailableException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores every change of a cluster: {@code cairn backup follow}. It records up to two runs: the
  * current one gets cuts until the next one has copied all keys and has a cut of its own. One thread
- * calls {@link #step()} again and again.
+ * calls {@link #step()} again and again. An {@link Audit} reads whole runs meanwhile.
  */
 public final class ContinuousBackup implements AutoCloseable {
 
@@ -30,6 +37,9 @@ public final class ContinuousBackup implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final Duration WAIT = Duration.ofMillis(50);
 
+  /** An audit of small runs ends within this time, so a damaged one gets no further cut. */
+  private static final Duration AUDIT_WAIT = Duration.ofSeconds(3);
+
   private final BackupDirectory directory;
   private final Source source;
   private final Schedule schedule;
@@ -43,6 +53,8 @@ public final class ContinuousBackup implements AutoCloseable {
   /** The last trouble that was reported; each is reported once. */
   private @Nullable String trouble;
 
+  private @Nullable Audit audit;
+  private boolean isAuditDue;
   private boolean isOpen;
   private boolean isWaiting;
 
@@ -64,6 +76,9 @@ public final class ContinuousBackup implements AutoCloseable {
         open();
       }
       advanceRuns();
+      if (isAuditDue && audit == null) {
+        startAudit(List.of());
+      }
     } catch (UnavailableException down) {
       sayOnce("Waiting for the cluster. " + down.getMessage());
       isWaiting = true;
@@ -81,6 +96,7 @@ public final class ContinuousBackup implements AutoCloseable {
    * #LAST_CUT}.
    */
   public boolean finish() throws IOException, InterruptedException {
+    heedAudit();
     Recorder recorder = current == null ? next : current;
     String obstacle = "";
     if (recorder != null) {
@@ -100,22 +116,65 @@ public final class ContinuousBackup implements AutoCloseable {
     return false;
   }
 
-  /** Deletes old runs, and continues where the last process ended. */
+  /** Continues where the last process ended, and deletes old runs. */
   private void open() throws IOException, InterruptedException {
-    directory.deleteOldRuns(schedule.keep, source::runsBeingRestored);
+    List<Run> continued = new ArrayList<>();
     for (BackupDirectory.OpenRun run : directory.continueRuns()) {
       Recorder recorder =
           new Recorder(directory, source, schedule.cutEvery, run.writer(), run.cursor());
-      if (run.hasCut()) {
+      continued.add(run.listed());
+      if (!run.listed().cuts().isEmpty()) {
         current = recorder;
       } else {
         next = recorder;
       }
     }
     isOpen = true;
+    startAudit(continued);
+    if (audit != null && !continued.isEmpty()) {
+      say(
+          "The run's files are verified meanwhile. If one is bad, the new cuts may be lost too, and a new run begins.");
+    }
+  }
+
+  private void startAudit(List<Run> continued) throws IOException, InterruptedException {
+    Set<String> recorded = new HashSet<>();
+    recorders().forEach(recorder -> recorded.add(recorder.run().name()));
+    isAuditDue = false;
+    audit = new Audit(directory, source, schedule.keep, continued, recorded);
+    audit.start(directory.clock(), AUDIT_WAIT);
+    heedAudit();
+  }
+
+  /** Ends the runs in which the audit has found damage. */
+  private void heedAudit() throws IOException, InterruptedException {
+    Audit running = audit;
+    if (running == null) {
+      return;
+    }
+    if (running.hasEnded()) {
+      audit = null;
+    }
+    for (Recorder recorder : recorders()) {
+      BadFileException bad = running.damageOrNull(recorder.run().name());
+      if (bad != null) {
+        say(
+            "The run "
+                + recorder.run().name()
+                + " ends here. The run cannot be continued: "
+                + bad.getMessage()
+                + ".");
+        drop(recorder);
+      }
+    }
+  }
+
+  private List<Recorder> recorders() {
+    return Stream.of(current, next).filter(Objects::nonNull).toList();
   }
 
   private void advanceRuns() throws IOException, InterruptedException {
+    heedAudit();
     if (next == null && (current == null || isOld(current))) {
       source.describe();
       RunWriter run = directory.beginRun();
@@ -129,7 +188,7 @@ public final class ContinuousBackup implements AutoCloseable {
       close(current);
       current = next;
       next = null;
-      directory.deleteOldRuns(schedule.keep, source::runsBeingRestored);
+      isAuditDue = true;
     }
   }
 
@@ -181,6 +240,10 @@ public final class ContinuousBackup implements AutoCloseable {
 
   @Override
   public void close() {
+    if (audit != null) {
+      audit.close();
+      audit = null;
+    }
     close(current);
     close(next);
     current = null;

@@ -3,6 +3,7 @@ package io.cairn.backup.year;
 import io.cairn.backup.BackupClock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CountDownLatch;
 
 /** The clock of the machine that makes the backups. It may be wrong. No two readings are equal. */
 final class YearClock implements BackupClock {
@@ -25,6 +26,12 @@ final class YearClock implements BackupClock {
   public synchronized void sleep(Duration time) {
     truth = truth.plus(time);
     skippedNanos += time.toNanos();
+  }
+
+  /** No time passes during work in the background, so a seed always gives the same year. */
+  @Override
+  public void await(CountDownLatch end, Duration time) throws InterruptedException {
+    end.await();
   }
 
   synchronized Instant truth() {
