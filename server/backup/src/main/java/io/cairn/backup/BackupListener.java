@@ -2,7 +2,10 @@ package io.cairn.backup;
 
 import io.cairn.backup.files.StoredCut;
 
-/** Receives messages for the operator and the progress of long work, on the working thread. */
+/**
+ * Receives messages for the operator and the progress of long work. Messages may come from several
+ * threads at once, the updates of a meter from one at a time.
+ */
 public interface BackupListener {
 
   /** The kinds of long work. VERIFY counts bytes, SPLIT ranges, and the others keys and changes. */

@@ -1,41 +1,138 @@
 package io.cairn.backup;
 
-import io.cairn.backup.files.KeyPasses;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.cairn.backup.BackupListener.Meter;
+import io.cairn.backup.BackupListener.Stage;
+import io.cairn.backup.files.RunIndex;
 import io.cairn.backup.files.RunReader;
-import io.cairn.backup.files.SortedChanges;
+import io.cairn.backup.files.ShardKeys;
 import io.cairn.backup.files.StoredChange;
+import io.cairn.replication.core.record.Key;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
+import java.util.Queue;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
- * The keys of a selection in order, each with its last value. They are copied to scratch files. If
- * that fails, they are read from the backup again whenever they are needed. One thread.
+ * The keys of a selection, each with its last value. After {@link #verify}, several threads read
+ * them from the backup, each one shard at a time.
  */
 final class CutKeys implements AutoCloseable {
-  private final Path scratch;
-  private final BackupListener listener;
-  private final KeyPasses passes;
-  private @Nullable SortedChanges copy;
 
-  CutKeys(Selection selection, Path scratch, BackupListener listener) {
-    this.scratch = scratch;
-    this.listener = listener;
-    passes = new KeyPasses(selection::readPart, Runtime.getRuntime().maxMemory() / 8);
-    copy = new SortedChanges(scratch);
+  /** The work of one thread. */
+  interface Lane {
+    /**
+     * @param shards the indexes in {@link Selection#spans} that no thread has taken yet
+     */
+    void run(Queue<Integer> shards) throws IOException, InterruptedException;
   }
 
-  /** Adds the selection's next change. */
-  void add(StoredChange change) throws InterruptedException {
-    passes.note(change);
-    if (copy == null) {
-      return;
+  private static final int MOST_LANES = 4;
+
+  /** Less of a backup is not worth a further thread. */
+  private static final long LANE_BYTES = 1 << 20;
+
+  /** A lane needs this multiple of the largest change as heap, because it holds several copies. */
+  private static final int HEAP_PER_CHANGE = 16;
+
+  private final Selection selection;
+  private final int shards;
+  private final long fileBytes;
+  private final Path scratch;
+  private final BackupListener listener;
+  private final RunIndex index;
+  private final AtomicBoolean lacksScratch = new AtomicBoolean();
+  private long largestChangeBytes = 1;
+  private boolean hasPuts;
+  private long putsInGaps;
+
+  CutKeys(Selection selection, Path scratch, BackupListener listener) {
+    this.selection = selection;
+    this.scratch = scratch;
+    this.listener = listener;
+    shards = selection.spans().size();
+    fileBytes = selection.fileBytes();
+    index = selection.newIndex(scratch);
+  }
+
+  /** Checks all files, and notes where each shard's changes are. */
+  void verify() throws IOException, InterruptedException {
+    try (Meter meter = listener.begin(Stage.VERIFY, fileBytes)) {
+      AtomicLong done = new AtomicLong();
+      selection.read(
+          part -> {
+            index.add(part, this::note);
+            meter.update(done.addAndGet(part.file().length));
+          });
     }
+  }
+
+  private void note(StoredChange change) {
+    largestChangeBytes = Math.max(largestChangeBytes, change.bytes());
+    if (change.kind() == StoredChange.Kind.PUT) {
+      hasPuts = true;
+      putsInGaps += selection.covered().contains(Key.of(change.key())) ? 0 : 1;
+    }
+  }
+
+  boolean hasPuts() {
+    return hasPuts;
+  }
+
+  long putsInGaps() {
+    return putsInGaps;
+  }
+
+  /** Returns the number of shards that are read at once. */
+  int lanes() {
+    long affordable = Runtime.getRuntime().maxMemory() / HEAP_PER_CHANGE / largestChangeBytes;
+    long useful = Math.min(shards, fileBytes / LANE_BYTES);
+    return (int) Math.max(1, Math.min(MOST_LANES, Math.min(affordable, useful)));
+  }
+
+  /** Runs all lanes, and returns when they have ended. The first failure interrupts the others. */
+  void inLanes(Lane lane) throws IOException, InterruptedException {
+    Queue<Integer> left = new ConcurrentLinkedQueue<>(IntStream.range(0, shards).boxed().toList());
+    int lanes = lanes();
+    ExecutorService threads =
+        Executors.newCachedThreadPool(work -> new Thread(work, "cairn-restore"));
     try {
-      copy.add(change);
-    } catch (IOException failed) {
-      close();
+      CompletionService<Boolean> ends = new ExecutorCompletionService<>(threads);
+      for (int i = 0; i < lanes; i++) {
+        var unused =
+            ends.submit(
+                () -> {
+                  lane.run(left);
+                  return true;
+                });
+      }
+      for (int i = 0; i < lanes; i++) {
+        Tasks.result(ends.take());
+      }
+    } finally {
+      left.clear();
+      threads.shutdownNow();
+      Uninterruptibles.awaitTerminationUninterruptibly(threads);
+    }
+  }
+
+  /** See {@link ShardKeys#read}. */
+  void read(int shard, UnaryOperator<StoredChange> view, RunReader.Sink sink)
+      throws IOException, InterruptedException {
+    new ShardKeys(index, scratch, lanes(), this::onNoScratch).read(shard, view, sink);
+  }
+
+  private void onNoScratch(IOException failed) {
+    if (!lacksScratch.getAndSet(true)) {
       listener.say(
           "The cut cannot be copied to "
               + scratch
@@ -44,30 +141,13 @@ final class CutKeys implements AutoCloseable {
                   ? "permission denied"
                   : failed.getMessage())
               + "), so the backup is read in several passes. A large restore is faster if"
-              + " --scratch names a writable directory with space for twice the run's size.");
-    }
-  }
-
-  /** Marks the end of the changes of one part of the run. */
-  void endPart() {
-    passes.endPart();
-  }
-
-  /** Passes on the last put of each key that is left, in key order. May be called again. */
-  void read(RunReader.Sink sink) throws IOException, InterruptedException {
-    if (copy == null) {
-      passes.read(sink);
-    } else {
-      copy.read(sink);
+              + " --scratch names a writable directory with space for the changes of four shards.");
     }
   }
 
   /** Frees the scratch files. */
   @Override
   public void close() {
-    if (copy != null) {
-      copy.close();
-      copy = null;
-    }
+    index.close();
   }
 }

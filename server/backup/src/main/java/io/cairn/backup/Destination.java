@@ -47,7 +47,7 @@ final class Destination {
     this.ranges = ranges.stream().map(Destination::of).toList();
   }
 
-  private static KeyRange of(Range keys) {
+  static KeyRange of(Range keys) {
     return KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
   }
 
@@ -120,9 +120,10 @@ final class Destination {
    * @param onSplit receives the number of ranges that are done
    */
   boolean splitAt(List<Span> cut, IntConsumer onSplit) throws InterruptedException {
+    DescribeResponse before = client.describe();
     for (int i = 1; i < cut.size(); i++) {
       ByteString key = ByteString.copyFrom(cut.get(i).keys().start().toByteArray());
-      if (!beginsShard(client.describe(), key) && !split(key)) {
+      if (!beginsShard(before, key) && !split(key)) {
         return false;
       }
       onSplit.accept(i);

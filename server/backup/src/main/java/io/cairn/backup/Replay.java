@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replay {
 
-  /** The most that is sent and not yet confirmed. */
+  /** The most that is sent and not yet confirmed, by all lanes together. */
   private static final long WINDOW_BYTES = 4 << 20;
 
   private static final int BATCH_KEYS = 500;
@@ -47,9 +47,12 @@ final class Replay {
 
   private static final long PAUSE_MILLIS = 500;
 
+  private static final long DESCRIBE_NANOS = Duration.ofSeconds(1).toNanos();
+
   private record Batch(List<StoredChange> changes, long bytes, CompletableFuture<?> answer) {}
 
   private final CairnClient client;
+  private final long windowBytes;
   private final LongSupplier clockMillis;
   private final Consumer<CairnException> onWait;
 
@@ -59,36 +62,41 @@ final class Replay {
   private long gatheredBytes;
   private int gatheredShard;
   private @Nullable KeyRanges shards;
-  private long bytesSinceShards;
+  private long describedNanos;
   private long batchBytes = BATCH_BYTES;
 
   /**
+   * @param lanes the number of replays that write at once
    * @param clockMillis the time at which a key's time to live is judged
    * @param onWait receives the first refusal of each write that is then repeated
    */
-  Replay(CairnClient client, LongSupplier clockMillis, Consumer<CairnException> onWait) {
+  Replay(CairnClient client, int lanes, LongSupplier clockMillis, Consumer<CairnException> onWait) {
     this.client = client;
+    windowBytes = WINDOW_BYTES / lanes;
     this.clockMillis = clockMillis;
     this.onWait = onWait;
   }
 
-  /** Adds a put. Batches are full only if the keys come in order. */
-  void add(StoredChange put) throws InterruptedException {
-    if (shards == null || bytesSinceShards >= WINDOW_BYTES) {
+  long nowMillis() {
+    return clockMillis.getAsLong();
+  }
+
+  /** Adds a put or a delete. Batches are full only if the keys come in order. */
+  void add(StoredChange change) throws InterruptedException {
+    if (shards == null || System.nanoTime() - describedNanos > DESCRIBE_NANOS) {
       shards = shards();
-      bytesSinceShards = 0;
+      describedNanos = System.nanoTime();
     }
-    int shard = shards.indexOf(put.key());
-    long bytes = CHANGE_BYTES + put.bytes();
+    int shard = shards.indexOf(change.key());
+    long bytes = CHANGE_BYTES + change.bytes();
     if (shard != gatheredShard
         || gathered.size() == BATCH_KEYS
         || gatheredBytes + bytes > batchBytes) {
       sendGathered();
       gatheredShard = shard;
     }
-    gathered.add(put);
+    gathered.add(change);
     gatheredBytes += bytes;
-    bytesSinceShards += bytes;
   }
 
   /** Must be called before the first put. */
@@ -104,7 +112,7 @@ final class Replay {
   }
 
   private void sendGathered() throws InterruptedException {
-    awaitSent(Math.max(0, WINDOW_BYTES - gatheredBytes));
+    awaitSent(Math.max(0, windowBytes - gatheredBytes));
     send(gathered);
     gathered = new ArrayList<>();
     gatheredBytes = 0;
@@ -132,11 +140,17 @@ final class Replay {
     long nowMillis = clockMillis.getAsLong();
     if (changes.size() == 1) {
       StoredChange change = changes.get(0);
-      return client.async().put(change.key(), change.value(), optionOf(change, nowMillis));
+      return change.kind() == StoredChange.Kind.DELETE
+          ? client.async().delete(change.key(), ConsistencyLevel.STRONG)
+          : client.async().put(change.key(), change.value(), optionOf(change, nowMillis));
     }
     Txn txn = new Txn();
     for (StoredChange change : changes) {
-      txn.put(change.key(), change.value(), optionOf(change, nowMillis));
+      if (change.kind() == StoredChange.Kind.DELETE) {
+        txn.delete(change.key());
+      } else {
+        txn.put(change.key(), change.value(), optionOf(change, nowMillis));
+      }
     }
     return client.async().txn(txn);
   }

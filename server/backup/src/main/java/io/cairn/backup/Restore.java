@@ -8,8 +8,6 @@ import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
-import io.cairn.backup.files.RunReader;
-import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.migration.Migration;
 import io.cairn.client.CairnClient;
@@ -26,15 +24,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAccumulator;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore of one cut, in two steps. {@link #plan} chooses the cut, checks its files, copies its
- * keys ({@link CutKeys}), and changes no key. {@link #write} then changes the cluster. If there was
- * room for the copy, it ends well even if the backup is deleted meanwhile.
+ * A restore of one cut, in two steps. {@link #plan} chooses the cut, checks its files, counts its
+ * keys, and changes no key. {@link #write} then reads the files again, shard by shard, and changes
+ * the cluster.
  */
 public final class Restore implements AutoCloseable {
 
@@ -89,6 +84,10 @@ public final class Restore implements AutoCloseable {
       return newPrefix.length() > 0;
     }
 
+    boolean comparesVersions() {
+      return !lowerVersions && !isMoved();
+    }
+
     /** Returns the name that a key of the backup gets in the cluster. */
     byte[] moved(byte[] key) {
       if (!isMoved()) {
@@ -120,10 +119,10 @@ public final class Restore implements AutoCloseable {
   private final RestoreNote note;
   private final Selection selection;
   private final Destination destination;
-  private final CutKeys copy;
+  private final CutKeys cutKeys;
+  private final Transfer transfer;
   private final Hold hold;
-  private boolean hasPuts;
-  private long keysInGaps;
+  private final boolean continues;
   private long keysToDelete;
   private long keysToWrite;
 
@@ -135,20 +134,25 @@ public final class Restore implements AutoCloseable {
     listener = directory.listener();
     cluster = Origin.of(client.describe());
     note = new RestoreNote(client, request);
-    Choice choice = select(directory, request, note);
+    UnfinishedRestore repeated = note.repeated().orElse(null);
+    continues = repeated != null && request.replace;
+    Choice choice = select(directory, request, repeated);
     selection = new Selection(choice, request.keys);
     destination =
         new Destination(
             client,
             request.moved(request.keys),
             selection.covered().ranges().stream().map(request::moved).toList());
-    copy = new CutKeys(selection, request.scratch, listener);
+    cutKeys = new CutKeys(selection, request.scratch, listener);
+    transfer =
+        new Transfer(
+            client, request, selection, cutKeys, destination, this::expiryClockMillis, fillsGaps());
     hold = directory.hold(choice.file().run());
   }
 
-  private static Choice select(BackupDirectory directory, Request request, RestoreNote note)
+  private static Choice select(
+      BackupDirectory directory, Request request, @Nullable UnfinishedRestore repeated)
       throws IOException {
-    UnfinishedRestore repeated = note.repeated().orElse(null);
     if (repeated == null) {
       return directory.choose(request.time, request.keys);
     }
@@ -195,7 +199,7 @@ public final class Restore implements AutoCloseable {
       try {
         restore.describeCut();
         restore.checkCluster();
-        restore.copyCut();
+        restore.verifyCut();
         restore.countKeys();
         return restore;
       } catch (Throwable failed) {
@@ -224,9 +228,7 @@ public final class Restore implements AutoCloseable {
 
   private void checkCluster() {
     checkEmpty();
-    if (!request.lowerVersions
-        && !request.isMoved()
-        && destination.wouldLowerVersions(selection.spans())) {
+    if (request.comparesVersions() && destination.wouldLowerVersions(selection.spans())) {
       throw refusal(
           "This cluster would give the keys lower versions than they had, and locks lower tokens."
               + " Start it from a directory that --prepare has made, or give --lower-versions.");
@@ -240,42 +242,21 @@ public final class Restore implements AutoCloseable {
     }
   }
 
-  private void copyCut() throws IOException, InterruptedException {
-    try (Meter meter = listener.begin(Stage.VERIFY, selection.fileBytes())) {
-      AtomicLong done = new AtomicLong();
-      selection.read(
-          this::copyChange,
-          part -> {
-            copy.endPart();
-            meter.update(done.addAndGet(part));
-          });
-    }
-    if (!hasPuts && !request.keys.equals(ALL_KEYS)) {
+  private void verifyCut() throws IOException, InterruptedException {
+    cutKeys.verify();
+    if (!cutKeys.hasPuts() && !request.keys.equals(ALL_KEYS)) {
       throw refusal("The backup has no key in this range.");
     }
   }
 
-  private void copyChange(StoredChange change) throws InterruptedException {
-    if (change.kind() == StoredChange.Kind.PUT) {
-      hasPuts = true;
-      keysInGaps += selection.covered().contains(Key.of(change.key())) ? 0 : 1;
-    }
-    copy.add(change);
-  }
-
   private void countKeys() throws IOException, InterruptedException {
-    LongAccumulator longestKey = new LongAccumulator(Math::max, 0);
-    LongAccumulator longestValue = new LongAccumulator(Math::max, 0);
-    long expired =
-        readKeys(
-            put -> {
-              keysToWrite++;
-              longestKey.accumulate(put.key().length);
-              longestValue.accumulate(put.value().length);
-            });
+    Transfer.Count count = transfer.count();
+    keysToWrite = count.keys();
+    long expired = count.expired();
+    long keysInGaps = cutKeys.putsInGaps();
     Limits limits = client.describe().getLimits();
-    checkLimit("key", longestKey.intValue(), limits.getMaxKeyBytes());
-    checkLimit("value", longestValue.intValue(), limits.getMaxValueBytes());
+    checkLimit("key", count.longestKeyBytes(), limits.getMaxKeyBytes());
+    checkLimit("value", count.longestValueBytes(), limits.getMaxValueBytes());
     keysToDelete = request.replace ? destination.countKeys() : 0;
     if (keysInGaps > 0) {
       listener.say(
@@ -302,28 +283,6 @@ public final class Restore implements AutoCloseable {
               + (keysToWrite == 0 ? "no key to write" : "far fewer keys than the cluster")
               + ". If it is from after a loss, --to-time chooses an earlier one.");
     }
-  }
-
-  /**
-   * Passes on the keys to write, under their new names. A salvage may have found some keys of a
-   * missing range. These may be outdated, so they replace no live key.
-   *
-   * @return the number of keys that have expired
-   */
-  private long readKeys(RunReader.Sink sink) throws IOException, InterruptedException {
-    AtomicLong expired = new AtomicLong();
-    Predicate<byte[]> isLeftAlone = fillsGaps() ? destination.liveKeys() : key -> true;
-    copy.read(
-        put -> {
-          byte[] key = request.moved(put.key());
-          boolean isCovered = selection.covered().contains(Key.of(put.key()));
-          if (put.expiresMillis() != 0 && put.expiresMillis() <= expiryClockMillis()) {
-            expired.incrementAndGet();
-          } else if (isCovered || !isLeftAlone.test(key)) {
-            sink.accept(StoredChange.entry(key, put.value(), 0, put.expiresMillis()));
-          }
-        });
-    return expired.get();
   }
 
   /** In the salvaged cluster itself, keys of a missing range would undo its deletes. */
@@ -384,7 +343,7 @@ public final class Restore implements AutoCloseable {
   /**
    * Writes the cut to the cluster. After a failure the range may be incomplete.
    *
-   * @return the number of keys written: those of the plan that have not expired since
+   * @return the number of keys restored: those of the plan that have not expired since
    */
   public long write() throws IOException, InterruptedException {
     if (!isSameCluster()) {
@@ -397,25 +356,19 @@ public final class Restore implements AutoCloseable {
           "This cluster's release cannot remember the cut of an interrupted restore. If that happens: "
               + howToRepeat());
     }
-    Replay replay =
-        new Replay(
-            client,
-            this::expiryClockMillis,
-            refusal -> listener.say("Waiting for the cluster. " + refusal.getMessage()));
-    if (request.replace) {
+    if (request.replace && !continues) {
       for (KeyRange range : destination.ranges()) {
-        replay.clear(range);
+        newReplay().clear(range);
       }
     }
     split();
-    AtomicLong written = new AtomicLong();
+    long written;
     try (Meter meter = listener.begin(Stage.RESTORE, keysToWrite)) {
-      readKeys(
-          put -> {
-            replay.add(put);
-            meter.update(written.incrementAndGet());
-          });
-      replay.finish();
+      written = transfer.write(continues, this::newReplay, meter);
+    }
+    if (continues) {
+      listener.say(
+          "Already in place, and not written again: " + keys(transfer.keysInPlace()) + ".");
     }
     if (!isSameCluster()) {
       throw new IOException("Another cluster has taken the place of the one in the plan");
@@ -423,7 +376,15 @@ public final class Restore implements AutoCloseable {
     if (isNoted) {
       note.end();
     }
-    return written.get();
+    return written;
+  }
+
+  private Replay newReplay() {
+    return new Replay(
+        client,
+        cutKeys.lanes(),
+        this::expiryClockMillis,
+        refusal -> listener.say("Waiting for the cluster. " + refusal.getMessage()));
   }
 
   private boolean isSameCluster() {
@@ -446,7 +407,7 @@ public final class Restore implements AutoCloseable {
   /** Frees the scratch files, and lets the run be deleted. */
   @Override
   public void close() {
-    copy.close();
+    cutKeys.close();
     hold.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.cairn.backup;
 
 import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.RunIndex;
 import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
@@ -10,8 +11,8 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.function.LongConsumer;
 
 /** The changes of one cut within one range of keys. */
 final class Selection {
@@ -60,32 +61,22 @@ final class Selection {
   }
 
   /**
-   * Passes on the selected changes in order. A range delete may also cover other keys.
-   *
-   * @param onPart receives the size of each part that was read
+   * Returns an empty index of the selected changes, with a shard for each of the {@link #spans}.
    */
-  void read(RunReader.Sink sink, LongConsumer onPart) throws IOException, InterruptedException {
-    choice.reader().read(choice.file(), selected(sink), onPart);
+  RunIndex newIndex(Path scratch) {
+    return new RunIndex(
+        choice.reader(),
+        spans().stream().map(Frontier.Span::keys).toList(),
+        this::contains,
+        scratch);
   }
 
-  /** Passes on the selected changes of one part that {@link #read} has checked. */
-  void readPart(int number, RunReader.Sink sink) throws IOException, InterruptedException {
-    RunReader.read(choice.reader().part(number), selected(sink));
-  }
-
-  private RunReader.Sink selected(RunReader.Sink sink) {
-    return change -> {
-      if (contains(change)) {
-        sink.accept(change);
-      }
-    };
+  /** Checks the cut's parts, and passes them on in order. */
+  void read(RunReader.PartSink sink) throws IOException, InterruptedException {
+    choice.reader().readParts(choice.file(), sink);
   }
 
   private boolean contains(StoredChange change) {
-    Key key = Key.of(change.key());
-    return bounds.contains(key, change.version())
-        && (change.kind() == StoredChange.Kind.RANGE_DELETE
-            ? range.overlaps(new Range(key, Key.of(change.value())))
-            : range.contains(key));
+    return change.concerns(range) && bounds.contains(Key.of(change.key()), change.version());
   }
 }

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
 import com.google.common.io.Closer;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Gap;
+import io.cairn.backup.files.ObservedTarget;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
@@ -25,9 +27,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +44,8 @@ class ContinuousBackupTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   @TempDir Path folder;
-  private final List<String> said = new ArrayList<>();
+  private final List<String> said = new CopyOnWriteArrayList<>();
+  private volatile CountDownLatch slowAudit = new CountDownLatch(0);
   private long skippedNanos;
   private int port;
   private CairnNode node;
@@ -67,7 +71,15 @@ class ContinuousBackupTest {
                 address.isEmpty()
                     ? TestNodes.channel(node)
                     : ManagedChannelBuilder.forTarget(address).usePlaintext().build());
-    target = new DirectoryTarget(folder.resolve("backups"));
+    Thread test = Thread.currentThread();
+    target =
+        new ObservedTarget(
+            new DirectoryTarget(folder.resolve("backups")),
+            bytes -> {
+              if (!Thread.currentThread().equals(test)) {
+                Uninterruptibles.awaitUninterruptibly(slowAudit);
+              }
+            });
     BackupClock clock =
         new BackupClock() {
           @Override
@@ -78,6 +90,13 @@ class ContinuousBackupTest {
           @Override
           public long nanos() {
             return System.nanoTime() + skippedNanos;
+          }
+
+          @Override
+          public void await(CountDownLatch end, Duration time) throws InterruptedException {
+            if (slowAudit.getCount() == 0) {
+              end.await();
+            }
           }
 
           @Override
@@ -96,6 +115,7 @@ class ContinuousBackupTest {
 
   @AfterEach
   void stop() {
+    slowAudit.countDown();
     follow.close();
     cutter.close();
     client.close();
@@ -216,6 +236,46 @@ class ContinuousBackupTest {
     assertThat(said).anyMatch(line -> line.contains("still mounted"));
     assertThat(directory.problems(directory.runs(), true)).isEmpty();
     assertThat(directory.catalog().highestNumber()).isEqualTo(3);
+  }
+
+  @Test
+  void cutsGoOnWhileRunsAreReadBeforeADeletion() throws Exception {
+    directory.keepAtLeast(1);
+    new SingleBackup(directory, client, cutter).run(MINUTE, null, stored -> {});
+    slowAudit = new CountDownLatch(1);
+
+    nextCut();
+    Run current = nextCut();
+    assertThat(directory.runs()).hasSize(2);
+
+    slowAudit.countDown();
+    while (said.stream().noneMatch(line -> line.startsWith("Deleted"))) {
+      follow.step();
+    }
+    assertThat(directory.runs()).extracting(Run::name).containsExactly(current.name());
+  }
+
+  @Test
+  void aContinuedRunGetsCutsUntilItsVerificationFindsDamage() throws Exception {
+    nextCut();
+    String run = nextCut().name();
+    follow.close();
+    String firstCut =
+        target.list().keySet().stream()
+            .filter(file -> file.endsWith(".cut"))
+            .sorted()
+            .findFirst()
+            .orElseThrow();
+    Files.write(Path.of(target.place(firstCut)), new byte[0]);
+    slowAudit = new CountDownLatch(1);
+
+    assertThat(nextCut().name()).isEqualTo(run);
+
+    slowAudit.countDown();
+    while (said.stream().noneMatch(line -> line.contains(firstCut + " is truncated"))) {
+      follow.step();
+    }
+    assertThat(nextCut().name()).isNotEqualTo(run);
   }
 
   @Test

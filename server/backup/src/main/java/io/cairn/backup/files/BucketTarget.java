@@ -11,9 +11,12 @@ import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
@@ -106,8 +109,22 @@ final class BucketTarget implements Target {
 
   @Override
   public byte[] read(String name) throws IOException {
+    return get(name, null).asByteArrayUnsafe();
+  }
+
+  /** HTTP allows a service to ignore the range, and to send the whole object. */
+  @Override
+  public byte[] read(String name, int position, int length) throws IOException {
+    ResponseBytes<GetObjectResponse> answer =
+        get(name, "bytes=" + position + "-" + (position + length - 1));
+    byte[] bytes = answer.asByteArrayUnsafe();
+    return answer.response().contentRange() == null ? Target.piece(bytes, position, length) : bytes;
+  }
+
+  private ResponseBytes<GetObjectResponse> get(String name, @Nullable String range)
+      throws IOException {
     try {
-      return s3.getObjectAsBytes(get -> get.bucket(bucket).key(prefix + name)).asByteArrayUnsafe();
+      return s3.getObjectAsBytes(get -> get.bucket(bucket).key(prefix + name).range(range));
     } catch (NoSuchKeyException missing) {
       throw new NoSuchFileException(place(name));
     } catch (InvalidObjectStateException archived) {

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -104,6 +105,23 @@ public final class DirectoryTarget implements Target {
   public byte[] read(String name) throws IOException {
     try {
       return Files.readAllBytes(directory.resolve(name));
+    } catch (FileSystemException notOpened) {
+      throw notOpened;
+    } catch (IOException badSector) {
+      throw new BadFileException(place(name), "cannot be read: " + badSector.getMessage());
+    }
+  }
+
+  @Override
+  public byte[] read(String name, int position, int length) throws IOException {
+    try (FileChannel file = FileChannel.open(directory.resolve(name))) {
+      ByteBuffer piece = ByteBuffer.allocate(length);
+      while (piece.hasRemaining()) {
+        if (file.read(piece, (long) position + piece.position()) < 0) {
+          return Arrays.copyOf(piece.array(), piece.position());
+        }
+      }
+      return piece.array();
     } catch (FileSystemException notOpened) {
       throw notOpened;
     } catch (IOException badSector) {

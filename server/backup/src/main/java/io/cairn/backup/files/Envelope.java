@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  * @param body reads what follows the name
  * @param crc the file's checksum, by which the next file refers to it
  */
-record Envelope(DataInputStream body, int crc) {
+record Envelope(byte[] file, DataInputStream body, int crc) {
 
   /** The format that this release writes. Every release reads all earlier ones. */
   static final int FORMAT = 1;
@@ -83,7 +83,12 @@ record Envelope(DataInputStream body, int crc) {
     if (!written.equals(name)) {
       throw new BadFileException(place, "is foreign: it was written as " + written);
     }
-    return new Envelope(body, crc);
+    return new Envelope(file, body, crc);
+  }
+
+  /** Returns the position in the file up to which the body has been read. */
+  int position() throws IOException {
+    return file.length - Integer.BYTES - body.available();
   }
 
   private static int check(String place, byte[] file) throws BadFileException {

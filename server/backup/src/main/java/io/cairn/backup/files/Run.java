@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The files of one run, as their names show them. Runs share nothing.
  *
  * <pre>
- *   20261226T074500.123Z-3fa91c0b/000001.part                        changes, in the order of arrival
+ *   20261226T074500.123Z-3fa91c0b/000001.part                        the first changes that arrived
  *   20261226T074500.123Z-3fa91c0b/000042-20261226T080000.456Z.cut    a cut within parts 1 to 42
  *   20261226T074500.123Z-3fa91c0b/20261227T093000.789Z-5be0c2d1.hold a restore reads the run
  * </pre>

@@ -1,16 +1,13 @@
 package io.cairn.backup.files;
 
 import io.cairn.backup.files.Run.CutFile;
-import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import net.jpountz.lz4.LZ4Factory;
-import net.jpountz.lz4.LZ4FrameInputStream;
-import net.jpountz.xxhash.XXHashFactory;
 
 /**
  * Reads and checks the files of one run. Their bodies in the {@link Envelope}:
@@ -26,9 +23,25 @@ public final class RunReader {
 
   /**
    * @param cursor the feed's place after the part; empty if the run is not to be continued
-   * @param rest the compressed changes
+   * @param frameStart the position of the compressed changes in the file
    */
-  public record Part(int crc, int previousCrc, byte[] cursor, long changes, DataInputStream rest) {}
+  public record Part(
+      int number,
+      int crc,
+      int previousCrc,
+      byte[] cursor,
+      long changes,
+      byte[] file,
+      int frameStart) {
+    BlockInput input() {
+      return new BlockInput(file, frameStart + BlockInput.FRAME_HEADER_BYTES);
+    }
+  }
+
+  /** Receives the checked parts of a run. */
+  public interface PartSink {
+    void accept(Part part) throws IOException, InterruptedException;
+  }
 
   /** Receives the changes of a run. */
   public interface Sink {
@@ -46,7 +59,30 @@ public final class RunReader {
   public Part part(int number) throws IOException {
     Envelope file = open(Run.partName(run.name(), number));
     DataInputStream in = file.body();
-    return new Part(file.crc(), in.readInt(), Envelope.readBytes(in), in.readLong(), in);
+    return new Part(
+        number,
+        file.crc(),
+        in.readInt(),
+        Envelope.readBytes(in),
+        in.readLong(),
+        file.file(),
+        file.position());
+  }
+
+  /** Reads a piece of a part again, and checks that it has not changed. */
+  byte[] blocks(Extent extent) throws IOException {
+    String file = Run.partName(run.name(), extent.part());
+    byte[] blocks;
+    try {
+      blocks = target.read(file, (int) extent.position(), extent.length());
+    } catch (NoSuchFileException missing) {
+      throw new BadFileException(target.place(file), "is missing");
+    }
+    if (blocks.length != extent.length()
+        || Extent.crcOf(blocks, 0, blocks.length) != extent.crc()) {
+      throw new BadFileException(target.place(file), "has changed since it was checked");
+    }
+    return blocks;
   }
 
   public StoredCut cut(CutFile cut) throws IOException {
@@ -83,30 +119,32 @@ public final class RunReader {
    */
   public void read(CutFile cut, Sink sink, LongConsumer onPart)
       throws IOException, InterruptedException {
+    readParts(
+        cut,
+        part -> {
+          read(part, sink);
+          onPart.accept(bytesOf(part.number()));
+        });
+  }
+
+  /** Passes on a cut's parts, in order. */
+  public void readParts(CutFile cut, PartSink sink) throws IOException, InterruptedException {
     checkPresent(cut.lastPart());
     int crc = 0;
     for (int number = 1; number <= cut.lastPart(); number++) {
       Part part = part(number);
       checkFollows(Run.partName(run.name(), number), part.previousCrc(), number - 1, crc);
-      read(part, sink);
+      sink.accept(part);
       crc = part.crc();
-      onPart.accept(bytesOf(number));
     }
     checkFollows(cut.name(), open(cut.name()).body().readInt(), cut.lastPart(), crc);
   }
 
   /** Passes on all changes of one part, in order. */
   public static void read(Part part, Sink sink) throws IOException, InterruptedException {
-    try (DataInputStream in =
-        new DataInputStream(
-            new BufferedInputStream(
-                new LZ4FrameInputStream(
-                    part.rest(),
-                    LZ4Factory.safeInstance().safeDecompressor(),
-                    XXHashFactory.safeInstance().hash32())))) {
-      for (long i = 0; i < part.changes(); i++) {
-        sink.accept(StoredChange.read(in));
-      }
+    BlockInput in = part.input();
+    for (long i = 0; i < part.changes(); i++) {
+      sink.accept(in.readChange());
     }
   }
 

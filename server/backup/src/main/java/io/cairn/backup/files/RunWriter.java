@@ -1,8 +1,5 @@
 package io.cairn.backup.files;
 
-import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -13,22 +10,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import net.jpountz.lz4.LZ4Factory;
-import net.jpountz.lz4.LZ4FrameOutputStream;
-import net.jpountz.xxhash.XXHashFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the files of one run; {@link RunReader} has their fields. It fills one part in memory
- * while another thread stores the one before. After a failure it must not be used again.
+ * Writes the files of one run; {@link RunReader} has their fields. It works in three stages at
+ * once: the caller fills a buffer, while other threads compress the previous buffer and store the
+ * previous part. After a failure it must not be used again.
  */
 public final class RunWriter {
 
   /** The cursor of a run that nobody is to continue. */
   public static final byte[] NO_CURSOR = new byte[0];
 
-  /** A little less than 8 MiB, so that the buffer rarely doubles beyond that. */
-  private static final int PART_BYTES = 15 << 19;
+  /** A part that has this size ends with the next buffer, so it stays below about 8 MiB. */
+  private static final int NEARLY_FULL_BYTES = 7 << 19;
 
   /** Each check reads about so much of the run again. */
   private static final long CHECK_BYTES = 8 << 20;
@@ -36,31 +31,30 @@ public final class RunWriter {
   /** A small file counts as this size, which limits the number of requests. */
   private static final long LEAST_FILE_BYTES = 64 << 10;
 
-  /** Lends its bytes without a copy. */
-  private static final class Buffer extends ByteArrayOutputStream {
-    ByteBuffer bytes() {
-      return ByteBuffer.wrap(buf, 0, count);
-    }
-  }
-
   private final Target target;
   private final String name;
-  private final Buffer compressed = new Buffer();
+  private final BlockOutput compressed = new BlockOutput();
   private final Map<String, Long> partSizes = new HashMap<>();
-  private DataOutputStream changes;
+  private SortBuffer filling = new SortBuffer();
+  private SortBuffer draining = new SortBuffer();
   private long changesInPart;
   private int lastPart;
   private int lastCrc;
   private int lastCheckedPart;
   private long storedBytes;
+
+  /**
+   * Until it is done, it owns the draining and the compressed buffer, the checksum and the sizes.
+   */
+  private Future<?> compressing = CompletableFuture.completedFuture(true);
+
   private Future<?> storing = CompletableFuture.completedFuture(true);
 
-  private RunWriter(Target target, String name, int lastPart, int lastCrc) throws IOException {
+  private RunWriter(Target target, String name, int lastPart, int lastCrc) {
     this.target = target;
     this.name = name;
     this.lastPart = lastPart;
     this.lastCrc = lastCrc;
-    changes = compressTo(compressed);
   }
 
   /** Begins a new run. It has no file until a part ends. */
@@ -78,20 +72,6 @@ public final class RunWriter {
     return writer;
   }
 
-  /** Uses the library's pure Java code, which needs no file in the temporary folder. */
-  private static DataOutputStream compressTo(Buffer buffer) throws IOException {
-    buffer.reset();
-    return new DataOutputStream(
-        new BufferedOutputStream(
-            new LZ4FrameOutputStream(
-                buffer,
-                LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
-                -1,
-                LZ4Factory.safeInstance().fastCompressor(),
-                XXHashFactory.safeInstance().hash32(),
-                LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE)));
-  }
-
   public String name() {
     return name;
   }
@@ -100,13 +80,13 @@ public final class RunWriter {
     return lastPart;
   }
 
-  /** Returns the size of the parts that this writer has stored. */
+  /** Returns the size of the parts that this writer has stored. Call it after a flush. */
   public long storedBytes() {
     return storedBytes;
   }
 
   public void add(StoredChange change) throws IOException {
-    change.write(changes);
+    filling.add(change);
     changesInPart++;
   }
 
@@ -116,8 +96,9 @@ public final class RunWriter {
    * @param cursor the feed's place after all changes that were added
    */
   public void maybeEndPart(byte[] cursor) throws IOException {
-    if (compressed.size() >= PART_BYTES) {
-      FutureTask<String> task = endPart(cursor);
+    if (filling.isFull()) {
+      await(compressing);
+      Runnable task = compressed.size() >= NEARLY_FULL_BYTES ? endPart(cursor) : endBuffer();
       Thread thread = new Thread(task, "cairn-backup-store");
       thread.setDaemon(true);
       thread.start();
@@ -137,7 +118,7 @@ public final class RunWriter {
   /** Stores all changes that were added, and waits for that. */
   public void flush(byte[] cursor) throws IOException {
     endPart(cursor).run(); // also an empty one: a second writer stops at its name
-    awaitStored();
+    await(storing);
   }
 
   /**
@@ -176,36 +157,65 @@ public final class RunWriter {
     Envelope.read(target, file, 0);
   }
 
+  /**
+   * Begins the next buffer. Returns the task that compresses this one, which the caller must run.
+   */
+  private Runnable endBuffer() throws IOException {
+    swapBuffers();
+    FutureTask<Boolean> task = new FutureTask<>(() -> draining.drainTo(compressed), true);
+    compressing = task;
+    return task;
+  }
+
+  private void swapBuffers() throws IOException {
+    await(compressing);
+    SortBuffer full = filling;
+    filling = draining;
+    draining = full;
+  }
+
   /** Begins the next part. Returns the task that stores this one, which the caller must run. */
-  private FutureTask<String> endPart(byte[] cursor) throws IOException {
-    awaitStored();
-    changes.close();
+  private Runnable endPart(byte[] cursor) throws IOException {
+    swapBuffers();
+    long changes = changesInPart;
+    changesInPart = 0;
     String file = Run.partName(name, ++lastPart);
+    Future<?> previous = storing;
+    FutureTask<byte[]> seal = new FutureTask<>(() -> seal(file, changes, cursor, previous));
+    FutureTask<String> store =
+        new FutureTask<>(
+            () -> {
+              seal.run();
+              target.create(file, await(seal));
+              return file;
+            });
+    compressing = seal;
+    storing = store;
+    return store;
+  }
+
+  /** Returns a part's file once the previous part is stored, so that a run never has a hole. */
+  private byte[] seal(String file, long changes, byte[] cursor, Future<?> previous)
+      throws IOException {
+    draining.drainTo(compressed);
+    await(previous);
     Envelope.Fields fields =
         out -> {
           out.writeInt(lastCrc);
           Envelope.writeBytes(out, cursor);
-          out.writeLong(changesInPart);
+          out.writeLong(changes);
         };
-    byte[] content = Envelope.seal(file, fields, compressed.bytes());
+    byte[] content = Envelope.seal(file, fields, compressed.end());
+    compressed.reset();
     lastCrc = Envelope.sealOf(content);
     storedBytes += content.length;
     partSizes.put(file, (long) content.length);
-    changesInPart = 0;
-    changes = compressTo(compressed);
-    FutureTask<String> task =
-        new FutureTask<>(
-            () -> {
-              target.create(file, content);
-              return file;
-            });
-    storing = task;
-    return task;
+    return content;
   }
 
-  private void awaitStored() throws IOException {
+  private static <T> T await(Future<T> task) throws IOException {
     try {
-      storing.get();
+      return task.get();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("The backup was interrupted");
@@ -224,7 +234,7 @@ public final class RunWriter {
   /** Waits until this writer stores nothing more, so that its files can be deleted. */
   public void abandon() {
     try {
-      awaitStored();
+      await(storing);
     } catch (IOException failed) {
       // The part is not wanted.
     }

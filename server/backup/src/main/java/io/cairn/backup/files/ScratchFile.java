@@ -32,12 +32,15 @@ final class ScratchFile implements AutoCloseable {
   private long changes;
 
   ScratchFile(Path directory) throws IOException {
-    file =
-        FileChannel.open(
-            Files.createTempFile(directory, "cairn-restore-", ""),
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE);
+    file = open(directory);
+  }
+
+  static FileChannel open(Path directory) throws IOException {
+    return FileChannel.open(
+        Files.createTempFile(directory, "cairn-restore-", ""),
+        StandardOpenOption.READ,
+        StandardOpenOption.WRITE,
+        StandardOpenOption.DELETE_ON_CLOSE);
   }
 
   /** Writes the file, once. Versions are not kept. */
@@ -93,6 +96,10 @@ final class ScratchFile implements AutoCloseable {
 
   @Override
   public void close() {
+    close(file);
+  }
+
+  static void close(FileChannel file) {
     try {
       file.close();
     } catch (IOException failed) {

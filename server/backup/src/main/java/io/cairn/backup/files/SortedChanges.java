@@ -58,7 +58,12 @@ public final class SortedChanges implements AutoCloseable {
    * @param scratch a directory, which is used only if the changes exceed 16 MiB
    */
   public SortedChanges(Path scratch) {
-    this(scratch, MEMORY_BYTES, MERGED_FILES);
+    this(scratch, 1);
+  }
+
+  /** Makes one of several sorts that share the memory. */
+  SortedChanges(Path scratch, int sorts) {
+    this(scratch, MEMORY_BYTES / sorts, MERGED_FILES);
   }
 
   SortedChanges(Path scratch, long memoryBytes, int mergedFiles) {
@@ -107,14 +112,22 @@ public final class SortedChanges implements AutoCloseable {
     ScratchFile file = new ScratchFile(scratch);
     layers.add(new Layer(file, merges));
     List<Layer> merged = layers.subList(first, layers.size() - 1);
-    file.fill(sink -> merge(merged, sink));
+    file.fill(sink -> merge(merged, null, sink));
     drop(merged);
   }
 
   /** Passes on the last put of each key that is left, in key order. May be called again. */
   public void read(RunReader.Sink sink) throws IOException, InterruptedException {
+    read(null, sink);
+  }
+
+  /**
+   * @param oldest a further layer, which is older than all changes that were added
+   */
+  void read(@Nullable Cursor oldest, RunReader.Sink sink) throws IOException, InterruptedException {
     merge(
         layers,
+        oldest,
         change -> {
           if (change.kind() == Kind.PUT) {
             sink.accept(change);
@@ -152,12 +165,15 @@ public final class SortedChanges implements AutoCloseable {
   }
 
   /** Passes on these layers and the newest as one layer. */
-  private void merge(List<Layer> older, RunReader.Sink sink)
+  private void merge(List<Layer> older, @Nullable Cursor oldest, RunReader.Sink sink)
       throws IOException, InterruptedException {
     PriorityQueue<Head> heads = new PriorityQueue<>();
     new Head(newestCursor(), 0).advanceIn(heads);
     for (int age = 1; age <= older.size(); age++) {
       new Head(older.get(older.size() - age).file.cursor(), age).advanceIn(heads);
+    }
+    if (oldest != null) {
+      new Head(oldest, older.size() + 1).advanceIn(heads);
     }
     // By age: the farthest end of the layer's range deletes that have begun.
     NavigableMap<Integer, byte[]> ends = new TreeMap<>();

@@ -1,9 +1,11 @@
 package io.cairn.backup.files;
 
 import io.cairn.client.Change;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 
 /**
  * A change as a run stores it.
@@ -63,12 +65,29 @@ public record StoredChange(Kind kind, byte[] key, byte[] value, long version, lo
     return key.length + (long) value.length;
   }
 
-  void write(DataOutputStream out) throws IOException {
-    out.writeByte(kind.code);
-    Envelope.writeBytes(out, key);
-    Envelope.writeBytes(out, value);
-    out.writeLong(version);
-    out.writeLong(expiresMillis);
+  /** True if this changes a key of the range. */
+  public boolean concerns(Range keys) {
+    return kind == Kind.RANGE_DELETE
+        ? keys.overlaps(new Range(Key.of(key), Key.of(value)))
+        : keys.contains(Key.of(key));
+  }
+
+  int encodedBytes() {
+    return 1 + 2 * Integer.BYTES + 2 * Long.BYTES + key.length + value.length;
+  }
+
+  void write(ByteBuffer out) {
+    out.put((byte) kind.code).putInt(key.length).put(key).putInt(value.length).put(value);
+    out.putLong(version).putLong(expiresMillis);
+  }
+
+  /** Moves past an encoded change, and returns its key without a copy. */
+  static Key skip(ByteBuffer in) {
+    int keyPosition = in.position() + 1 + Integer.BYTES;
+    int keyLength = in.getInt(keyPosition - Integer.BYTES);
+    int valueLength = in.position(keyPosition + keyLength).getInt();
+    in.position(in.position() + valueLength + 2 * Long.BYTES);
+    return new Key(in.array(), in.arrayOffset() + keyPosition, keyLength);
   }
 
   static StoredChange read(DataInputStream in) throws IOException {

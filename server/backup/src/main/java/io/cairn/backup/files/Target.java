@@ -3,6 +3,7 @@ package io.cairn.backup.files;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
 
 /**
@@ -36,6 +37,17 @@ public interface Target extends Closeable {
    * @throws java.nio.file.NoSuchFileException if there is no such file
    */
   byte[] read(String name) throws IOException;
+
+  /** Reads a piece of a file. Returns fewer bytes if the file ends before. */
+  default byte[] read(String name, int position, int length) throws IOException {
+    return piece(read(name), position, length);
+  }
+
+  /** Returns as much of a piece as the file has. */
+  static byte[] piece(byte[] file, int position, int length) {
+    return Arrays.copyOfRange(
+        file, Math.min(position, file.length), Math.min(position + length, file.length));
+  }
 
   /** Returns the size of each file by its name. May leave out files that are in no run. */
   Map<String, Long> list() throws IOException;

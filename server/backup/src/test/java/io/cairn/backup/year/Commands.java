@@ -281,9 +281,12 @@ final class Commands implements AutoCloseable {
     job.onStage =
         stage -> {
           if (stage == Stage.RESTORE) {
-            going.clear();
+            boolean continues = model.unfinished != null;
             model.unfinished = new Unfinished(order, right.orElseThrow());
-            maybePostponeKill(job, coming);
+            if (!continues) {
+              going.clear();
+              maybePostponeKill(job, coming);
+            }
           }
           if (right.isPresent() && isUnambiguous && shelf.takesFiles()) {
             runBeside(right.get(), meanwhile);
@@ -303,6 +306,7 @@ final class Commands implements AutoCloseable {
                 assertThat(restore.keysToWrite()).as("keys that come").isEqualTo(coming.size());
                 if (!isDryRun) {
                   assertThat(restore.write()).as("restored keys").isEqualTo(coming.size());
+                  going.clear();
                   model.data.putAll(coming);
                   model.unfinished = null;
                   job.say("Restored.");

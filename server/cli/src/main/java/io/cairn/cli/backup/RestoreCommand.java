@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     description = {
       "Write the keys of a backup to a running cluster of any size. Checks all files first.",
       "Prints its plan: whose backup it is, its age and gaps, and how many keys go and come.",
-      "It is not atomic: stop the programs that use these keys. If it is interrupted, repeat it with --replace: it takes the same cut."
+      "It is not atomic: stop the programs that use these keys. If it is interrupted, repeat it with --replace: it continues with the same cut."
     },
     footer = {
       "  cairn restore /backups --prefix users/ --to-time 2026-12-24T17:30:00Z --replace",
@@ -102,7 +102,8 @@ public final class RestoreCommand extends ClientCommand {
       names = "--scratch",
       order = 12,
       paramLabel = "DIR",
-      description = "A directory with space for twice the run's size. Default: the temporary one.")
+      description =
+          "A directory in which the changes of up to four shards are sorted. Default: the temporary one.")
   @Nullable Path scratch;
 
   @Mixin BytesOption bytes;

@@ -18,6 +18,7 @@ import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
+import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
@@ -376,7 +377,70 @@ class RestoreTest {
     assertThat(restored("--replace", "--to-time", "1970-01-01T00:00:01Z")).containsExactly("b=1");
   }
 
+  @ParameterizedTest
+  @CsvSource({"''", "new/"})
+  void aRepeatedRestoreWritesOnlyWhatDiffersFromTheCut(String into) throws Exception {
+    long expires = System.currentTimeMillis() + HOUR;
+    cut(
+        run,
+        1,
+        9,
+        9,
+        put("a", "1", 1),
+        put("b", "1", 2),
+        put("d", "1", 3, expires),
+        put("n", "1", 1),
+        put("x", "1", 2));
+    interruptRequest(replaceAll(null).into(Key.EMPTY, Key.of(into.getBytes(UTF_8))));
+    Map<String, Long> versions = new TreeMap<>();
+    for (String key : List.of("a", "d", "x", "z")) {
+      versions.put(key, client.put((into + key).getBytes(UTF_8), "1".getBytes(UTF_8)));
+    }
+    shell.run("put", into + "b", "changed");
+    for (int i = 0; i < 40; i++) {
+      client.put((into + "c" + i).getBytes(UTF_8), new byte[1]);
+    }
+
+    assertThat(into.isEmpty() ? restored("--replace") : restored("--replace", "--into", into))
+        .isEqualTo(Stream.of("a", "b", "d", "n", "x").map(key -> into + key + "=1").toList());
+    assertThat(ttlOf(into + "d")).isPositive();
+    for (String key : List.of("a", "x")) {
+      assertThat(Objects.requireNonNull(client.get((into + key).getBytes(UTF_8))).version())
+          .as("%s is not written again", key)
+          .isEqualTo(versions.get(key));
+    }
+  }
+
+  @Test
+  void aFileThatChangesUnderOneOfSeveralLanesLeavesTheRestoreUnfinished() throws Exception {
+    Random random = new Random(1);
+    for (int i = 1000; i < 1800; i++) {
+      byte[] value = new byte[4000];
+      random.nextBytes(value);
+      run.add(StoredChange.entry(((i % 2 == 0 ? "a" : "x") + i).getBytes(UTF_8), value, 1, 0));
+    }
+    cut(run, 1, 9, 9);
+    Path part = folder.resolve(Run.partName(run.name(), 1));
+    byte[] sound = Files.readAllBytes(part);
+    byte[] damaged = sound.clone();
+    damaged[damaged.length - 1000] ^= 1;
+
+    try (Restore restore = plan(replaceAll(null), sentence -> {})) {
+      Files.write(part, damaged);
+      assertThatThrownBy(restore::write).hasMessage(part + " has changed since it was checked");
+    }
+    assertThat(shell.run("status").out()).containsIgnoringCase("unfinished");
+
+    Files.write(part, sound);
+    assertThat(restore(folder, "--replace").err()).contains("restored: 800 keys");
+    assertThat(restore(folder, "--replace", "--dry-run").err()).contains("delete 800 keys");
+  }
+
   private void interrupt(@Nullable Instant time) throws Exception {
+    interruptRequest(replaceAll(time));
+  }
+
+  private void interruptRequest(Restore.Request request) throws Exception {
     BackupListener killer =
         new BackupListener() {
           @Override
@@ -390,7 +454,7 @@ class RestoreTest {
             return Meter.NONE;
           }
         };
-    try (Restore restore = plan(replaceAll(time), killer)) {
+    try (Restore restore = plan(request, killer)) {
       assertThatThrownBy(restore::write).hasMessage("killed");
     }
   }

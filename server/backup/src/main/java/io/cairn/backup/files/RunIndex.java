@@ -1,0 +1,219 @@
+package io.cairn.backup.files;
+
+import io.cairn.backup.files.StoredChange.Kind;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the changes of each shard in a run, so that a shard can be read without the others. The
+ * index is built while the parts are checked, so it also serves runs of earlier releases, and
+ * shards that were split or merged during the run.
+ *
+ * <p>One thread adds the parts; afterwards any may read.
+ */
+public final class RunIndex implements AutoCloseable {
+  /** Fewer bytes of changes are not worth a read of their own, and are copied instead. */
+  private static final int SMALL_EXTENT_BYTES = 32 << 10;
+
+  /** An extent is read at once, so it ends at this size. */
+  private static final int LARGE_EXTENT_BYTES = 1 << 20;
+
+  /**
+   * Where a run is sorted, a shard's changes come before or after its copy. More turns would make
+   * many short reads.
+   */
+  private static final int MOST_TURNS = 2;
+
+  private final RunReader reader;
+  private final Predicate<StoredChange> isSelected;
+  private final List<Shard> shards = new ArrayList<>();
+  private final NavigableMap<Key, Shard> byStart = new TreeMap<>();
+  private final ExtentLog log;
+
+  /**
+   * @param ranges the keys of the shards, in order and without a gap
+   * @param isSelected true only for changes that concern one of the ranges
+   */
+  public RunIndex(
+      RunReader reader, List<Range> ranges, Predicate<StoredChange> isSelected, Path scratch) {
+    this.reader = reader;
+    this.isSelected = isSelected;
+    log = new ExtentLog(scratch, ranges.size());
+    for (Range keys : ranges) {
+      Shard shard = new Shard(shards.size(), keys);
+      byStart.put(shards.isEmpty() ? Key.EMPTY : keys.start(), shard);
+      shards.add(shard);
+    }
+  }
+
+  /** Adds the run's next part, and passes its selected changes on. */
+  public void add(RunReader.Part part, Consumer<StoredChange> onChange) throws IOException {
+    BlockInput in = part.input();
+    for (long left = part.changes(); left > 0; left--) {
+      int start = in.blockStart();
+      int skippedBytes = in.positionInBlock();
+      StoredChange change = in.readChange();
+      if (isSelected.test(change)) {
+        onChange.accept(change);
+        int first = byStart.floorEntry(Key.of(change.key())).getValue().number;
+        for (int i = first; i < shards.size() && change.concerns(shards.get(i).keys); i++) {
+          shards.get(i).add(part, change, start, skippedBytes, in.blockEnd());
+        }
+      }
+    }
+    for (Shard shard : shards) {
+      shard.endExtent(part);
+      shard.turns = 0;
+    }
+  }
+
+  /** A shard, and its extent that is still growing. */
+  private final class Shard {
+    final int number;
+    final Range keys;
+
+    /** The number of extents in a row that have ended because the keys began or ceased to rise. */
+    int turns;
+
+    /** No change so far concerns a key above this one. Null after a range delete without an end. */
+    private byte @Nullable [] highest = {};
+
+    private final List<StoredChange> firstChanges = new ArrayList<>();
+    private int changes;
+    private long bytes;
+    private int start;
+    private int skippedBytes;
+    private int end;
+    private boolean isOrdered;
+
+    Shard(int number, Range keys) {
+      this.number = number;
+      this.keys = keys;
+    }
+
+    void add(
+        RunReader.Part part,
+        StoredChange change,
+        int blockStart,
+        int positionInBlock,
+        int blockEnd) {
+      boolean isInOrder = raiseHighest(change) && change.kind() == Kind.PUT;
+      if (blockStart > end || end - start >= LARGE_EXTENT_BYTES) {
+        endExtent(part);
+        turns = 0;
+      } else if (isInOrder != isOrdered && !isSmall() && turns < MOST_TURNS) {
+        turns++;
+        endExtent(part);
+      }
+      if (changes++ == 0) {
+        start = blockStart;
+        skippedBytes = positionInBlock;
+        isOrdered = true;
+      }
+      end = blockEnd;
+      isOrdered &= isInOrder;
+      bytes += change.encodedBytes();
+      if (isSmall()) {
+        firstChanges.add(change);
+      } else {
+        firstChanges.clear();
+      }
+    }
+
+    /** Returns true if the change reaches beyond all earlier ones. */
+    private boolean raiseHighest(StoredChange change) {
+      byte[] last = change.kind() == Kind.RANGE_DELETE ? change.value() : change.key();
+      if (last.length == 0) {
+        highest = null;
+      }
+      if (highest == null || Arrays.compareUnsigned(last, highest) <= 0) {
+        return false;
+      }
+      highest = last;
+      return true;
+    }
+
+    private boolean isSmall() {
+      return bytes < SMALL_EXTENT_BYTES;
+    }
+
+    void endExtent(RunReader.Part part) {
+      if (changes == 0) {
+        return;
+      }
+      if (isSmall() && log.takesCopies()) {
+        ByteBuffer encoded = ByteBuffer.allocate((int) bytes);
+        firstChanges.forEach(change -> change.write(encoded));
+        log.addCopy(number, encoded.array(), changes, isOrdered);
+      } else {
+        int crc = Extent.crcOf(part.file(), start, end - start);
+        log.add(
+            number,
+            new Extent(part.number(), start, end - start, crc, skippedBytes, changes, isOrdered));
+      }
+      firstChanges.clear();
+      changes = 0;
+      bytes = 0;
+    }
+  }
+
+  List<Extent> extents(int shard) throws IOException {
+    return log.extents(shard);
+  }
+
+  /** Reads the shard's selected changes in some of its extents, each as {@code view} returns it. */
+  SortedChanges.Cursor cursor(int shard, List<Extent> extents, UnaryOperator<StoredChange> view) {
+    Range keys = shards.get(shard).keys;
+    Iterator<Extent> unread = extents.iterator();
+    return new SortedChanges.Cursor() {
+      private @Nullable BlockInput in;
+      private @Nullable StoredChange change;
+      private int left;
+
+      @Override
+      public byte @Nullable [] nextKeyOrNull() throws IOException {
+        if (in == null || left == 0) {
+          if (!unread.hasNext()) {
+            return null;
+          }
+          Extent extent = unread.next();
+          in =
+              new BlockInput(
+                  extent.part() == Extent.IN_LOG ? log.blocks(extent) : reader.blocks(extent), 0);
+          in.skipNBytes(extent.skippedBytes());
+          left = extent.changes();
+        }
+        do {
+          change = in.readChange();
+        } while (!change.concerns(keys) || !isSelected.test(change));
+        left--;
+        return change.key();
+      }
+
+      @Override
+      public StoredChange change() {
+        return view.apply(Objects.requireNonNull(change));
+      }
+    };
+  }
+
+  /** Frees the scratch file. */
+  @Override
+  public void close() {
+    log.close();
+  }
+}
