@@ -25,6 +25,15 @@ final class DeletedData implements AutoCloseable {
           .setAllowWriteStall(true)
           .setCanceled(false);
 
+  /** A file of tombstones would otherwise only move to the last level. */
+  private final CompactRangeOptions metaOptions =
+      new CompactRangeOptions()
+          .setExclusiveManualCompaction(false)
+          .setAllowWriteStall(true)
+          .setBottommostLevelCompaction(
+              CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
+          .setCanceled(false);
+
   /** Encloses the ranges that were deleted since the last {@link #reclaim}. */
   private @Nullable Span ranges; // guarded by this
 
@@ -122,6 +131,17 @@ final class DeletedData implements AutoCloseable {
         .orElse(null);
   }
 
+  /** Rewrites a file together with the newer data of its keys. */
+  void compact(LiveFileMetaData file, long roomBytes) throws RocksDBException {
+    handles.refuseAfterBackgroundError();
+    compact(new Span(file.smallestKey(), file.largestKey(), 0), roomBytes);
+  }
+
+  void compactMeta() throws RocksDBException {
+    handles.flush();
+    handles.db.compactRange(handles.meta, null, null, metaOptions);
+  }
+
   /** A compaction frees its input only at its end, so on a full disk it takes small steps. */
   private void compact(Span span, long roomBytes) throws RocksDBException {
     boolean isTight = roomBytes < USUAL_STEP_BYTES;
@@ -145,10 +165,12 @@ final class DeletedData implements AutoCloseable {
   /** Ends a running {@link #reclaim} and all later ones, so that the store can close at once. */
   void cancel() {
     options.setCanceled(true);
+    metaOptions.setCanceled(true);
   }
 
   @Override
   public void close() {
     options.close();
+    metaOptions.close();
   }
 }

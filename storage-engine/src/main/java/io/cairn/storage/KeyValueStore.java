@@ -189,6 +189,26 @@ public interface KeyValueStore extends AutoCloseable {
    */
   default void reclaim(long roomBytes) {}
 
+  /** What is left to do after a call of {@link #tidy}, in the order of its urgency. */
+  enum Tidiness {
+    /** Nothing, until the store is written again. */
+    DONE,
+    /** The step has found little, and parts of the store are still to be searched. */
+    MORE_TO_SEARCH,
+    /** The step has removed much, and the next one probably would too. */
+    MORE_GARBAGE
+  }
+
+  /**
+   * Takes a step in removing the garbage that {@link #deletedBytes} does not know: the deadlines of
+   * renewed keys, and values that were replaced by smaller ones. One thread at a time.
+   *
+   * @param roomBytes as for {@link #reclaim}
+   */
+  default Tidiness tidy(long roomBytes) {
+    return Tidiness.DONE;
+  }
+
   /** Waits for running calls, flushes and closes. Closing twice is allowed. */
   @Override
   void close();

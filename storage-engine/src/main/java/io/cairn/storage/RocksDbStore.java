@@ -25,6 +25,7 @@ public final class RocksDbStore implements KeyValueStore {
   private final RocksHandles handles;
   private final KeyReader reader;
   private final MetaReader meta;
+  private final Tidying tidying;
   private volatile long appliedOffset;
 
   private RocksDbStore(Path path, RocksHandles handles) {
@@ -32,6 +33,7 @@ public final class RocksDbStore implements KeyValueStore {
     this.handles = handles;
     reader = new KeyReader(handles);
     meta = new MetaReader(handles);
+    tidying = new Tidying(handles);
   }
 
   /**
@@ -381,6 +383,19 @@ public final class RocksDbStore implements KeyValueStore {
       handles.deleted.reclaim(roomBytes);
     } catch (RocksDBException e) {
       throw handles.errors.of("removing deleted data", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Override
+  public Tidiness tidy(long roomBytes) {
+    handles.enter();
+    try {
+      handles.maybePartition();
+      return tidying.step(appliedOffset, roomBytes);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("removing garbage", e);
     } finally {
       handles.exit();
     }

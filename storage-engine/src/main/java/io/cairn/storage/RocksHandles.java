@@ -51,7 +51,12 @@ final class RocksHandles {
   final StoreRows rows;
   final Gaps gaps;
 
+  /** Held during each write. */
+  final Object writing = new Object();
+
   private final CloseGuard guard;
+  private final long cacheBytes;
+  private boolean isPartitioned; // guarded by this
   private final Deque<AutoCloseable> owned;
   private final Set<RocksDbCursor> cursors = ConcurrentHashMap.newKeySet();
   private final int mostOpenFiles;
@@ -105,6 +110,8 @@ final class RocksHandles {
       dbOptions.setMaxOpenFiles(openFiles);
     }
     long storeBytes = bytesIn(path);
+    cacheBytes = options.blockCacheBytes();
+    isPartitioned = RocksOptions.partitions(cacheBytes, storeBytes);
     ColumnFamilyOptions familyOptions =
         own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, storeBytes)));
     familyOptions.setDisableAutoCompactions(!compacts);
@@ -202,7 +209,9 @@ final class RocksHandles {
       try {
         rows.beforeWrite(batch);
         gaps.beforeWrite(batch);
-        db.write(writeOptions, nativeBatch);
+        synchronized (writing) {
+          db.write(writeOptions, nativeBatch);
+        }
         isWritten = true;
       } finally {
         gaps.afterWrite();
@@ -238,6 +247,16 @@ final class RocksHandles {
     if (wanted != openFiles) {
       db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(wanted).build());
       openFiles = wanted;
+    }
+  }
+
+  /** Gives new files partitioned filters and indexes once the store has outgrown the cache. */
+  synchronized void maybePartition() throws RocksDBException {
+    if (!isPartitioned
+        && RocksOptions.partitions(
+            cacheBytes, db.getLongProperty(data, "rocksdb.live-sst-files-size"))) {
+      db.setOptions(data, RocksOptions.partitioning());
+      isPartitioned = true;
     }
   }
 

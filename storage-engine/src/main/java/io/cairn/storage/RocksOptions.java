@@ -1,5 +1,6 @@
 package io.cairn.storage;
 
+import java.lang.reflect.Constructor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
@@ -12,6 +13,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.WriteBufferManager;
 
 /**
@@ -82,6 +84,20 @@ final class RocksOptions {
    */
   static boolean partitions(long cacheBytes, long storeBytes) {
     return cacheBytes < ROOMY_CACHE_BYTES || storeBytes > cacheBytes / 4;
+  }
+
+  /** RocksDB can change these options of an open store, but its Java builder has no setter. */
+  static MutableColumnFamilyOptions partitioning() {
+    try {
+      Constructor<MutableColumnFamilyOptions> ofText =
+          MutableColumnFamilyOptions.class.getDeclaredConstructor(String[].class, String[].class);
+      ofText.setAccessible(true);
+      return ofText.newInstance(
+          new String[] {"block_based_table_factory"},
+          new String[] {"{index_type=kTwoLevelIndexSearch;partition_filters=true}"});
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of RocksDB is not supported", e);
+    }
   }
 
   /**

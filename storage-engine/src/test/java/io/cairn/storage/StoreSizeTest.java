@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -104,6 +105,69 @@ class StoreSizeTest {
     assertThat(store.deletedBytes()).isZero();
     assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(251);
     assertThat(store.get(key(7))).isNotNull();
+  }
+
+  @Test
+  void valuesThatHaveShrunkGiveTheirSpaceBack() {
+    put(0, 10_000, 10);
+    put(4_000, 4_100, 60_000);
+    store.flush();
+    List<String> files = store.tableFiles();
+    tidy();
+    assertThat(store.tableFiles()).isEqualTo(files);
+
+    long full = store.statistics().diskBytes();
+    put(4_000, 4_100, 10);
+    store.close();
+    open();
+    assertThat(store.deletedBytes()).isZero();
+    tidy();
+    assertThat(store.statistics().diskBytes()).isLessThan(full / 10);
+    assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(10_000);
+  }
+
+  @Test
+  void renewalsLeaveNoDeadlinesBehind() {
+    int sessions = 640;
+    for (int round = 1; round <= 150; round++) {
+      long expiry = round;
+      apply(
+          batch -> {
+            for (int i = 0; i < sessions; i++) {
+              batch.put(key(i), 0, key(i).length, 0, 0, 1, 1, expiry * 1_000 + i);
+            }
+          });
+    }
+    store.flush();
+    long full = store.statistics().diskBytes();
+    tidy();
+    assertThat(store.deadlines(null, Long.MAX_VALUE - 1, 100_000))
+        .hasSize(sessions)
+        .allMatch(deadline -> deadline.millis() >= 150_000);
+    assertThat(store.statistics().diskBytes()).isLessThan(full / 10);
+
+    deleteRange(0, sessions);
+    tidy();
+    assertThat(store.deadlines(null, Long.MAX_VALUE - 1, 1)).isEmpty();
+  }
+
+  @Test
+  void aStoreThatOutgrowsTheCachePartitionsItsNewFiles() throws Exception {
+    put(0, 1 + (int) (StoreOptions.defaults().blockCacheBytes() / (4 << 16)), 1 << 16);
+    store.flush();
+    assertThat(store.handles().db.getPropertiesOfAllTables().values())
+        .allMatch(table -> table.getIndexPartitions() == 0);
+    tidy();
+    put(0, 1_000, 100);
+    store.flush();
+    assertThat(store.handles().db.getPropertiesOfAllTables().values())
+        .anyMatch(table -> table.getIndexPartitions() > 0 && table.getFilterSize() > 0);
+  }
+
+  private void tidy() {
+    for (int steps = 0; store.tidy(Long.MAX_VALUE) != KeyValueStore.Tidiness.DONE; steps++) {
+      assertThat(steps).isLessThan(20);
+    }
   }
 
   @Test
