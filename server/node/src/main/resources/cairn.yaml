@@ -183,7 +183,7 @@
 # 64KiB to 1GiB
 #storage.write-buffer: 32MiB
 
-# Memory of all shards for data that is not in files yet. Beyond it, files are written early. 0: an eighth of the memory of the machine or container, at most 256MiB.
+# Memory of all shards for data that is not in files yet. Beyond it, files are written early. 0: an eighth of the memory of the machine or container, at most 256MiB; a sixteenth below 768MiB.
 # 0B to 1024GiB
 #storage.write-memory: 0B
 

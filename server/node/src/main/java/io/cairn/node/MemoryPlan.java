@@ -18,8 +18,10 @@ import java.lang.management.ManagementFactory;
 record MemoryPlan(long available, long heap, long network, long writeBuffers, long blockCache) {
   private static final long MIB = 1 << 20;
 
-  /** Java's classes, compiled code and threads. */
-  static final long JAVA_BYTES = 150 * MIB;
+  /**
+   * Java's classes, compiled code, threads and collector, as measured on a member with 64 shards.
+   */
+  static final long JAVA_BYTES = 200 * MIB;
 
   static final long LEAST_CACHE_BYTES = 16 * MIB;
 

@@ -47,8 +47,8 @@ class MemoryPlanProperties {
 
   @Example
   void sizesThatPeopleHave() {
-    assertThat(blockCacheMib(1, 256)).isEqualTo(53);
-    assertThat(blockCacheMib(4, 1024)).isEqualTo(821);
+    assertThat(blockCacheMib(1, 256)).isEqualTo(28);
+    assertThat(blockCacheMib(4, 1024)).isEqualTo(796);
     assertThat(blockCacheMib(16, 1024)).isEqualTo(4096);
     assertThat(blockCacheMib(64, 911)).isEqualTo(16_384);
     assertThat(blockCacheMib(16, 128)).isEqualTo(512);

@@ -142,8 +142,9 @@ public record NodeConfig(
      * Returns the configured write memory, or else the default for a machine with so much memory.
      */
     public long writeMemoryBytes(long machineBytes) {
+      long share = machineBytes / (machineBytes < 768L << 20 ? 16 : 8);
       return writeMemoryBytes == 0
-          ? Math.max(writeBufferBytes, Math.min(machineBytes / 8, 256L << 20))
+          ? Math.max(writeBufferBytes, Math.min(share, 256L << 20))
           : Math.max(writeMemoryBytes, 1 << 20);
     }
   }

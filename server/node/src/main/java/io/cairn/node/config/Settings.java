@@ -358,7 +358,8 @@ public final class Settings {
           0,
           TIB,
           "Memory of all shards for data that is not in files yet. Beyond it, files are written"
-              + " early. 0: an eighth of the memory of the machine or container, at most 256MiB.");
+              + " early. 0: an eighth of the memory of the machine or container, at most 256MiB;"
+              + " a sixteenth below 768MiB.");
   public static final Setting FLUSH_AFTER =
       size(
           "storage.flush-after",
