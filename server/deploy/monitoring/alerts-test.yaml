@@ -153,6 +153,17 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
+  # Node b works off one burst.
+  - interval: 1m
+    input_series:
+      - {series: 'cairn_expiry_lag_seconds{job="cairn", instance="a", shard="0"}', values: 0+10x10}
+      - {series: 'cairn_expiry_lag_seconds{job="cairn", instance="b", shard="0"}', values: 0 40 0x8}
+    alert_rule_test: [{alertname: CairnExpiryLate, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CairnExpiryLate", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+
   # Node b has no TLS, and node c a fresh certificate of one day.
   - interval: 1m
     input_series:

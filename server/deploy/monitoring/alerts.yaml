@@ -114,6 +114,14 @@ groups:
           summary: "{{ $labels.instance }} turns requests away."
           description: Send less at once, or add nodes.
 
+      - alert: CairnExpiryLate
+        expr: max by (job, instance) (cairn_expiry_lag_seconds) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} deletes expired keys late."
+          description: Puts with a time to live may be slowed down. Spread the expiry times, or add nodes.
+
       - alert: CairnCertificateExpires
         expr: cairn_certificate_expiry_seconds < 14 * 86400 unless cairn_certificate_ending == 0
         # cert-manager renews when the last third begins, and the new files take a while to arrive.

@@ -316,6 +316,10 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     endAttempt();
     maybeApplied |= departed && rpc.retryRule().isWrite() && !Failures.isNotApplied(failure);
     if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
+      if (!departed && lastFailure != null && lastFailure.failure() == Failure.OVERLOADED) {
+        retryOrFail(node, lastFailure, cause); // the retry has only waited in this client
+        return;
+      }
       timeouts++;
     }
     if (Failures.isLost(failure) && !isDone()) {

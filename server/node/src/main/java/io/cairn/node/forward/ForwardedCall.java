@@ -214,6 +214,11 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
   }
 
   @Override
+  public long deadlineNanos() {
+    return caller.deadlineNanos();
+  }
+
+  @Override
   public long arrivedNanos() {
     return caller.arrivedNanos();
   }

@@ -133,6 +133,11 @@ final class HashingClients {
     }
 
     @Override
+    public long deadlineNanos() {
+      return caller.deadlineNanos();
+    }
+
+    @Override
     public long arrivedNanos() {
       return caller.arrivedNanos();
     }

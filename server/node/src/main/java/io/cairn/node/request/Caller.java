@@ -14,6 +14,11 @@ public interface Caller<R> extends Refusable {
   /** The time at which the request came, by {@link System#nanoTime}. */
   long arrivedNanos();
 
+  /** The time at which the client stops waiting; {@link Long#MAX_VALUE} for never. */
+  default long deadlineNanos() {
+    return Long.MAX_VALUE;
+  }
+
   /** Names the caller to other nodes; see {@link io.cairn.node.access.Principals}. */
   String principal();
 

@@ -109,7 +109,8 @@ final class PipelinedCaller<R> implements Caller<R> {
     return bytes;
   }
 
-  long deadlineNanos() {
+  @Override
+  public long deadlineNanos() {
     return deadlineNanos;
   }
 

@@ -2,6 +2,8 @@ package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
@@ -13,10 +15,16 @@ public final class UnaryCaller<R> implements Caller<R> {
   private final Timer timer;
   private final String principal = Principals.current();
   private final long arrivedNanos = System.nanoTime();
+  private final long deadlineNanos;
 
   public UnaryCaller(StreamObserver<R> observer, Timer timer) {
     this.observer = (ServerCallStreamObserver<R>) observer;
     this.timer = timer;
+    Deadline deadline = Context.current().getDeadline();
+    deadlineNanos =
+        deadline == null
+            ? Long.MAX_VALUE
+            : arrivedNanos + deadline.timeRemaining(TimeUnit.NANOSECONDS);
   }
 
   @Override
@@ -39,6 +47,11 @@ public final class UnaryCaller<R> implements Caller<R> {
   @Override
   public long arrivedNanos() {
     return arrivedNanos;
+  }
+
+  @Override
+  public long deadlineNanos() {
+    return deadlineNanos;
   }
 
   @Override

@@ -1,8 +1,5 @@
-package io.cairn.node.kv.write;
+package io.cairn.node.shard;
 
-import io.cairn.node.shard.PendingWrite;
-import io.cairn.node.shard.ReplyLane;
-import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.WriteResult;
@@ -12,17 +9,24 @@ import java.util.function.Consumer;
 public final class OwnWrite extends PendingWrite {
   private final Consumer<WriteResult> answer;
   private final Runnable flush;
+  private final long deadlineNanos;
 
-  public OwnWrite(ReplyLane lane, long beganNanos, Consumer<WriteResult> answer, Runnable flush) {
+  public OwnWrite(
+      ReplyLane lane,
+      long beganNanos,
+      long deadlineNanos,
+      Consumer<WriteResult> answer,
+      Runnable flush) {
     super(lane, beganNanos);
     this.answer = answer;
     this.flush = flush;
+    this.deadlineNanos = deadlineNanos;
   }
 
   /** Proposes a write that the node makes itself. */
   public static void propose(
       Shard shard, ReplyLane lane, Guard guard, Consumer<WriteResult> answer) {
-    OwnWrite write = new OwnWrite(lane, System.nanoTime(), answer, () -> {});
+    OwnWrite write = new OwnWrite(lane, System.nanoTime(), Long.MAX_VALUE, answer, () -> {});
     shard.propose(WriteId.NONE.proposal(guard, write), lane);
   }
 
@@ -54,6 +58,11 @@ public final class OwnWrite extends PendingWrite {
   @Override
   public void onLookAgain(WriteResult.LookAgain again) {
     answer.accept(again);
+  }
+
+  @Override
+  protected long deadlineNanos() {
+    return deadlineNanos;
   }
 
   @Override

@@ -1,8 +1,10 @@
 package io.cairn.node.shard;
 
+import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -11,8 +13,9 @@ import java.util.function.Consumer;
 /**
  * Passes the pace of a replica's store on to the writers, through a {@link Throttle}. A leader
  * holds back its confirmations. A follower holds back the news that its log is durable, and so its
- * acknowledgements. To the protocol these are a slow network and a slow disk. Used by the thread
- * that runs the replica.
+ * acknowledgements. To the protocol these are a slow network and a slow disk. While the sweep of
+ * expired keys is late, a leader also holds back the confirmations of new expiring keys. Used by
+ * the thread that runs the replica.
  */
 final class Pacing {
   /** Well within the default deadline of clients, so that no call fails by it. */
@@ -26,6 +29,8 @@ final class Pacing {
   private final Consumer<Input.LogDurable> replica;
   private final Throttle<PendingWrite> confirmations;
   private final Throttle<Input.LogDurable> acknowledgements;
+  private final Throttle<PendingWrite> expiring;
+  private volatile double expiringPerSecond;
   private long appendedBytes;
   private boolean isSlowed;
 
@@ -41,6 +46,7 @@ final class Pacing {
     this.answers = answers;
     this.replica = replica;
     confirmations = new Throttle<>(CONFIRMATION_NANOS, answers);
+    expiring = new Throttle<>(CONFIRMATION_NANOS, answers);
     long staysInSyncMillis = lagTimeoutMillis / 4 - Shards.TICK_MILLIS;
     acknowledgements =
         new Throttle<>(
@@ -49,11 +55,27 @@ final class Pacing {
   }
 
   void onComplete(Effect.CompleteWrite complete, PendingWrite write) {
-    if (confirmations.isOpen() || !(complete.result() instanceof WriteResult.Confirmed)) {
+    boolean isConfirmed = complete.result() instanceof WriteResult.Confirmed;
+    long unreadKeys = expiring.isOpen() ? 0 : unreadExpiringKeys(complete.proposal());
+    if (isConfirmed && unreadKeys > 0) {
+      expiring.add(write, unreadKeys, System.nanoTime());
+    } else if (confirmations.isOpen() || !isConfirmed) {
       answers.accept(write);
     } else {
       confirmations.add(write, Guard.bytes(complete.proposal().operations()), System.nanoTime());
     }
+  }
+
+  /** A write that reads its key, as a lock's renewal does, is no faster than the sweep anyway. */
+  private static long unreadExpiringKeys(Proposal proposal) {
+    Guard guard = proposal.guard();
+    return proposal.operations().stream().filter(Operation::isExpiring).count()
+        - (guard == null ? 0 : guard.look().count());
+  }
+
+  /** Any thread. A rate of 0 ends the limit. */
+  void limitExpiring(double keysPerSecond) {
+    expiringPerSecond = keysPerSecond;
   }
 
   void onForLog(Effect.ForLog effect) {
@@ -75,6 +97,7 @@ final class Pacing {
 
   /** Passes on what is due. Call it at the end of each turn. */
   void release(int backlog, long nowNanos) {
+    expiring.releaseAt(expiringPerSecond, nowNanos);
     if (backlog < Throttle.FIRST_BACKLOG && !isSlowed) {
       return;
     }
@@ -87,11 +110,12 @@ final class Pacing {
   }
 
   boolean isSlowed() {
-    return isSlowed;
+    return isSlowed || !expiring.isOpen();
   }
 
   /** Passes on all confirmations, because the replica has ended. */
   void end() {
+    expiring.releaseAll();
     confirmations.releaseAll();
   }
 }

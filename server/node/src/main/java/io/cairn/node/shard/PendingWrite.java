@@ -14,6 +14,9 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
 
   private @Nullable WriteResult result;
 
+  /** What the write counts for in the {@link WriteQueue}; 0 while it is not in there. */
+  int queuedBytes;
+
   protected PendingWrite(ReplyLane lane, long beganNanos) {
     super(lane, beganNanos);
   }
@@ -24,6 +27,17 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
    */
   final void settle(WriteResult settled) {
     result = settled;
+  }
+
+  final boolean isConfirmed() {
+    return result instanceof WriteResult.Confirmed;
+  }
+
+  /**
+   * When the client stops waiting, by {@link System#nanoTime}; {@link Long#MAX_VALUE} for never.
+   */
+  protected long deadlineNanos() {
+    return Long.MAX_VALUE;
   }
 
   @Override

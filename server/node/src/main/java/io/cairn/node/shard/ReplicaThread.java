@@ -41,6 +41,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private final Applier applier;
   private final ApplyRule applyRule;
   private final Pacing pacing;
+  private final WriteQueue queue = new WriteQueue();
   private final Rest rest;
   private final FailStop failStop;
   private final ShardMetrics metrics;
@@ -66,6 +67,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   /** When this replica last confirmed a write. */
   private long confirmedNanos = System.nanoTime() - PROMPT_NANOS;
 
+  private long turnNanos;
   private boolean hasConfirmed;
   private volatile boolean answersPromptly;
 
@@ -100,20 +102,24 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
         new Pacing(
             around.config().replication().lagTimeoutMillis(),
             () -> status.role() == Role.FOLLOWER && status.isr().contains(around.nodeId()),
-            this::answerLater,
+            write -> {
+              queue.leave(write, turnNanos);
+              answerLater(write);
+            },
             durable -> replica.step(durable, effects));
   }
 
   @Override
   protected void work(List<Object> items) {
     long began = System.nanoTime();
+    turnNanos = began;
     for (int i = 0; i < items.size(); i++) {
       Object item = items.get(i);
       if (item != TICK) {
         rest.onInput(item);
       }
       if (item instanceof Proposal proposal) {
-        proposals.add(proposal);
+        admit(proposal);
       } else if (item instanceof ReadBarrier barrier) {
         reads.add(barrier);
       } else if (item instanceof Runnable task) {
@@ -148,6 +154,21 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     }
     long worked = workedNanos + System.nanoTime() - began;
     workedNanos = worked;
+  }
+
+  private void admit(Proposal proposal) {
+    PendingWrite write = (PendingWrite) proposal.context();
+    if (queue.tryEnter(write, proposal.recordBytes(), turnNanos)) {
+      proposals.add(proposal);
+    } else {
+      write.settle(new WriteResult.Refused(WriteResult.Refusal.OVERLOADED));
+      answerLater(write);
+    }
+  }
+
+  /** See {@link Pacing#limitExpiring}. */
+  void limitExpiring(double keysPerSecond) {
+    pacing.limitExpiring(keysPerSecond);
   }
 
   private void notePromptness(long nowNanos) {

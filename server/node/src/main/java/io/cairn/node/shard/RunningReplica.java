@@ -79,6 +79,7 @@ final class RunningReplica {
   final Replica replica;
   final ReplicaLog log;
   final ReplicaThread replicaThread;
+  volatile long expiryLateMillis;
   final FeedSource feedSource;
 
   private final Surroundings around;

@@ -273,6 +273,25 @@ public final class Shard {
     call.lane().submit(this, ReadBarrier.resume(cut, call));
   }
 
+  /**
+   * Takes the state of the sweep of expired keys.
+   *
+   * @param putsPerSecond how many puts with a time to live may be confirmed; 0 for no limit
+   */
+  public void onSweep(long lateMillis, double putsPerSecond) {
+    RunningReplica own = slot.runningOrNull();
+    if (own != null) {
+      own.expiryLateMillis = lateMillis;
+      own.replicaThread.limitExpiring(putsPerSecond);
+    }
+  }
+
+  /** Returns how far the deletion of expired keys is behind; 0 if this node does not lead. */
+  public long expiryLateMillis() {
+    RunningReplica own = slot.runningOrNull();
+    return own == null ? 0 : own.expiryLateMillis;
+  }
+
   /** The current problems, one sentence each. */
   public List<String> problems() {
     RunningReplica own = slot.runningOrNull();

@@ -70,8 +70,13 @@ final class Throttle<T> {
 
   /** Lets the items leave that are due. Call it after adding items, and with each tick. */
   void release(int backlog, long nowNanos) {
+    releaseAt(bytesPerSecond(backlog), nowNanos);
+  }
+
+  /** Like {@link #release}, at a rate in the unit of the items' sizes; 0 for no limit. */
+  void releaseAt(double perSecond, long nowNanos) {
     boolean wasLimited = bytesPerSecond > 0;
-    bytesPerSecond = bytesPerSecond(backlog);
+    bytesPerSecond = perSecond;
     if (bytesPerSecond == 0) {
       releaseAll();
       return;

@@ -46,6 +46,7 @@ public final class Upkeep {
   private record Chore(On thread, long pauseMillis, int pausesAtRest, Runnable task) {}
 
   private static final int TICKS_AT_REST = 4;
+  private static final long LATE_EXPIRY_MILLIS = 30_000;
 
   private final Shards shards;
   private final HeapBudget heap;
@@ -72,6 +73,7 @@ public final class Upkeep {
     Flusher flusher = new Flusher();
 
     Reclaimer reclaimer = new Reclaimer();
+    TidyTurns tidyTurns = new TidyTurns();
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
     return List.of(
@@ -91,6 +93,8 @@ public final class Upkeep {
             1_000,
             5,
             () -> stayAwakeIf(reclaimer.maybeReclaim(shards.held(), freeBytes()))),
+        new Chore(
+            On.RECLAIM, 100, 50, () -> stayAwakeIf(tidyTurns.maybeTidy(stores(), freeBytes()))),
         new Chore(On.PROBE, DiskWatch.PROBE_MILLIS, 1, probe::run),
         new Chore(On.SCRUB, scrubMillis, 5, scrub::scrubDue));
   }
@@ -172,6 +176,11 @@ public final class Upkeep {
     Optional.ofNullable(files.problemOrNull()).ifPresent(problems::add);
     Optional.ofNullable(heap.problemOrNull(shards.held().size())).ifPresent(problems::add);
     shards.held().forEach(shard -> problems.addAll(shard.problems()));
+    if (shards.held().stream().anyMatch(shard -> shard.expiryLateMillis() > LATE_EXPIRY_MILLIS)) {
+      problems.add(
+          "Expired keys are deleted more than 30 s late. Reads do not show them, but watches"
+              + " report them late, and puts with a time to live may be slowed down.");
+    }
     return problems;
   }
 

@@ -41,6 +41,9 @@ public final class ExpirySweep {
       return false;
     }
 
+    /** Announces the next looks, so that a slow disk can read their keys in parallel. */
+    default void prefetch(List<Deadline> next) {}
+
     /** Looks for the newest state of a key, in the store too. */
     Look look(Key key);
 
@@ -50,9 +53,9 @@ public final class ExpirySweep {
     /**
      * Called when a batch of expired keys has been handled.
      *
-     * @param lateMillis how long the batch's last key is overdue now; 0 if no further batch is due
+     * @param deadlines the number of handled deadlines, including those of renewed keys
      */
-    void onBatch(int expired, long lateMillis);
+    void onBatch(int expired, int deadlines);
   }
 
   /**
@@ -98,6 +101,9 @@ public final class ExpirySweep {
 
   /** True if the wall clock was set after the last mark. */
   private boolean isWallSet;
+
+  /** The time before which no deadline is left; 0 if the last batch found none that was due. */
+  private long reachedMillis;
 
   // The batch under way
 
@@ -151,6 +157,7 @@ public final class ExpirySweep {
       done = 0;
       markedMillis = 0;
       hasSkipped = false;
+      reachedMillis = 0;
     }
     if (due == null) {
       return;
@@ -176,6 +183,8 @@ public final class ExpirySweep {
                 batch.isEmpty() ? place : batch.get(batch.size() - 1), end.millis(), batchKeys);
         more = next.size() == batchKeys;
         batch.addAll(next);
+        reachedMillis = batch.isEmpty() ? 0 : batch.get(0).millis();
+        node.prefetch(next);
         for (Deadline deadline : next) {
           keyBytes += deadline.key().length();
           expire(deadline.key(), end, answered);
@@ -220,16 +229,26 @@ public final class ExpirySweep {
 
     if (!batch.isEmpty()) {
       place = batch.get(batch.size() - 1);
+      reachedMillis = more ? place.millis() : end.millis();
     }
     if (!more) {
       until = null;
       maybeMark(end);
     }
-    Due now = node.status().dueOrNull();
-    long lateMillis =
-        more && now != null ? Math.max(1, now.millis() - batch.get(batch.size() - 1).millis()) : 0;
+    int deadlines = batch.size();
     batch.clear();
-    node.onBatch(expired, lateMillis);
+    node.onBatch(expired, deadlines);
+  }
+
+  /** True if more keys were due than the last batch could take. */
+  public boolean hasMore() {
+    return more;
+  }
+
+  /** Returns how far the sweep is behind the present; 0 if this node does not lead. */
+  public long lateMillis() {
+    Due now = node.status().dueOrNull();
+    return now == null || reachedMillis == 0 ? 0 : Math.max(0, now.millis() - reachedMillis);
   }
 
   private void maybeMark(Due end) {

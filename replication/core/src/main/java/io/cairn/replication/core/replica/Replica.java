@@ -1,6 +1,7 @@
 package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -38,6 +39,7 @@ public final class Replica {
   private final NodeBudget.Account account;
   private final ReplicaStatus status = new ReplicaStatus();
   private final ShardClock clock;
+  private final OverdueTime overdue;
   private final LogState log;
   private final ReplicaContext context;
   private final CutOffWrites cutOff;
@@ -53,7 +55,7 @@ public final class Replica {
   private long lastLedEpoch;
   private long joinNumber;
   private long ticks;
-  private long logEndAtTick;
+  private long countedEndOffset;
 
   /** Creates a replica that shares no memory with others. */
   public Replica(ProcessId self, int shard, ReplicaOptions options, Start start) {
@@ -71,9 +73,10 @@ public final class Replica {
     this.shard = shard;
     this.options = options;
     clock = new ShardClock(start.clock());
+    overdue = new OverdueTime(self.nodeId(), status, clock);
     log = new LogState(options, start, status, clock);
     log.fitWindow(options, account);
-    logEndAtTick = start.logEndOffset();
+    countedEndOffset = start.logEndOffset();
     joinNumber = (long) start.reopened() << PeerMessage.Join.NUMBER_BITS;
     cutOff = new CutOffWrites(options, clock, joinNumber);
     context =
@@ -149,6 +152,7 @@ public final class Replica {
       onApplied(applied.appliedOffset(), effects);
     } else if (input instanceof Input.Received received) {
       onReceived(received.from(), received.message(), effects);
+      makeRoomFor(0);
     } else if (input instanceof Input.Tick tick) {
       onTick(tick.nowNanos(), effects);
     } else if (input instanceof Input.Flushed flushed) {
@@ -384,13 +388,27 @@ public final class Replica {
     } else if (follower != null) {
       follower.onTick(nowNanos, effects);
     }
+    boolean isWritable = !status.lacksInSync() && log.space() != LogSpace.EXHAUSTED;
+    overdue.onTick(nowNanos, log.retryWindow.endOffset(), isWritable);
     maybeTrim(effects);
   }
 
-  private void fitMemory() {
-    account.onTick(status.logEndOffset() - logEndAtTick);
-    logEndAtTick = status.logEndOffset();
+  /** Lets a quiet shard's retry window grow with a burst, which would overrun it within a tick. */
+  private void makeRoomFor(int operations) {
+    long endOffset = log.retryWindow.endOffset() + operations;
+    if (endOffset - countedEndOffset > log.retryWindow.capacity() / 4) {
+      fitWindow(endOffset);
+    }
+  }
+
+  private void fitWindow(long endOffset) {
+    account.onTick(endOffset - countedEndOffset);
+    countedEndOffset = endOffset;
     log.fitWindow(options, account);
+  }
+
+  private void fitMemory() {
+    fitWindow(log.retryWindow.endOffset());
     if (++ticks % SHRINK_TICKS == 0) {
       log.shrink(account.windowLogBytes(options.retryWindowBytes()));
       if (leader != null) {
@@ -403,6 +421,7 @@ public final class Replica {
 
   private void onPropose(Input.Propose propose, Consumer<Effect> effects) {
     if (leader != null) {
+      makeRoomFor(propose.proposals().size());
       leader.onPropose(propose, log.space(), effects);
     } else {
       refuse(propose, refusal(), effects);

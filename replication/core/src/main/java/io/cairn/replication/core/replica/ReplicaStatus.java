@@ -89,6 +89,8 @@ public final class ReplicaStatus {
    */
   public record Due(long epoch, long millis, long endOffset) {}
 
+  public static final Due NOTHING_OVERDUE = new Due(0, 0, 0);
+
   private static final long NO_LEASE = Long.MIN_VALUE;
   private static final long NEVER_FRESH = Long.MIN_VALUE;
 
@@ -105,6 +107,7 @@ public final class ReplicaStatus {
   private volatile List<Follower> followers = List.of();
   private volatile @Nullable Missing missing;
   private volatile @Nullable Due due;
+  private volatile Due overdue = NOTHING_OVERDUE;
   private volatile long logEpoch;
   private volatile long logEndOffset;
   private volatile long durableEndOffset;
@@ -219,6 +222,19 @@ public final class ReplicaStatus {
   public boolean isFresh(long maxStalenessNanos, long nowNanos) {
     long since = freshSinceNanos;
     return leadsAlone || (since != NEVER_FRESH && nowNanos - since <= maxStalenessNanos);
+  }
+
+  long freshSinceNanos(long nowNanos) {
+    return leadsAlone ? nowNanos : freshSinceNanos;
+  }
+
+  /**
+   * Returns the time up to which reads must not show keys; see {@link OverdueTime}. It holds for
+   * data that includes all operations below its end offset, so ask before reading.
+   */
+  public Due overdue() {
+    Due known = overdue;
+    return known.epoch == epoch ? known : NOTHING_OVERDUE;
   }
 
   /** True if this replica leads and fewer replicas are in sync than a STRONG write needs. */
@@ -339,6 +355,10 @@ public final class ReplicaStatus {
 
   void missing(@Nullable Missing value) {
     missing = value;
+  }
+
+  void overdue(Due value) {
+    overdue = value;
   }
 
   void due(@Nullable Due value) {

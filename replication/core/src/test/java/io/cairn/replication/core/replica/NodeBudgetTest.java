@@ -90,6 +90,15 @@ class NodeBudgetTest {
     assertThat(Arrays.stream(sizes).sum()).isLessThan(WINDOWS * 5 / 4);
   }
 
+  @Test
+  void aBurstDoesNotOverrunTheWindowOfAQuietShard() {
+    List<Replica> leaders = open(64, ONE);
+    leaders.forEach(leader -> step(leader, new Input.Tick(0)));
+    fill(leaders.get(63));
+    assertThat(leaders.get(63).inheritance().window().endOffset()).isGreaterThan(WINDOWS / 8);
+    assertThat(leaders.get(63).inheritance().window().startOffset()).isZero();
+  }
+
   /** Opens replicas of shards that node 1 leads. */
   private List<Replica> open(int count, ProcessId self) {
     List<ProcessId> both = List.of(ONE, TWO);

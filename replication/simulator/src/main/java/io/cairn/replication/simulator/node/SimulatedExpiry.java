@@ -90,5 +90,5 @@ final class SimulatedExpiry implements ExpirySweep.Node {
   }
 
   @Override
-  public void onBatch(int expired, long lateMillis) {}
+  public void onBatch(int expired, int deadlines) {}
 }

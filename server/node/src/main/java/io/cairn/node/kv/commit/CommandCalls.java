@@ -305,6 +305,11 @@ public final class CommandCalls {
     }
 
     @Override
+    long deadlineNanos() {
+      return caller.deadlineNanos();
+    }
+
+    @Override
     long beganNanos() {
       return caller.arrivedNanos();
     }

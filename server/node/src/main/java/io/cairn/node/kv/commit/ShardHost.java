@@ -2,7 +2,7 @@ package io.cairn.node.kv.commit;
 
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.Lookup;
-import io.cairn.node.kv.write.OwnWrite;
+import io.cairn.node.shard.OwnWrite;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
@@ -39,6 +39,11 @@ class ShardHost implements CommandHost {
   /** Returns when the request arrived, by {@link System#nanoTime}. */
   long beganNanos() {
     return System.nanoTime();
+  }
+
+  /** Returns when the client stops waiting; {@link Long#MAX_VALUE} for never. */
+  long deadlineNanos() {
+    return Long.MAX_VALUE;
   }
 
   /** Sends the answer that a result or a read may have led to. */
@@ -105,7 +110,8 @@ class ShardHost implements CommandHost {
             public void flush() {
               ShardHost.this.flush();
             }
-          });
+          },
+          deadlineNanos());
       return true;
     } catch (RejectedExecutionException full) {
       return false;
@@ -114,7 +120,9 @@ class ShardHost implements CommandHost {
 
   @Override
   public void propose(Guard guard, WriteId id, Consumer<WriteResult> result) {
-    shard.propose(id.proposal(guard, new OwnWrite(lane, beganNanos(), result, this::flush)), lane);
+    shard.propose(
+        id.proposal(guard, new OwnWrite(lane, beganNanos(), deadlineNanos(), result, this::flush)),
+        lane);
   }
 
   @Override

@@ -26,19 +26,25 @@ public final class Expiry implements AutoCloseable {
 
   private final NodeThread thread;
   private final Rest nodeRest;
+  private final Prefetch prefetch;
   private final Set<ShardExpiry> hurried = new HashSet<>(); // used by the thread alone
 
   /** By shard. Used by the thread alone. */
   private final Map<Integer, ShardExpiry> sweeps = new TreeMap<>();
 
-  private Expiry(NodeThread thread, Rest nodeRest) {
+  private Expiry(NodeThread thread, Rest nodeRest, Prefetch prefetch) {
+    this.prefetch = prefetch;
     this.nodeRest = nodeRest;
     this.thread = thread;
   }
 
   /** Starts sweeping the shards that are open now, and each shard that is opened later. */
   public static Expiry start(Shards shards, NodeMetrics metrics) {
-    Expiry expiry = new Expiry(new NodeThread("cairn-expiry", shards.failStop()), shards.rest());
+    Expiry expiry =
+        new Expiry(
+            new NodeThread("cairn-expiry", shards.failStop()),
+            shards.rest(),
+            new Prefetch(shards.failStop()));
     // Each deletion goes to its replica at once. At the end of a batch, its look would be outdated.
     ReplyLane lane = new ReplyLane(expiry.thread);
     shards.whenHeld(
@@ -47,7 +53,9 @@ public final class Expiry implements AutoCloseable {
                 () ->
                     expiry.sweeps.computeIfAbsent(
                         shard.number(),
-                        unused -> new ShardExpiry(shard, lane, metrics, expiry::hurry))));
+                        unused ->
+                            new ShardExpiry(
+                                shard, lane, metrics, expiry.prefetch, expiry::hurry))));
     shards.rest().every(expiry.thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> expiry.turn());
     return expiry;
   }
@@ -94,5 +102,6 @@ public final class Expiry implements AutoCloseable {
   @Override
   public void close() {
     thread.close();
+    prefetch.close();
   }
 }

@@ -1,18 +1,17 @@
 package io.cairn.node.kv.expiry;
 
-import io.cairn.node.kv.write.OwnWrite;
+import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.shard.OwnWrite;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ExpirySweep;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Look;
-import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.Deadline;
-import io.cairn.storage.StoredRecord;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -32,7 +31,17 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
+  /** A look that takes this long has waited for the disk. */
+  private static final long SLOW_LOOK_NANOS = 100_000;
+
+  /** Most turns look only this far ahead, because many deadlines beyond may have been deleted. */
+  private static final long NEAR_MILLIS = 10_000;
+
+  private static final int TURNS_PER_FAR_LOOK = 300;
+
   private final Shard shard;
+  private final Prefetch prefetch;
+  private final SweepRate rate = new SweepRate();
   private final ReplyLane lane;
   private final NodeMetrics metrics;
   private final ExpirySweep sweep = new ExpirySweep(this, BATCH_KEYS, MARK_MILLIS);
@@ -43,12 +52,24 @@ final class ShardExpiry implements ExpirySweep.Node {
   private long firstDeadlineMillis = Long.MAX_VALUE;
 
   private long beganNanos;
+  private int nearLooksLeft;
+
+  /** The keys of the next looks, unless they were prefetched. */
+  private List<ExpirySweep.Deadline> announced = List.of();
+
+  private int slowLooks;
   private final Consumer<ShardExpiry> onLate;
 
   /**
    * @param onLate asks for another turn, because more keys are due than the last batch could take
    */
-  ShardExpiry(Shard shard, ReplyLane lane, NodeMetrics metrics, Consumer<ShardExpiry> onLate) {
+  ShardExpiry(
+      Shard shard,
+      ReplyLane lane,
+      NodeMetrics metrics,
+      Prefetch prefetch,
+      Consumer<ShardExpiry> onLate) {
+    this.prefetch = prefetch;
     this.onLate = onLate;
     this.shard = shard;
     this.lane = lane;
@@ -58,15 +79,21 @@ final class ShardExpiry implements ExpirySweep.Node {
   void turn() {
     long end = shard.status().logEndOffset();
     boolean needsMark = sweep.onClocks(System.currentTimeMillis(), System.nanoTime());
-    if (end == nothingUntilOffset && !needsMark) {
+    if (end == nothingUntilOffset && !needsMark && sweep.lateMillis() == 0) {
       return;
     }
     beganNanos = System.nanoTime();
     sweep.turn();
+    report(0, 0);
     if (shard.status().appliedOffset() >= end) {
-      List<ExpirySweep.Deadline> first = deadlines(null, Long.MAX_VALUE - 1, 1);
+      boolean isFar = nearLooksLeft-- <= 0;
+      long until = isFar ? Long.MAX_VALUE - 1 : shard.clock().at(beganNanos) + NEAR_MILLIS;
+      List<ExpirySweep.Deadline> first = deadlines(null, until, 1);
       firstDeadlineMillis = first.isEmpty() ? Long.MAX_VALUE : first.get(0).millis();
-      nothingUntilOffset = first.isEmpty() ? end : -1;
+      if (isFar) {
+        nothingUntilOffset = first.isEmpty() ? end : -1;
+        nearLooksLeft = first.isEmpty() ? 0 : TURNS_PER_FAR_LOOK;
+      }
     }
   }
 
@@ -102,20 +129,21 @@ final class ShardExpiry implements ExpirySweep.Node {
   }
 
   @Override
+  public void prefetch(List<ExpirySweep.Deadline> next) {
+    announced = next;
+    slowLooks = 0;
+  }
+
+  @Override
   public Look look(Key key) {
-    Look look = Look.at(shard.status(), shard.pendingTail(), key);
-    StoredRecord stored = look.found(0) == null ? shard.store().get(key.toByteArray()) : null;
-    // Without its value, of which a batch would hold thousands.
-    return stored == null
-        ? look
-        : look.inStore(
-            0,
-            new PendingTail.Entry(
-                stored.version(),
-                false,
-                stored.modifiedMillis(),
-                stored.expiryMillis(),
-                Key.EMPTY));
+    if (slowLooks >= 2 && !announced.isEmpty()) { // one may be the scheduler's doing
+      prefetch.read(shard.store(), announced.stream().map(ExpirySweep.Deadline::key).toList());
+      announced = List.of();
+    }
+    long began = System.nanoTime();
+    Look look = Lookup.withoutValues(shard, key);
+    slowLooks += System.nanoTime() - began > SLOW_LOOK_NANOS ? 1 : 0;
+    return look;
   }
 
   @Override
@@ -124,10 +152,19 @@ final class ShardExpiry implements ExpirySweep.Node {
   }
 
   @Override
-  public void onBatch(int expired, long lateMillis) {
-    if (lateMillis > 0) {
+  public void onBatch(int expired, int deadlines) {
+    announced = List.of();
+    if (sweep.hasMore() || sweep.lateMillis() > SweepRate.LATE_MILLIS) {
       onLate.accept(this);
     }
+    report(expired, deadlines);
+  }
+
+  private void report(int expired, int deadlines) {
+    long lateMillis = sweep.lateMillis();
     metrics.shard(shard.number()).expired(expired, lateMillis);
+    // Without enough replicas nothing expires, and slower writers would not change that.
+    long ownMillis = shard.status().lacksInSync() ? 0 : lateMillis;
+    shard.onSweep(ownMillis, rate.onSwept(deadlines, ownMillis, System.nanoTime()));
   }
 }

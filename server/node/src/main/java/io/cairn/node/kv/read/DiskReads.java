@@ -11,18 +11,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Reads of single keys that may wait for the disk. A reader thread performs reads until none is
- * left, and sends their answers in groups. One wake-up per read and one message per answer would
- * cost more than a read from the system's file cache.
+ * Reads that may wait for the disk. A reader thread performs reads until none is left, and sends
+ * their answers in groups. One wake-up per read and one message per answer would cost more than a
+ * read from the system's file cache.
  */
-public final class DiskReads {
+public final class DiskReads implements Executor {
 
   /** A read, done on a reader thread. Neither method throws. */
   public interface DiskRead {
     void read();
 
     /** Sends the answer. */
-    void flush();
+    default void flush() {}
   }
 
   /** The most answers that leave together. */
@@ -30,6 +30,9 @@ public final class DiskReads {
 
   /** A group of answers is sent once its reads have taken this long, even if it is not full. */
   private static final long GROUP_NANOS = 200_000;
+
+  /** The average time of a read follows about so many of the last ones. */
+  private static final int AVERAGED_READS = 64;
 
   private final Executor readers;
   private final int maxReaders;
@@ -44,6 +47,9 @@ public final class DiskReads {
 
   /** For each reader thread, when its group of reads began; 0 if the slot is free. */
   private final AtomicLongArray began;
+
+  /** Threads may overwrite each other's updates, which only makes the average slower. */
+  private volatile long readNanos;
 
   /**
    * @param readers has a thread for each of {@code maxReaders} tasks
@@ -64,6 +70,27 @@ public final class DiskReads {
       longest = Math.max(longest, since == 0 ? 0 : System.nanoTime() - since);
     }
     return TimeUnit.NANOSECONDS.toMillis(longest);
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    add(task::run);
+  }
+
+  /**
+   * Like {@link #add(DiskRead)}, but also refuses a read that would wait for more than half of its
+   * remaining time. In a longer queue, every read would be done just too late.
+   *
+   * @param deadlineNanos by {@link System#nanoTime}; {@link Long#MAX_VALUE} for none
+   */
+  public void add(DiskRead read, long deadlineNanos) {
+    long rounds = reads.get() / maxReaders;
+    if (deadlineNanos != Long.MAX_VALUE
+        && rounds > 0
+        && rounds * readNanos > (deadlineNanos - System.nanoTime()) / 2) {
+      throw new RejectedExecutionException("the read would wait too long for the disk");
+    }
+    add(read);
   }
 
   /**
@@ -101,6 +128,7 @@ public final class DiskReads {
     List<DiskRead> done = new ArrayList<>(GROUP);
     do {
       long beganNanos = System.nanoTime();
+      long lastNanos = beganNanos;
       int slot = 0;
       while (!began.compareAndSet(slot, 0, beganNanos | 1)) {
         slot = (slot + 1) % maxReaders;
@@ -109,7 +137,11 @@ public final class DiskReads {
         read.read();
         reads.decrementAndGet();
         done.add(read);
-        if (done.size() == GROUP || System.nanoTime() - beganNanos > GROUP_NANOS) {
+        long nowNanos = System.nanoTime();
+        long average = readNanos;
+        readNanos = average + (nowNanos - lastNanos - average) / AVERAGED_READS;
+        lastNanos = nowNanos;
+        if (done.size() == GROUP || nowNanos - beganNanos > GROUP_NANOS) {
           flush(done);
           beganNanos = System.nanoTime();
           began.lazySet(slot, beganNanos | 1);

@@ -187,7 +187,8 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
       return;
     }
     shard.countReads(1, range.start());
-    ShardCursor cursor = new ShardCursor(range.reverse(), stored, shard.clock(), null);
+    ShardCursor cursor =
+        new ShardCursor(range.reverse(), stored, shard, shard.status().overdue(), null);
     cursor.stopClockAt(pausedAtNanos);
     atEnd.add(node.cursors.add(request.getMoment(), range, new HeldCursors.Held(cursor, read)));
     unopenedCursors--;

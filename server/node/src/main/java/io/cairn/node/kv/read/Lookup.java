@@ -2,8 +2,10 @@ package io.cairn.node.kv.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.replica.Look;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.storage.StoredRecord;
@@ -71,6 +73,25 @@ public final class Lookup {
   /** Reads the time only for a key that expires, because that is 3 % of a scan. */
   private static long timeLeft(long expiryMillis, ShardClock clock, LongSupplier nanoTime) {
     return expiryMillis == 0 ? 0 : clock.timeLeft(expiryMillis, nanoTime.getAsLong());
+  }
+
+  /** Reads the newest versions and expiry times of keys. May wait for the disk. */
+  public static Look withoutValues(Shard shard, Key... keys) {
+    Look look = Look.at(shard.status(), shard.pendingTail(), keys);
+    for (int i = 0; i < keys.length; i++) {
+      StoredRecord stored = look.found(i) == null ? shard.store().get(keys[i].toByteArray()) : null;
+      if (stored != null) {
+        look.inStore(
+            i,
+            new PendingTail.Entry(
+                stored.version(),
+                false,
+                stored.modifiedMillis(),
+                stored.expiryMillis(),
+                Key.EMPTY));
+      }
+    }
+    return look;
   }
 
   /** Selects one key. */

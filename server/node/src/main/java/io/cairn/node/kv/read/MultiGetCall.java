@@ -30,7 +30,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -57,6 +56,8 @@ public final class MultiGetCall {
     // at once.
     long epoch;
     boolean ledAlone;
+    ReplicaStatus.Due overdue = ReplicaStatus.NOTHING_OVERDUE;
+    final List<Key> overdueKeys = new ArrayList<>();
 
     /** Null unless the client asks for session reads. */
     @Nullable SessionRead session;
@@ -124,7 +125,7 @@ public final class MultiGetCall {
     caller.whenEnded(share::end);
   }
 
-  public void begin(Executor readers) {
+  public void begin(DiskReads readers) {
     parts.values().forEach(part -> part.shard.countReads(part.places.size(), anyKey(part)));
     if (level == Consistency.STRONG || isSession()) {
       parts.values().forEach(part -> awaitWriters(part, readers));
@@ -138,7 +139,7 @@ public final class MultiGetCall {
   }
 
   /** Waits for transactions over several shards that may write a key, as {@link ReadCall} does. */
-  private void awaitWriters(Part part, Executor readers) {
+  private void awaitWriters(Part part, DiskReads readers) {
     Shard shard = part.shard;
     if (shard.transactions().lockNothing()) {
       return;
@@ -156,12 +157,12 @@ public final class MultiGetCall {
     }
   }
 
-  private void mayRead(Executor readers) {
+  private void mayRead(DiskReads readers) {
     if (locked.decrementAndGet() > 0 || answered.get()) {
       return;
     }
     try {
-      readers.execute(this::read);
+      readers.add(() -> read(readers), caller.deadlineNanos());
     } catch (RejectedExecutionException full) {
       refuse(
           FailureStatus.ofRead(
@@ -170,11 +171,14 @@ public final class MultiGetCall {
   }
 
   /** Reads all keys. Runs on a reader thread. */
-  private void read() {
+  private void read(DiskReads readers) {
+    if (caller.isGone()) {
+      return;
+    }
     try {
       if (noteWhoLeads()) {
         for (Part part : parts.values()) {
-          readFromStore(part.shard, lookInTail(part));
+          readFromStore(part, lookInTail(part));
         }
         refuseIfMoved();
       }
@@ -182,7 +186,7 @@ public final class MultiGetCall {
       refuse(answers.ofUnread(failed));
     }
     if (!answered.get()) {
-      awaitCommitted();
+      awaitCommitted(readers);
     }
     caller.flush();
   }
@@ -196,6 +200,7 @@ public final class MultiGetCall {
       ReplicaStatus status = part.shard.status();
       part.epoch = status.epoch();
       part.ledAlone = status.leadsAlone();
+      part.overdue = status.overdue();
       WriteResult.Refusal refusal = status.readRefusalOrNull(level);
       if (refusal == null && isSession()) {
         part.session =
@@ -246,7 +251,8 @@ public final class MultiGetCall {
         toStore.add(place);
       } else {
         part.newestSeen = Math.max(part.newestSeen, entry.offset());
-        if (!keep(place, Lookup.valueOrNull(entry, part.shard.clock()))) {
+        if (!isOverdue(part, key, entry.expiryMillis())
+            && !keep(place, Lookup.valueOrNull(entry, part.shard.clock()))) {
           break;
         }
       }
@@ -254,15 +260,24 @@ public final class MultiGetCall {
     return toStore;
   }
 
-  private void readFromStore(Shard shard, List<Integer> indexes) {
+  private void readFromStore(Part part, List<Integer> indexes) {
     if (indexes.isEmpty() || answered.get()) {
       return;
     }
     List<byte[]> keys = indexes.stream().map(i -> request.getKeys(i).toByteArray()).toList();
-    shard
+    part.shard
         .store()
         .multiGet(
-            keys, (i, record) -> keep(indexes.get(i), Lookup.valueOrNull(record, shard.clock())));
+            keys,
+            (i, record) ->
+                record == null
+                    || isOverdue(part, Key.of(keys.get(i)), record.expiryMillis())
+                    || keep(indexes.get(i), Lookup.valueOrNull(record, part.shard.clock())));
+  }
+
+  /** Also notes the key if it is. */
+  private static boolean isOverdue(Part part, Key key, long expiryMillis) {
+    return OverdueKeys.isOverdue(expiryMillis, part.overdue) && part.overdueKeys.add(key);
   }
 
   /**
@@ -282,9 +297,14 @@ public final class MultiGetCall {
     return !answered.get();
   }
 
-  private void awaitCommitted() {
+  private void awaitCommitted(DiskReads readers) {
     if (level == Consistency.STRONG || isSession()) {
       for (Part part : parts.values()) {
+        if (!part.overdueKeys.isEmpty()) {
+          waitingShards.incrementAndGet();
+          new OverdueKeys(part.shard, lane, readers, answers)
+              .delete(part.overdueKeys, part.overdue.epoch(), this::onExpired);
+        }
         SessionRead session = part.session;
         boolean certain =
             session != null
@@ -303,6 +323,15 @@ public final class MultiGetCall {
       }
     }
     countDown();
+  }
+
+  private void onExpired(@Nullable FailureStatus failure) {
+    if (failure == null) {
+      countDown();
+    } else {
+      refuse(failure);
+    }
+    caller.flush();
   }
 
   private final class Committed extends PendingRead {

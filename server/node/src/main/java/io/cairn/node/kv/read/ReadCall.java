@@ -1,6 +1,7 @@
 package io.cairn.node.kv.read;
 
 import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
@@ -59,6 +60,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
 
   private @Nullable SessionRead session;
   private boolean waited;
+  private ReplicaStatus.Due overdue = ReplicaStatus.NOTHING_OVERDUE;
   private @Nullable Value found;
 
   private ReadCall(
@@ -166,6 +168,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     ReplicaStatus status = shard.status();
     epoch = status.epoch();
     ledAlone = status.leadsAlone();
+    overdue = status.overdue();
     WriteResult.Refusal refusal = status.readRefusalOrNull(level);
     if (refusal != null) {
       onRefused(refusal);
@@ -190,15 +193,14 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       PendingTail.Entry entry = shard.pendingTail().newestOrNull(Key.of(key));
       if (entry != null) {
         found = Lookup.valueOrNull(entry, shard.clock());
-        respondWhenCertain(entry.offset());
+        onFound(entry.expiryMillis(), entry.offset());
         return;
       }
       StoredRecord record = shard.store().getCached(key);
       if (record != null && record.isNotCached()) {
-        diskReads.add(this);
+        diskReads.add(this, caller.deadlineNanos());
       } else {
-        found = Lookup.valueOrNull(record, shard.clock());
-        respondWhenCertain(ReadBarrier.NOTHING_PENDING);
+        onStored(record);
       }
     } catch (RejectedExecutionException full) {
       onRefused(WriteResult.Refusal.OVERLOADED);
@@ -248,11 +250,36 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       return;
     }
     try {
-      found = Lookup.valueOrNull(shard.store().get(key), shard.clock());
-      respondWhenCertain(ReadBarrier.NOTHING_PENDING);
+      onStored(shard.store().get(key));
     } catch (RuntimeException failed) {
       fail(failed);
     }
+  }
+
+  private void onStored(@Nullable StoredRecord record) {
+    found = Lookup.valueOrNull(record, shard.clock());
+    onFound(record == null ? 0 : record.expiryMillis(), ReadBarrier.NOTHING_PENDING);
+  }
+
+  private void onFound(long expiryMillis, long pendingOffset) {
+    if (found != null && OverdueKeys.isOverdue(expiryMillis, overdue)) {
+      found = null;
+      if (session != null || level == Consistency.STRONG) {
+        new OverdueKeys(shard, lane(), diskReads, answers)
+            .delete(List.of(Key.of(key)), overdue.epoch(), this::onExpired);
+        return;
+      }
+    }
+    respondWhenCertain(pendingOffset);
+  }
+
+  private void onExpired(@Nullable FailureStatus failure) {
+    if (failure == null) {
+      onReadable();
+    } else {
+      answers.refuseRead(caller, failure);
+    }
+    caller.flush();
   }
 
   /**

@@ -22,6 +22,7 @@ public final class ReadPool implements AutoCloseable {
   private final ThreadPoolExecutor multiReaders;
   private final ThreadPoolExecutor scanners;
   private final DiskReads diskReads;
+  private final DiskReads multiReads;
   private final HeldCursors heldCursors = new HeldCursors();
 
   public ReadPool(NodeConfig config, FailStop failStop) {
@@ -30,6 +31,7 @@ public final class ReadPool implements AutoCloseable {
     readers = pool(NodeThread.factory("cairn-read-%d", failStop), threads, threads);
     diskReads = new DiskReads(readers, threads, waitingReads);
     multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, waitingReads);
+    multiReads = new DiskReads(multiReaders, threads, threads + waitingReads);
     // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
     // one for the scan that lost it.
     scanners =
@@ -50,8 +52,8 @@ public final class ReadPool implements AutoCloseable {
   }
 
   /** Runs reads of several keys, and requests for the status. */
-  public Executor multiReaders() {
-    return multiReaders;
+  public DiskReads multiReaders() {
+    return multiReads;
   }
 
   HeldCursors heldCursors() {

@@ -9,10 +9,12 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.ScanRange;
 import io.cairn.v1.Seen;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,6 +62,7 @@ final class ScanCall {
   private final Supplier<ShardTable> table;
   private final Selection selection;
   private final ReplyLane lane;
+  private final Executor readers;
   private final ScanSink<?> sink;
   private final Answers answers;
   private final Executor scanners;
@@ -86,6 +89,7 @@ final class ScanCall {
   private ShardTable.@Nullable Part part;
   private View view = View.NEWEST;
   private @Nullable ShardCursor cursor;
+  private final WithheldEntries withheld = new WithheldEntries();
   private boolean sentAny;
   private long remaining;
   private boolean ended;
@@ -100,6 +104,7 @@ final class ScanCall {
       ScanSink<?> sink,
       Answers answers,
       Executor scanners,
+      Executor readers,
       Share share,
       OpenScans.Place place) {
     this.table = table;
@@ -108,6 +113,7 @@ final class ScanCall {
     this.sink = sink;
     this.answers = answers;
     this.scanners = scanners;
+    this.readers = readers;
     this.share = share;
     this.place = place;
     this.rest = selection.range().isEmpty() ? null : selection.range();
@@ -272,13 +278,18 @@ final class ScanCall {
     if (cursor == null && !open()) {
       return false;
     }
+    ShardCursor entries = Objects.requireNonNull(cursor);
     for (int message = 0; message < MESSAGES_PER_TURN; message++) {
       if (!sink.observer().isReady()) {
         place.onIdle();
         return false;
       }
       place.onRead();
-      if (!fill()) {
+      boolean hasMore = fill(entries);
+      if (!withheld.isEmpty()) {
+        return deleteOverdue(entries);
+      }
+      if (!hasMore) {
         return leaveShard();
       }
     }
@@ -326,6 +337,7 @@ final class ScanCall {
       return false;
     }
     Shard shard = next.shard();
+    ReplicaStatus.Due overdue = shard.status().overdue();
     TailCopy tail = null;
     if (view == View.PENDING_TOO) {
       tail = TailCopy.takeOrNull(shard, next.range(), share);
@@ -337,7 +349,7 @@ final class ScanCall {
     shard.countReads(1, next.range().start());
     ShardCursor opened =
         new ShardCursor(
-            next.range().reverse(), shard.store().scan(next.range()), shard.clock(), tail);
+            next.range().reverse(), shard.store().scan(next.range()), shard, overdue, tail);
     if (!table.get().has(next)) { // it was divided before or while the snapshot was made
       opened.close();
       enterShard();
@@ -356,18 +368,40 @@ final class ScanCall {
   }
 
   /** Sends one message. Returns false if it was the last of the shard, or of the scan. */
-  private boolean fill() {
-    ShardCursor entries = cursor;
-    while (!sink.isFull()) {
-      if (remaining == 0 || entries == null || !entries.next()) {
+  private boolean fill(ShardCursor entries) {
+    withheld.releaseTo(sink);
+    while (!sink.isFull() && !withheld.isFull()) {
+      if (remaining == 0 || !entries.next()) {
         sink.flush();
         return false;
       }
-      remaining--;
-      sink.add(entries.key(), entries.value());
+      if (entries.isOverdue()) {
+        withheld.leaveOut(entries.key());
+      } else {
+        remaining--;
+        withheld.add(entries.key(), entries.value(), sink);
+      }
     }
     sink.flush();
     return true;
+  }
+
+  /** Returns true if the scan may go on at once, as an EVENTUAL one does. */
+  private boolean deleteOverdue(ShardCursor entries) {
+    if (view == View.PENDING_TOO) {
+      return true;
+    }
+    mayRead = false;
+    new OverdueKeys(entries.shard(), lane, readers, answers)
+        .delete(
+            withheld.overdue(),
+            entries.overdueEpoch(),
+            failure -> {
+              refusal.compareAndSet(null, failure);
+              mayRead = failure == null;
+              askForTurn();
+            });
+    return false;
   }
 
   /** Continues with the next shard, if there is one. Returns true if it can be read at once. */

@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 public final class Scans {
   private final Surroundings around;
   private final Executor scanners;
+  private final Executor readers;
 
   private final HeldCursors heldCursors;
   private final OpenScans openScans;
@@ -23,10 +24,11 @@ public final class Scans {
   public Scans(Surroundings around, ReadPool pool, NodeMetrics metrics, int maxScans) {
     this.around = around;
     scanners = pool.scanners();
+    readers = pool.multiReaders();
     heldCursors = pool.heldCursors();
 
     openScans = new OpenScans(maxScans, System::nanoTime);
-    memory = new ScanMemory(3 * around.admission().limitBytes());
+    memory = new ScanMemory(2 * around.admission().limitBytes());
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
 
@@ -77,6 +79,7 @@ public final class Scans {
             sink,
             around.answers(),
             scanners,
+            readers,
             share,
             place);
     if (query.moment() == 0) {

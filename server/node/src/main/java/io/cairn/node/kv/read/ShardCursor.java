@@ -1,7 +1,10 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.storage.StoreCursor;
+import io.cairn.storage.StoredRecord;
 import io.cairn.v1.Value;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -17,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class ShardCursor implements AutoCloseable {
   private final boolean reverse;
   private final StoreCursor stored;
+  private final Shard shard;
   private final ShardClock clock;
+  private final ReplicaStatus.Due overdue;
   private final @Nullable TailCopy tail;
   private final Deque<TailCopy.Pending> pending;
   private LongSupplier nanoTime = System::nanoTime;
@@ -30,15 +35,24 @@ final class ShardCursor implements AutoCloseable {
   private boolean storedAtRecord;
   private byte[] key = new byte[0];
   private @Nullable Value value;
+  private long expiryMillis;
 
   /**
-   * @param clock gives the remaining time to live of keys
+   * @param overdue {@link ReplicaStatus#overdue} from before the tail was copied
    * @param tail null to show only the store; otherwise copied before the snapshot was made.
    *     Operations that reached the store in between are in both, and are recognised by their
    *     offsets.
    */
-  ShardCursor(boolean reverse, StoreCursor stored, ShardClock clock, @Nullable TailCopy tail) {
-    this.clock = clock;
+  ShardCursor(
+      boolean reverse,
+      StoreCursor stored,
+      Shard shard,
+      ReplicaStatus.Due overdue,
+      @Nullable TailCopy tail) {
+    this.shard = shard;
+    clock = shard.clock();
+    boolean hasAllRenewals = tail != null || stored.appliedOffset() >= overdue.endOffset();
+    this.overdue = hasAllRenewals ? overdue : ReplicaStatus.NOTHING_OVERDUE;
     this.reverse = reverse;
     this.stored = stored;
     this.tail = tail;
@@ -78,6 +92,7 @@ final class ShardCursor implements AutoCloseable {
         value = newer.value();
         if (value != null) {
           key = newer.key();
+          expiryMillis = newer.expiryMillis();
           return true;
         }
       } else if (takeStored()) {
@@ -89,7 +104,11 @@ final class ShardCursor implements AutoCloseable {
   private boolean takeStored() {
     key = stored.key();
     boolean deleted = tail != null && tail.isDeleted(key, Long.MIN_VALUE);
-    value = deleted ? null : Lookup.value(stored.record(), clock, nanoTime);
+    if (!deleted) {
+      StoredRecord record = stored.record();
+      value = Lookup.value(record, clock, nanoTime);
+      expiryMillis = record.expiryMillis();
+    }
     mustStep = true;
     return !deleted;
   }
@@ -105,6 +124,19 @@ final class ShardCursor implements AutoCloseable {
   private int compare(byte[] a, byte[] b) {
     int order = Arrays.compareUnsigned(a, b);
     return reverse ? -order : order;
+  }
+
+  /** True if the entry's time had passed when the scan reached this shard. */
+  boolean isOverdue() {
+    return OverdueKeys.isOverdue(expiryMillis, overdue);
+  }
+
+  long overdueEpoch() {
+    return overdue.epoch();
+  }
+
+  Shard shard() {
+    return shard;
   }
 
   byte[] key() {

@@ -30,7 +30,7 @@ final class TailCopy {
    *
    * @param value null if it deletes the key
    */
-  record Pending(byte[] key, long offset, @Nullable Value value) {}
+  record Pending(byte[] key, long offset, long expiryMillis, @Nullable Value value) {}
 
   private final List<Pending> entries = new ArrayList<>();
   private final List<PendingTail.DeletedRange> ranges = new ArrayList<>();
@@ -69,7 +69,8 @@ final class TailCopy {
                   ByteString.copyFrom(slice.array(), slice.position(), valueBytes),
                   entry,
                   shard.clock());
-      entries.add(new Pending(pending.getKey().toByteArray(), entry.offset(), value));
+      entries.add(
+          new Pending(pending.getKey().toByteArray(), entry.offset(), entry.expiryMillis(), value));
     }
     return true;
   }

@@ -144,6 +144,11 @@ public abstract class WriteCall<R> extends PendingWrite {
   }
 
   @Override
+  protected long deadlineNanos() {
+    return caller.deadlineNanos();
+  }
+
+  @Override
   protected void flush() {
     caller.flush();
   }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class DiskReadsTest {
@@ -85,6 +86,18 @@ class DiskReadsTest {
     reads.add(new Read("d", () -> {}));
     readers.remove().run();
     assertThat(done).contains("read a", "read b", "read d").doesNotContain("read c");
+  }
+
+  @Test
+  void aReadThatWouldComeTooLateIsRefused() {
+    DiskReads reads = new DiskReads(readers::add, 1, 10);
+    reads.add(new Read("a", () -> {}));
+    long passed = System.nanoTime() - 1_000;
+    assertThatThrownBy(() -> reads.add(new Read("b", () -> {}), passed))
+        .isInstanceOf(RejectedExecutionException.class);
+    reads.add(new Read("c", () -> {}), passed + TimeUnit.HOURS.toNanos(1));
+    readers.remove().run();
+    assertThat(done).contains("read c").doesNotContain("read b");
   }
 
   private class Read implements DiskReads.DiskRead {

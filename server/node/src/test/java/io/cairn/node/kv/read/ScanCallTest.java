@@ -50,6 +50,7 @@ class ScanCallTest {
                   nodeId -> null,
                   () -> false),
               turns::add,
+              Runnable::run,
               new Share(admission, 1000),
               place)
           .begin();

@@ -1,0 +1,121 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.api.FailureStatus;
+import io.cairn.node.request.Answers;
+import io.cairn.node.shard.OwnWrite;
+import io.cairn.node.shard.PendingRead;
+import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.WriteResult;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes the keys that a read leaves out because their time has passed, while the sweep is late. A
+ * STRONG or session read answers only after that is committed. So no failover, clock or merge can
+ * bring such a key back, and the log remains the only record of what has expired.
+ */
+final class OverdueKeys {
+  private final Shard shard;
+  private final ReplyLane lane;
+  private final Executor readers;
+  private final Answers answers;
+
+  OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answers) {
+    this.shard = shard;
+    this.lane = lane;
+    this.readers = readers;
+    this.answers = answers;
+  }
+
+  /** True if a key with this expiry time is not to be shown. */
+  static boolean isOverdue(long expiryMillis, ReplicaStatus.Due overdue) {
+    return expiryMillis != 0 && expiryMillis <= overdue.millis();
+  }
+
+  /**
+   * Does not block. A key that was written again meanwhile stays.
+   *
+   * @param epoch in which the keys were found overdue
+   * @param then gets null when they are gone, or why the read must be refused; on any thread
+   */
+  void delete(List<Key> keys, long epoch, Consumer<@Nullable FailureStatus> then) {
+    try {
+      readers.execute(() -> propose(keys, epoch, then));
+    } catch (RejectedExecutionException full) {
+      then.accept(answers.of(WriteResult.Refusal.OVERLOADED, shard));
+    }
+  }
+
+  private void propose(List<Key> keys, long epoch, Consumer<@Nullable FailureStatus> then) {
+    Look look;
+    try {
+      look = Lookup.withoutValues(shard, keys.toArray(Key[]::new));
+    } catch (RuntimeException failed) {
+      then.accept(answers.ofUnread(failed));
+      return;
+    }
+    // The replica deletes each due key before it lets a guard decide.
+    Guard guard = new Guard(look, List.of(Operation.expire(keys.get(0))), newest -> null);
+    OwnWrite.propose(
+        shard,
+        lane,
+        guard,
+        result -> {
+          if (result instanceof WriteResult.NotMet decided && decided.epoch() == epoch) {
+            awaitCommit(decided, then);
+          } else if (result instanceof WriteResult.LookAgain) {
+            // Smaller looks take less time, so that a busy store no longer overtakes them.
+            deleteInHalves(keys, epoch, then);
+          } else if (result instanceof WriteResult.Refused refused) {
+            then.accept(answers.of(forARead(refused.reason()), shard));
+          } else {
+            then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
+          }
+        });
+  }
+
+  /** A read may always be repeated: while the shard cannot be written, no key counts as overdue. */
+  private static WriteResult.Refusal forARead(WriteResult.Refusal reason) {
+    return reason == WriteResult.Refusal.DISK_FULL ? WriteResult.Refusal.NOT_SERVING : reason;
+  }
+
+  private void deleteInHalves(List<Key> keys, long epoch, Consumer<@Nullable FailureStatus> then) {
+    int half = (keys.size() + 1) / 2;
+    delete(
+        keys.subList(0, half),
+        epoch,
+        failure -> {
+          if (failure != null || half == keys.size()) {
+            then.accept(failure);
+          } else {
+            delete(keys.subList(half, keys.size()), epoch, then);
+          }
+        });
+  }
+
+  private void awaitCommit(WriteResult.NotMet decided, Consumer<@Nullable FailureStatus> then) {
+    shard.whenCommitted(
+        decided.epoch(),
+        decided.offset(),
+        new PendingRead(lane, System.nanoTime()) {
+          @Override
+          protected void onReadable() {
+            then.accept(null);
+          }
+
+          @Override
+          protected void onRefused(WriteResult.Refusal reason) {
+            then.accept(answers.of(reason, shard));
+          }
+        });
+  }
+}

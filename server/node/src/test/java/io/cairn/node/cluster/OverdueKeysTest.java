@@ -1,0 +1,105 @@
+package io.cairn.node.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.client.CairnClient;
+import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.KeyRange;
+import io.cairn.client.ScanOptions;
+import io.cairn.node.kv.read.Lookup;
+import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.replica.PendingTail;
+import io.cairn.storage.StoreBatch;
+import io.cairn.v1.Consistency;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Reads while the sweep is late. The keys get no deadlines, so that the sweep never finds them. */
+@Tag("cluster")
+@Timeout(120)
+class OverdueKeysTest {
+  private static final int KEYS = 4_000;
+
+  @TempDir Path directory;
+
+  @Test
+  void noReadShowsThemAndOnlyEventualReadsLeaveThemInTheStore() {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, TestCluster.withLongTimeouts(Map.of()))) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      TestCalls.put(cluster, "first", "opens the epoch");
+      Shard leader = cluster.node(cluster.leader()).shards().get(0);
+      for (int id = 1; id <= 3; id++) {
+        plant(cluster.node(id).shards().get(0), leader.status().logEndOffset());
+        assertThat(
+                TestCalls.get(cluster.node(id), "EVENTUAL/10001", Consistency.CONSISTENCY_EVENTUAL))
+            .isNullOrEmpty();
+      }
+      try (CairnClient client =
+          CairnClient.connect("127.0.0.1:" + cluster.node(1).ports().client())) {
+        for (ConsistencyLevel level : ConsistencyLevel.values()) {
+          String name = level.name();
+          boolean stays = level == ConsistencyLevel.EVENTUAL;
+          assertThat(client.get(key(name, 1), level)).isNull();
+          assertThat(client.exists(key(name, 2), level)).isFalse();
+          assertThat(client.multiGet(List.of(key(name, 3), key(name, 100)), level))
+              .extracting(Objects::nonNull)
+              .containsExactly(false, true);
+          for (int i = 1; i <= 3; i++) {
+            assertThat(has(leader, key(name, i))).isEqualTo(stays);
+          }
+          assertThat(count(client, under(name).at(level).limit(3))).isEqualTo(3);
+          assertThat(count(client, under(name).at(level).reversed())).isEqualTo(KEYS / 100);
+          assertThat(has(leader, key(name, KEYS - 1))).isEqualTo(stays);
+        }
+        assertThat(count(client, under("EVENTUAL").atOneMoment())).isEqualTo(KEYS / 100);
+        assertThat(has(leader, key("EVENTUAL", 1))).isFalse();
+      }
+    }
+  }
+
+  /** Each hundredth key expires in the far future, and the others have expired long ago. */
+  private static void plant(Shard shard, long offset) {
+    await()
+        .until(
+            () ->
+                shard.status().appliedOffset() == offset && shard.status().overdue().millis() > 0);
+    try (StoreBatch batch = shard.store().newBatch()) {
+      for (ConsistencyLevel level : ConsistencyLevel.values()) {
+        for (int i = 0; i < KEYS; i++) {
+          byte[] key = key(level.name(), i);
+          batch.put(key, 0, key.length, 0, 1, 1, 1, i % 100 == 0 ? 1L << 50 : 1);
+        }
+      }
+      batch.forgetDeadlines(1L << 50);
+      shard.store().apply(batch, offset);
+    }
+  }
+
+  private static boolean has(Shard shard, byte[] key) {
+    PendingTail.Entry found = Lookup.withoutValues(shard, Key.of(key)).found(0);
+    return found != null && !found.deleted();
+  }
+
+  private static long count(CairnClient client, ScanOptions options) {
+    return client.async().scan(options, entry -> {}).join();
+  }
+
+  private static ScanOptions under(String prefix) {
+    return ScanOptions.in(KeyRange.prefix(prefix.getBytes(UTF_8)));
+  }
+
+  private static byte[] key(String prefix, int number) {
+    return (prefix + "/" + (10_000 + number)).getBytes(UTF_8);
+  }
+}
