@@ -1,6 +1,9 @@
 package io.cairn.reliability;
 
 import io.cairn.reliability.Experiment.Report;
+import io.cairn.reliability.size.Ageing;
+import io.cairn.reliability.size.JobCosts;
+import io.cairn.reliability.size.Overload;
 import io.cairn.reliability.sweep.Sweep;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,6 +46,7 @@ public final class Driver {
         "growth",
         "small-heaps",
         "machines",
+        "overload",
         "scaling",
         "relief"
       })
@@ -63,6 +67,7 @@ public final class Driver {
           case "growth" -> Growth.run(experiment);
           case "small-heaps" -> SmallHeaps.run(experiment, runs);
           case "machines" -> SixMachines.run(experiment);
+          case "overload" -> Overload.run(experiment.cairn(), experiment.directory());
           case "scaling" -> Scaling.run(experiment);
           case "relief" -> Relief.run(experiment);
           default -> throw new IllegalArgumentException("unknown experiment " + name);
@@ -73,6 +78,25 @@ public final class Driver {
   private static boolean print(String name, Report report) {
     System.out.println(name + ": " + report);
     return report.good();
+  }
+
+  @Command
+  int ageing(
+      @Parameters(paramLabel = "DURATION") String time,
+      @Parameters(paramLabel = "MIB", arity = "0..1", defaultValue = "5120") int mib)
+      throws Exception {
+    return Ageing.run(cairn.toRealPath(), folder(), Duration.parse("PT" + time), mib) ? 0 : 1;
+  }
+
+  @Command
+  void sizes(
+      @Parameters(paramLabel = "SHARDS") int shards,
+      @Parameters(paramLabel = "MIB", arity = "0..1", defaultValue = "5120") int mib)
+      throws Exception {
+    if (shards != 1 && shards != 64) {
+      throw new IllegalArgumentException("SHARDS is " + shards + ": the cluster has 1 or 64.");
+    }
+    JobCosts.run(cairn.toRealPath(), folder(), mib, shards > 1);
   }
 
   @Command

@@ -68,7 +68,7 @@ final class SmallHeaps implements AutoCloseable {
             .build();
   }
 
-  /** Returns true if no confirmed key is missing at the end. */
+  /** Returns true if no STRONG put has failed, and no confirmed key is missing at the end. */
   static boolean run(Experiment experiment, int shards) throws InterruptedException {
     Program small =
         Program.cairn(experiment.cairn())
@@ -113,7 +113,10 @@ final class SmallHeaps implements AutoCloseable {
             + " confirmed STRONG puts are missing; "
             + keys.failed()
             + " had failed");
-    return lost == 0;
+    if (keys.failed() > 0) {
+      tell("the last failure: " + keys.lastFailureOrNull());
+    }
+    return lost == 0 && keys.failed() == 0;
   }
 
   /** Returns the number of all confirmed writes. */
@@ -233,7 +236,12 @@ final class SmallHeaps implements AutoCloseable {
   private void tell(String what) {
     experiment
         .out()
-        .println(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos) + " s: " + what);
+        .println(
+            TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos)
+                + " s, "
+                + keys.failed()
+                + " failed puts: "
+                + what);
   }
 
   @Override

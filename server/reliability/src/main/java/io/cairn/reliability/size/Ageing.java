@@ -1,0 +1,208 @@
+package io.cairn.reliability.size;
+
+import io.cairn.client.CairnClient;
+import io.cairn.reliability.Shell;
+import io.cairn.rig.LocalNode;
+import io.cairn.rig.Waits;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A cluster that ages. Three nodes hold much more than their memory, and serve a {@link DailyLoad},
+ * {@link SlowReaders} and a continuous backup. One reboots, and one is replaced. The run fails if a
+ * call fails, if one of the {@link Trends} keeps growing, or if a restore differs from the data.
+ */
+public final class Ageing {
+  private static final int SAMPLE_MILLIS = 10_000;
+  private static final int REBOOT_MILLIS = 30_000;
+  private static final int CUT_SECONDS = 15;
+
+  /** The gauges that measure a backlog, each with the difference that is only noise. */
+  private static final Map<String, Double> BACKLOGS =
+      Map.of(
+          "cairn_expiry_lag_seconds",
+          1.0,
+          "cairn_follower_lag_seconds",
+          1.0,
+          "cairn_store_backlog",
+          4.0,
+          "cairn_feeds_lag_operations",
+          100_000.0,
+          "cairn_feeds_unsent_bytes",
+          1e6,
+          "cairn_in_flight_bytes",
+          1e7,
+          "cairn_backup_age_seconds",
+          (double) CUT_SECONDS);
+
+  private final LimitedCluster cluster;
+  private final Trends trends = new Trends();
+  private final Set<String> wrong = new LinkedHashSet<>();
+
+  private Ageing(LimitedCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns true if all went well. */
+  public static boolean run(Path cairn, Path folder, Duration time, int mib)
+      throws IOException, InterruptedException {
+    Path backups = folder.resolve("backups");
+    Set<String> wrong;
+    String data;
+    try (LimitedCluster cluster = new LimitedCluster(cairn, folder)) {
+      cluster.start(3, Documents.splitKeys());
+      Ageing ageing = new Ageing(cluster);
+      data = ageing.live(Documents.ofMib(mib), time, backups);
+      wrong = ageing.wrong;
+    }
+    try (LimitedCluster copy = new LimitedCluster(cairn, folder.resolve("restored"))) {
+      copy.start(1, Documents.splitKeys());
+      Shell.run(copy.command("restore", backups, "--lower-versions"));
+      try (CairnClient client = copy.client()) {
+        String restored = Documents.digest(client);
+        tell("the cluster had " + data + ", and the restore has " + restored);
+        if (!restored.equals(data)) {
+          wrong.add("the restore differs from the data");
+        }
+      }
+    }
+    tell(wrong.isEmpty() ? "ageing: passed" : "ageing: FAILED: " + wrong);
+    return wrong.isEmpty();
+  }
+
+  /** Returns the digest of the data, which the backup's last cut must have too. */
+  private String live(Documents documents, Duration time, Path backups)
+      throws IOException, InterruptedException {
+    try (CairnClient client = cluster.client();
+        CairnClient slow = cluster.client()) {
+      tell("loading " + documents.count() + " documents");
+      documents.load(client);
+      Process follow =
+          new ProcessBuilder(
+                  cluster.command("backup", "follow", backups, "--cut-every=" + CUT_SECONDS + "s"))
+              .redirectErrorStream(true)
+              .redirectOutput(backups.resolveSibling("follow.log").toFile())
+              .start();
+      try {
+        DailyLoad load = new DailyLoad(client);
+        load.start(documents);
+        serve(load, new SlowReaders(slow), time, follow);
+        Waits.pauseMillis(SAMPLE_MILLIS); // for the last tokens to expire
+        Instant quiet = Instant.now();
+        String digest = Documents.digest(client);
+        if (!Waits.until(
+                LimitedCluster.PATIENCE, 1_000, () -> !follow.isAlive() || hasCutSince(quiet))
+            || !follow.isAlive()) {
+          wrong.add("the backup takes no cuts: see follow.log");
+        }
+        return digest;
+      } finally {
+        follow.destroyForcibly().waitFor();
+      }
+    }
+  }
+
+  private boolean hasCutSince(Instant time) {
+    try {
+      DoubleSummaryStatistics age = cluster.metrics(1).get("cairn_backup_age_seconds");
+      return age != null && age.getMax() < Duration.between(time, Instant.now()).toSeconds() - 1;
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  private void serve(DailyLoad load, SlowReaders readers, Duration time, Process follow)
+      throws IOException, InterruptedException {
+    readers.start();
+    Instant start = Instant.now();
+    int faults = 0;
+    while (Instant.now().isBefore(start.plus(time))) {
+      Waits.pauseMillis(SAMPLE_MILLIS);
+      cluster.requireAlive();
+      sample(load, readers, follow);
+      if (faults < 2
+          && Instant.now().isAfter(start.plus(time.multipliedBy(faults + 1L).dividedBy(5)))) {
+        load.onFaultEdge();
+        cluster.kill(2 + faults);
+        load.onFaultEdge();
+        comeBack(2 + faults, faults == 1);
+        faults++;
+      }
+    }
+    load.finish();
+    readers.finish();
+    wrong.addAll(load.failures());
+    wrong.addAll(readers.failures());
+    trends.growing().forEach(name -> wrong.add(name + " keeps growing"));
+    tell(load.answered() + " operations; the medians of the four quarters:\n" + trends.table());
+  }
+
+  private void comeBack(int id, boolean isReplaced) {
+    tell("node " + id + (isReplaced ? " is replaced" : " reboots"));
+    if (isReplaced) {
+      cluster.wipe(id);
+    }
+    Waits.pauseMillis(REBOOT_MILLIS);
+    cluster.rejoin(id);
+    tell("all are in sync");
+  }
+
+  private void sample(DailyLoad load, SlowReaders readers, Process follow) throws IOException {
+    double p99Millis = load.takeLatencies().percentileNanos(99) / 1e6;
+    trends.add("p99 of small calls, ms", 50, p99Millis);
+    trends.add(
+        "memory of the backup, MiB", 0, (double) LimitedCluster.memoryMib(follow.toHandle()));
+    Map<String, Double> backlogs = new HashMap<>();
+    List<Long> memories = new ArrayList<>();
+    for (LocalNode node : cluster.nodes()) {
+      memories.add(LimitedCluster.memoryMib(node.handle()));
+      trends.add("memory of node " + node.id() + ", MiB", 0, (double) memories.get(node.id() - 1));
+      trends.add(
+          "disk of node " + node.id() + ", MiB",
+          0,
+          (double) (bytesIn(cluster.data(node.id()).toFile()) >> 20));
+      try (Stream<Path> files = Files.list(Path.of("/proc/" + node.handle().pid() + "/fd"))) {
+        trends.add("open files of node " + node.id(), 0, (double) files.count());
+      }
+      cluster
+          .metrics(node.id())
+          .forEach((name, values) -> backlogs.merge(name, values.getMax(), Math::max));
+    }
+    BACKLOGS.forEach(
+        (name, noise) -> trends.add(name, noise, Objects.requireNonNull(backlogs.get(name), name)));
+    tell(
+        "p99 "
+            + Math.round(p99Millis)
+            + " ms, memory "
+            + memories
+            + " MiB, failures "
+            + load.failures()
+            + readers.failures());
+  }
+
+  private static long bytesIn(File file) {
+    File[] inside = file.listFiles();
+    return inside == null ? file.length() : Arrays.stream(inside).mapToLong(Ageing::bytesIn).sum();
+  }
+
+  private static void tell(String line) {
+    System.out.println(LocalTime.now(ZoneOffset.UTC).withNano(0) + " " + line);
+  }
+}
