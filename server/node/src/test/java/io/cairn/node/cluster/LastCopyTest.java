@@ -118,6 +118,11 @@ class LastCopyTest {
     long epoch = cluster.epoch();
     cluster.stop(2);
     cluster.stop(1);
+    // The quorum's log stays, or its history would fork as well, and node 2 could not always
+    // follow.
+    DurableFiles.delete(older.resolve("metadata-quorum"));
+    Files.move(
+        cluster.dataDirectory(1).resolve("metadata-quorum"), older.resolve("metadata-quorum"));
     cluster.wipe(1);
     Files.move(older, cluster.dataDirectory(1));
     cluster.start(1);
