@@ -138,9 +138,12 @@ public final class LinkMeter {
     roundTripMicros = Math.max(1, sorted[(sorted.length - 1) / 4]);
   }
 
-  /** Notes how long a probe has waited for the thread that sends it. */
+  /**
+   * Notes how long a probe has waited for the thread that sends it. A starved process is quick now
+   * and then, so a long wait counts for some seconds.
+   */
   public void onBusy(long micros) {
-    busyMicros = Math.max(micros, busyMicros / 2);
+    busyMicros = Math.max(micros, busyMicros * 7 / 8);
   }
 
   public void onMarkerEcho() {
