@@ -3,13 +3,11 @@ package io.cairn.backup;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Run;
-import io.cairn.backup.files.Target;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -35,7 +33,7 @@ final class Audit implements AutoCloseable {
       @Nullable Duration keep,
       List<Run> continued,
       Set<String> recorded) {
-    BackupDirectory directory = shared.forAudit(StoppableTarget::new, recorded);
+    BackupDirectory directory = shared.forAudit(() -> isClosed, recorded);
     task =
         new FutureTask<>(
             () -> {
@@ -75,46 +73,5 @@ final class Audit implements AutoCloseable {
   public void close() {
     isClosed = true;
     Uninterruptibles.awaitUninterruptibly(end);
-  }
-
-  /** An interrupt would fail a read instead, and a sound run could then be deleted as damaged. */
-  private final class StoppableTarget implements Target {
-    private final Target target;
-
-    StoppableTarget(Target target) {
-      this.target = target;
-    }
-
-    private Target open() {
-      if (isClosed) {
-        throw new CancellationException();
-      }
-      return target;
-    }
-
-    @Override
-    public void create(String name, byte[] content) throws IOException {
-      open().create(name, content);
-    }
-
-    @Override
-    public byte[] read(String name) throws IOException {
-      return open().read(name);
-    }
-
-    @Override
-    public Map<String, Long> list() throws IOException {
-      return open().list();
-    }
-
-    @Override
-    public void delete(String name) throws IOException {
-      open().delete(name);
-    }
-
-    @Override
-    public String place(String name) {
-      return target.place(name);
-    }
   }
 }

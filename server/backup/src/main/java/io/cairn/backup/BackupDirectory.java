@@ -10,6 +10,7 @@ import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.RunReader;
 import io.cairn.backup.files.RunWriter;
+import io.cairn.backup.files.StoppableTarget;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
 import io.cairn.client.CairnException;
@@ -26,10 +27,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -95,8 +96,9 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /** Returns the same directory for another thread, which leaves these runs alone. */
-  BackupDirectory forAudit(UnaryOperator<Target> access, Set<String> recordedRuns) {
-    BackupDirectory same = new BackupDirectory(access.apply(target), clock, listener);
+  BackupDirectory forAudit(BooleanSupplier isStopped, Set<String> recordedRuns) {
+    BackupDirectory same =
+        new BackupDirectory(new StoppableTarget(target, isStopped), clock, listener);
     same.leastRuns = leastRuns;
     same.recorded = recordedRuns;
     return same;
