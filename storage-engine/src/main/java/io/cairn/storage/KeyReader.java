@@ -61,6 +61,17 @@ final class KeyReader {
     }
   }
 
+  void prefetch(byte[] key) {
+    handles.enter();
+    try {
+      handles.db.get(handles.readOptions, StoreFormat.lowerBound(key), new byte[1]);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("get", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
   @Nullable StoredRecord getCached(byte[] key) {
     handles.enter();
     try {

@@ -173,6 +173,9 @@ public interface KeyValueStore extends AutoCloseable {
    */
   default void limitOpenFiles(int tableFiles) {}
 
+  /** Reads a key into the store's cache, without copying its value to the heap. */
+  default void prefetch(byte[] key) {}
+
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
 

@@ -107,6 +107,11 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public void prefetch(byte[] key) {
+    reader.prefetch(key);
+  }
+
+  @Override
   public void multiGet(List<byte[]> keys, MultiGetVisitor visitor) {
     reader.multiGet(keys, visitor);
   }

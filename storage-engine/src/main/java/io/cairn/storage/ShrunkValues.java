@@ -30,6 +30,9 @@ final class ShrunkValues {
   /** A file is rewritten if that frees this share of it. */
   private static final double LEAST_SHARE = 0.3;
 
+  /** A compaction may take this many times the file's size. */
+  private static final int MOST_REWRITTEN = 4;
+
   private final RocksHandles handles;
 
   /** The files that the search under way has yet to sample. */
@@ -56,7 +59,9 @@ final class ShrunkValues {
     KeyValueStore.Tidiness left = KeyValueStore.Tidiness.MORE_TO_SEARCH;
     if (file != null) {
       unsampled.remove(file.fileName());
-      if (garbageShare(file) >= LEAST_SHARE) {
+      // The compaction rewrites all files of these keys, and they also decide where samples fall.
+      long rangeBytes = RangeSize.inFiles(handles).bytes(file.smallestKey(), file.largestKey());
+      if (file.size() >= rangeBytes / MOST_REWRITTEN && garbageShare(file) >= LEAST_SHARE) {
         handles.deleted.compact(file, roomBytes);
         left = KeyValueStore.Tidiness.MORE_GARBAGE;
       }
@@ -73,6 +78,7 @@ final class ShrunkValues {
         ReadOptions uncached = new ReadOptions().setFillCache(false)) {
       reader.open(Path.of(file.path(), file.fileName()).toString());
       double shares = 0;
+      Set<ByteBuffer> sampled = new HashSet<>();
       try (SstFileReaderIterator entries = reader.newIterator(uncached)) {
         for (int sample = 0; sample < SAMPLES; sample++) {
           // A large value ends its block, and the place lies just behind a block.
@@ -82,6 +88,9 @@ final class ShrunkValues {
           if (entries.isValid()) {
             byte[] key = entries.key();
             int before = key.length + entries.value(ByteBuffer.wrap(firstByte));
+            if (!sampled.add(ByteBuffer.wrap(key)) && before < file.size() / SAMPLES) {
+              continue; // the data of other files lies behind this small entry
+            }
             int now = handles.db.get(uncached, key, firstByte);
             shares +=
                 now == RocksDB.NOT_FOUND

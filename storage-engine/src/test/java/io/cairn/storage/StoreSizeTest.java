@@ -127,6 +127,20 @@ class StoreSizeTest {
   }
 
   @Test
+  void aSmallFileDoesNotMakeALargeStoreRewriteItself() {
+    put(1_000, 1_300, 60_000);
+    store.flush();
+    put(0, 30, 60_000);
+    put(500, 501, 8);
+    put(2_000, 2_001, 8);
+    store.flush();
+    delete(500, 501, 1);
+    List<String> files = store.tableFiles();
+    tidy();
+    assertThat(store.tableFiles()).isEqualTo(files);
+  }
+
+  @Test
   void renewalsLeaveNoDeadlinesBehind() {
     int sessions = 640;
     for (int round = 1; round <= 150; round++) {

@@ -39,6 +39,11 @@ public final class Share {
     return true;
   }
 
+  /** Returns a new, empty share of the same budget, for bytes that the call holds only briefly. */
+  public Share another() {
+    return new Share(admission, 0);
+  }
+
   public synchronized void end() {
     if (!ended) {
       ended = true;

@@ -46,7 +46,7 @@ final class Pacing {
     this.answers = answers;
     this.replica = replica;
     confirmations = new Throttle<>(CONFIRMATION_NANOS, answers);
-    expiring = new Throttle<>(CONFIRMATION_NANOS, answers);
+    expiring = new Throttle<>(CONFIRMATION_NANOS, this::onLeftExpiring);
     long staysInSyncMillis = lagTimeoutMillis / 4 - Shards.TICK_MILLIS;
     acknowledgements =
         new Throttle<>(
@@ -63,6 +63,14 @@ final class Pacing {
       answers.accept(write);
     } else {
       confirmations.add(write, Guard.bytes(complete.proposal().operations()), System.nanoTime());
+    }
+  }
+
+  private void onLeftExpiring(PendingWrite write) {
+    if (confirmations.isOpen()) {
+      answers.accept(write);
+    } else {
+      confirmations.add(write, write.queuedBytes, System.nanoTime());
     }
   }
 

@@ -157,7 +157,7 @@ final class ShardExpiry implements ExpirySweep.Node {
     if (sweep.hasMore() || sweep.lateMillis() > SweepRate.LATE_MILLIS) {
       onLate.accept(this);
     }
-    report(expired, deadlines);
+    report(expired, sweep.hasMore() ? deadlines : 0); // only full batches show its speed
   }
 
   private void report(int expired, int deadlines) {

@@ -303,7 +303,7 @@ public final class MultiGetCall {
         if (!part.overdueKeys.isEmpty()) {
           waitingShards.incrementAndGet();
           new OverdueKeys(part.shard, lane, readers, answers)
-              .delete(part.overdueKeys, part.overdue.epoch(), this::onExpired);
+              .delete(part.overdueKeys, part.overdue, this::onExpired);
         }
         SessionRead session = part.session;
         boolean certain =

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,18 +45,19 @@ final class OverdueKeys {
   /**
    * Does not block. A key that was written again meanwhile stays.
    *
-   * @param epoch in which the keys were found overdue
+   * @param overdue by which the keys were found overdue
    * @param then gets null when they are gone, or why the read must be refused; on any thread
    */
-  void delete(List<Key> keys, long epoch, Consumer<@Nullable FailureStatus> then) {
+  void delete(List<Key> keys, ReplicaStatus.Due overdue, Consumer<@Nullable FailureStatus> then) {
     try {
-      readers.execute(() -> propose(keys, epoch, then));
+      readers.execute(() -> propose(keys, overdue, then));
     } catch (RejectedExecutionException full) {
       then.accept(answers.of(WriteResult.Refusal.OVERLOADED, shard));
     }
   }
 
-  private void propose(List<Key> keys, long epoch, Consumer<@Nullable FailureStatus> then) {
+  private void propose(
+      List<Key> keys, ReplicaStatus.Due overdue, Consumer<@Nullable FailureStatus> then) {
     Look look;
     try {
       look = Lookup.withoutValues(shard, keys.toArray(Key[]::new));
@@ -70,11 +72,18 @@ final class OverdueKeys {
         lane,
         guard,
         result -> {
-          if (result instanceof WriteResult.NotMet decided && decided.epoch() == epoch) {
-            awaitCommit(decided, then);
+          if (result instanceof WriteResult.NotMet decided && decided.epoch() == overdue.epoch()) {
+            if (IntStream.range(0, look.count())
+                .mapToObj(look::found)
+                .anyMatch(left -> left != null && left.isDue(overdue.millis()))) {
+              then.accept(
+                  answers.of(WriteResult.Refusal.LOCKED, shard)); // a transaction has read it
+            } else {
+              awaitCommit(decided, then);
+            }
           } else if (result instanceof WriteResult.LookAgain) {
             // Smaller looks take less time, so that a busy store no longer overtakes them.
-            deleteInHalves(keys, epoch, then);
+            deleteInHalves(keys, overdue, then);
           } else if (result instanceof WriteResult.Refused refused) {
             then.accept(answers.of(forARead(refused.reason()), shard));
           } else {
@@ -88,16 +97,17 @@ final class OverdueKeys {
     return reason == WriteResult.Refusal.DISK_FULL ? WriteResult.Refusal.NOT_SERVING : reason;
   }
 
-  private void deleteInHalves(List<Key> keys, long epoch, Consumer<@Nullable FailureStatus> then) {
+  private void deleteInHalves(
+      List<Key> keys, ReplicaStatus.Due overdue, Consumer<@Nullable FailureStatus> then) {
     int half = (keys.size() + 1) / 2;
     delete(
         keys.subList(0, half),
-        epoch,
+        overdue,
         failure -> {
           if (failure != null || half == keys.size()) {
             then.accept(failure);
           } else {
-            delete(keys.subList(half, keys.size()), epoch, then);
+            delete(keys.subList(half, keys.size()), overdue, then);
           }
         });
   }

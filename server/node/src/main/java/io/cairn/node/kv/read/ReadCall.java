@@ -266,7 +266,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       found = null;
       if (session != null || level == Consistency.STRONG) {
         new OverdueKeys(shard, lane(), diskReads, answers)
-            .delete(List.of(Key.of(key)), overdue.epoch(), this::onExpired);
+            .delete(List.of(Key.of(key)), overdue, this::onExpired);
         return;
       }
     }

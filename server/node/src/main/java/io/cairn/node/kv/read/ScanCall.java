@@ -90,6 +90,7 @@ final class ScanCall {
   private View view = View.NEWEST;
   private @Nullable ShardCursor cursor;
   private final WithheldEntries withheld = new WithheldEntries();
+  private Share withheldShare;
   private boolean sentAny;
   private long remaining;
   private boolean ended;
@@ -115,6 +116,7 @@ final class ScanCall {
     this.scanners = scanners;
     this.readers = readers;
     this.share = share;
+    withheldShare = share.another();
     this.place = place;
     this.rest = selection.range().isEmpty() ? null : selection.range();
     this.remaining = selection.limit();
@@ -279,6 +281,8 @@ final class ScanCall {
       return false;
     }
     ShardCursor entries = Objects.requireNonNull(cursor);
+    withheld.releaseTo(sink); // before any wait for the client
+    withheldShare.end();
     for (int message = 0; message < MESSAGES_PER_TURN; message++) {
       if (!sink.observer().isReady()) {
         place.onIdle();
@@ -369,7 +373,7 @@ final class ScanCall {
 
   /** Sends one message. Returns false if it was the last of the shard, or of the scan. */
   private boolean fill(ShardCursor entries) {
-    withheld.releaseTo(sink);
+
     while (!sink.isFull() && !withheld.isFull()) {
       if (remaining == 0 || !entries.next()) {
         sink.flush();
@@ -389,13 +393,19 @@ final class ScanCall {
   /** Returns true if the scan may go on at once, as an EVENTUAL one does. */
   private boolean deleteOverdue(ShardCursor entries) {
     if (view == View.PENDING_TOO) {
+      withheld.releaseTo(sink);
       return true;
+    }
+    withheldShare = share.another();
+    if (!withheldShare.tryGrowByValue(withheld.bytes())) {
+      refuse(answers.notAdmitted(Failure.OVERLOADED));
+      return false;
     }
     mayRead = false;
     new OverdueKeys(entries.shard(), lane, readers, answers)
         .delete(
             withheld.overdue(),
-            entries.overdueEpoch(),
+            entries.overdue(),
             failure -> {
               refusal.compareAndSet(null, failure);
               mayRead = failure == null;
@@ -433,6 +443,7 @@ final class ScanCall {
     }
     ended = true;
     closeCursor();
+    withheldShare.end();
     share.end();
     place.giveBack();
   }

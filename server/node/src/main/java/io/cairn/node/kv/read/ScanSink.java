@@ -188,6 +188,12 @@ public abstract class ScanSink<R> implements Refusable {
     return gatheredBytes >= chunkBytes;
   }
 
+  /** Sends an empty message, so that a client does not take a long search for a dead node. */
+  final void sendSignOfLife() {
+    flush();
+    observer.onNext(takeMessage());
+  }
+
   final void flush() {
     if (gatheredBytes > 0) {
       if (claim != null) {

@@ -131,8 +131,8 @@ final class ShardCursor implements AutoCloseable {
     return OverdueKeys.isOverdue(expiryMillis, overdue);
   }
 
-  long overdueEpoch() {
-    return overdue.epoch();
+  ReplicaStatus.Due overdue() {
+    return overdue;
   }
 
   Shard shard() {

@@ -41,17 +41,25 @@ final class WithheldEntries {
     return bytes >= MOST_BYTES;
   }
 
+  long bytes() {
+    return bytes;
+  }
+
   List<Key> overdue() {
     return List.copyOf(overdue);
   }
 
   void releaseTo(ScanSink<?> sink) {
+    if (isFull() && shown.isEmpty()) {
+      sink.sendSignOfLife();
+    }
     for (Map.Entry<byte[], Value> entry : shown) {
       sink.add(entry.getKey(), entry.getValue());
       if (sink.isFull()) {
         sink.flush();
       }
     }
+    sink.flush();
     overdue.clear();
     shown.clear();
     bytes = 0;
