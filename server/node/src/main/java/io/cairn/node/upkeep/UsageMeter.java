@@ -71,14 +71,17 @@ final class UsageMeter {
   /**
    * How busy a shard is.
    *
+   * @param of the replica that was measured
    * @param worked nanoseconds in which its replica worked
    */
-  private record Load(Rate operations, Rate worked) {
-    static final Load NONE = new Load(Rate.NONE, Rate.NONE);
+  record Load(@Nullable ReplicaStatus of, Rate operations, Rate worked) {
+    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE);
 
-    Load next(Shard shard, long now) {
+    /** A snapshot makes a new replica whose log end has jumped, which is no load. */
+    Load next(ReplicaStatus replica, long allOperations, long workedNanos, long now) {
+      Load last = replica.equals(of) ? this : NONE;
       return new Load(
-          operations.next(shard.operations(), now), worked.next(shard.workedNanos(), now));
+          replica, last.operations.next(allOperations, now), last.worked.next(workedNanos, now));
     }
   }
 
@@ -133,7 +136,10 @@ final class UsageMeter {
       if (shard.feedSourceOrNull() instanceof ReplicaFeedSource feeds && feeds.takeCopied()) {
         copied.add(shard.number());
       }
-      Load load = loads.getOrDefault(shard.number(), Load.NONE).next(shard, now);
+      Load load =
+          loads
+              .getOrDefault(shard.number(), Load.NONE)
+              .next(shard.status(), shard.operations(), shard.workedNanos(), now);
       newer.put(shard.number(), load);
       Look look = look(shard, load);
       newerLooks.put(shard.number(), look);

@@ -4,9 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.shard.TestEngines;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.replica.Replica;
+import io.cairn.replication.core.replica.ReplicaOptions;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.Start;
 import io.cairn.storage.InMemoryStore;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,5 +29,17 @@ class UsageMeterTest {
       meter.measure(List.of(), ClusterMetadata.empty());
     }
     assertThat(meter.usage().busy()).isTrue();
+  }
+
+  @Test
+  void aSnapshotIsNoLoad() {
+    ProcessId self = new ProcessId(1, new UUID(1, 1), 1);
+    long second = 1_000_000_000;
+    ReplicaStatus empty = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
+    ReplicaStatus copied = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
+    UsageMeter.Load load =
+        UsageMeter.Load.NONE.next(empty, 0, 0, second).next(copied, 64_000, 0, 2 * second);
+    assertThat(load.operations().perSecond()).isZero();
+    assertThat(load.next(copied, 65_000, 0, 3 * second).operations().perSecond()).isPositive();
   }
 }
