@@ -30,6 +30,10 @@ final class LogState {
 
   private final ReplicaStatus status;
   private final ShardClock clock;
+
+  /** The recent peak of uncommitted operations. It fades slowly, because retries come later. */
+  private double mostUncommitted;
+
   private final EpochHistory epochHistory;
 
   // Records by their last offsets
@@ -117,9 +121,16 @@ final class LogState {
     return true;
   }
 
-  /** Resizes the {@link RetryWindow}. That copies it, so a small change is ignored. */
+  /**
+   * Resizes the {@link RetryWindow}. That copies it, so a small change is ignored. Uncommitted
+   * operations may double it, because the writes that wait for them name an offset before them.
+   */
   void fitWindow(ReplicaOptions options, NodeBudget.Account account) {
-    int wanted = account.windowOperations(options.retryWindowOperations());
+    int share = account.windowOperations(options.retryWindowOperations());
+    mostUncommitted =
+        Math.max(mostUncommitted, (double) (retryWindow.endOffset() - status.highWatermark()));
+    int wanted =
+        (int) Math.min(options.retryWindowOperations(), share + Math.min(share, mostUncommitted));
     if (wanted == options.retryWindowOperations()
         || Math.abs(wanted - retryWindow.capacity()) > wanted / 4) {
       retryWindow.capacity(wanted);
@@ -128,6 +139,7 @@ final class LogState {
 
   /** Frees the memory that an earlier burst has left. */
   void shrink(long windowLogBytes) {
+    mostUncommitted *= 0.95;
     kept.limit(windowLogBytes, retryWindow.startOffset());
     pendingTail.shrink();
     unsynced.shrink();

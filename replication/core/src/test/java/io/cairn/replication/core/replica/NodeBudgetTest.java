@@ -87,7 +87,8 @@ class NodeBudgetTest {
     int[] sizes =
         leaders.stream().mapToInt(each -> each.inheritance().window().capacity()).toArray();
     assertThat(sizes[63]).isGreaterThan(WINDOWS * 2 / 5);
-    assertThat(Arrays.stream(sizes).sum()).isLessThan(WINDOWS * 5 / 4);
+    assertThat(Arrays.stream(sizes).sum())
+        .isLessThan(WINDOWS * 5 / 4 + (int) leaders.get(63).status().logEndOffset());
   }
 
   @Test
@@ -97,6 +98,28 @@ class NodeBudgetTest {
     fill(leaders.get(63));
     assertThat(leaders.get(63).inheritance().window().endOffset()).isGreaterThan(WINDOWS / 8);
     assertThat(leaders.get(63).inheritance().window().startOffset()).isZero();
+  }
+
+  /** No client can have seen a newer offset than the high watermark. */
+  @Test
+  void aWindowAlsoCoversWhatAnOutageHasLeftUncommitted() {
+    budget.expect(64);
+    List<Replica> leaders = open(64, ONE);
+    Proposal put = new Proposal(PUT, Consistency.EVENTUAL, 0, 0, 0, true, "put");
+    for (int write = 0; write < WINDOWS / 64 * 3 / 2; write++) {
+      for (Replica leader : leaders) {
+        step(leader, new Input.Propose(List.of(put), 0, 0));
+        long end = leader.status().logEndOffset();
+        step(leader, new Input.LogDurable(0, end, 0));
+        if (!leader.equals(leaders.get(0))) {
+          step(leader, new Input.Committed(end));
+          step(leader, new Input.Applied(end));
+        }
+        step(leader, new Input.Tick(0));
+      }
+    }
+    assertThat(leaders.get(0).inheritance().window().startOffset()).isZero();
+    assertThat(leaders.get(1).inheritance().window().startOffset()).isPositive();
   }
 
   /** Opens replicas of shards that node 1 leads. */
