@@ -212,6 +212,6 @@ class WallClockTest {
     }
 
     @Override
-    public void onBatch(int expired, long lateMillis) {}
+    public void onBatch(int expired, int deadlines) {}
   }
 }
