@@ -28,7 +28,7 @@ public final class Scans {
     heldCursors = pool.heldCursors();
 
     openScans = new OpenScans(maxScans, System::nanoTime);
-    memory = new ScanMemory(2 * around.admission().limitBytes());
+    memory = new ScanMemory(3 * around.admission().limitBytes());
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
 
