@@ -192,7 +192,7 @@ public interface KeyValueStore extends AutoCloseable {
    */
   default void reclaim(long roomBytes) {}
 
-  /** What is left to do after a call of {@link #tidy}, in the order of its urgency. */
+  /** The work that remains after a call of {@link #tidy}, from least to most urgent. */
   enum Tidiness {
     /** Nothing, until the store is written again. */
     DONE,

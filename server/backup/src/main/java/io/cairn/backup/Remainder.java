@@ -16,9 +16,9 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an interrupted restore has left to do in one range. It compares the cut's keys with the
- * cluster's, and deletes those that the cut lacks. A stored checkpoint could not tell whether
- * somebody has changed the restored keys since. One thread.
+ * Finds the writes that an interrupted restore still has to make in one range. It compares the
+ * cut's keys with the cluster's, and deletes those that the cut lacks. A stored checkpoint could
+ * not tell whether somebody has changed the restored keys since. One thread.
  */
 final class Remainder {
   private static final long PAGE_BYTES = 1 << 20;

@@ -14,7 +14,7 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
 
   private @Nullable WriteResult result;
 
-  /** What the write counts for in the {@link WriteQueue}; 0 while it is not in there. */
+  /** The bytes that the {@link WriteQueue} has charged for this write; 0 unless it is queued. */
   int queuedBytes;
 
   protected PendingWrite(ReplyLane lane, long beganNanos) {

@@ -3,9 +3,9 @@ package io.cairn.node.shard;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps writes out of a shard that they would not pass before their deadline. Without it, every
- * write of an overloaded shard would be carried out after its client had given up. The wait is
- * predicted from the bytes that are ahead, and the rate at which the last writes were confirmed.
+ * Sheds load: refuses the writes that a shard would not confirm before their deadline. Without it,
+ * every write of an overloaded shard would be carried out after its client had given up. The wait
+ * is predicted from the bytes that are ahead, and the rate at which the last writes were confirmed.
  * Used by the thread that runs the replica.
  */
 final class WriteQueue {

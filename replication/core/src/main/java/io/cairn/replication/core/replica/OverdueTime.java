@@ -43,9 +43,8 @@ final class OverdueTime {
     }
     if (isKnown && candidates.size() < MOST_CANDIDATES) {
       long millis = clock.at(isCurrent ? nowNanos : status.freshSinceNanos(nowNanos));
-      if (candidates.isEmpty()
-          && status.overdue().millis()
-              == 0) { // so that a new leader does not show long-expired keys at first
+      if (candidates.isEmpty() && status.overdue().millis() == 0) {
+        // Counts without a wait, so that a new leader does not show long-expired keys at first.
         candidates.add(new ReplicaStatus.Due(epoch, millis - GRACE_MILLIS, acceptedEndOffset));
       }
       candidates.add(new ReplicaStatus.Due(epoch, millis, acceptedEndOffset));

@@ -3,8 +3,9 @@ package io.cairn.replication.core.replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock by which the keys of a shard expire. Only the leader uses it to decide on expiry. It
- * runs like the leader's monotonic clock, so setting a wall clock changes nothing.
+ * The clock by which the keys of a shard expire. Only the leader deletes keys by it, but every
+ * replica hides {@linkplain OverdueTime overdue} keys from reads. It runs like the leader's
+ * monotonic clock, so setting a wall clock changes nothing.
  *
  * <p>Each Append carries the time to the followers, and a new leader continues from the last time
  * it received. That time lags by at most one tick plus the message delay. So after a failover keys
