@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.DistributedKVStore;
@@ -125,6 +126,8 @@ class CacheProperties {
   @Property(tries = 25)
   void answersAsCaffeine(@ForAll("steps") List<Step> steps) {
     CaffeineCacheManager caffeine = new CaffeineCacheManager();
+    // On another thread, Caffeine would drop a failed load only after its caller has gone on.
+    caffeine.setCaffeine(Caffeine.newBuilder().executor(Runnable::run));
     caffeine.setAsyncCacheMode(true);
     Cache model = requireNonNull(caffeine.getCache("model"));
     Cache cache = cache("c" + CACHES.incrementAndGet());
