@@ -77,15 +77,17 @@ final class Remainder {
     }
   }
 
-  private boolean hasNext() {
-    if (page.isEmpty() && unread != null) {
-      readPage(unread);
+  private boolean hasNext() throws InterruptedException {
+    ScanOptions rest = unread;
+    if (page.isEmpty() && rest != null) {
+      replay.read(() -> readPage(rest));
     }
     return !page.isEmpty();
   }
 
   /** Each page is a scan of its own, because hours of writing may lie between two pages. */
   private void readPage(ScanOptions rest) {
+    page.clear();
     long bytes = 0;
     try (CloseableIterator<KeyValue> scan = client.scan(rest.limit(pageKeys))) {
       while (page.size() < pageKeys && bytes < 2 * PAGE_BYTES) {

@@ -105,6 +105,12 @@ final class Replay {
     await(call.get(), call);
   }
 
+  /** Runs a blocking read, with the same patience as a write. */
+  void read(Runnable read) throws InterruptedException {
+    Supplier<CompletableFuture<?>> call = () -> CompletableFuture.runAsync(read, Runnable::run);
+    await(call.get(), call);
+  }
+
   /** Returns when all puts are confirmed. */
   void finish() throws InterruptedException {
     sendGathered();
