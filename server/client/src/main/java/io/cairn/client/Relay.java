@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -69,6 +70,10 @@ public final class Relay implements AutoCloseable {
       FailureStatus.ofWrite(
           Failure.OUTSIDE_RETRY_WINDOW,
           "The write was applied, but it took a retry, and the previous value is not known.");
+
+  /** The watches of all relays share it, as they share the heap. */
+  private static final ReadAhead.Budget UNREAD_CHANGES =
+      new ReadAhead.Budget(Runtime.getRuntime().maxMemory() / 6, new AtomicLong());
 
   private final ClientState client;
 
@@ -337,7 +342,8 @@ public final class Relay implements AutoCloseable {
    * @throws CairnException if the cursor is invalid
    */
   public Feed watch(WatchRequest request, Runnable onNews) {
-    WatchStreams streams = new WatchStreams(client, WatchOptions.of(request), onNews);
+    WatchStreams streams =
+        new WatchStreams(client, WatchOptions.of(request), onNews, UNREAD_CHANGES);
     streams.start();
     return new Feed(streams);
   }

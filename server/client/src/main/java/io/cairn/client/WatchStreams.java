@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  * <p>No method blocks. The reader polls after {@code onNews} has run. Thread-safe.
  */
 final class WatchStreams implements AutoCloseable {
-  private static final int MESSAGES_AHEAD = 2;
 
   /** The node sends a message at least once a second. */
   private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -52,6 +51,10 @@ final class WatchStreams implements AutoCloseable {
   private static final FailureStatus DETOUR_OVER =
       FailureStatus.ofRead(Failure.NOT_SERVING, "The watch returns from its detour.");
 
+  private static final FailureStatus NO_MEMORY =
+      FailureStatus.ofRead(
+          Failure.OVERLOADED, "Too many changes wait for the readers of forwarded watches.");
+
   /** A message from a stream, or the end of a stream. */
   private sealed interface Event {
     Stream stream();
@@ -65,6 +68,7 @@ final class WatchStreams implements AutoCloseable {
   private final WatchOptions options;
   private final Renewals renewals = new Renewals();
   private final Runnable onNews;
+  private final ReadAhead.@Nullable Budget budget;
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
 
   // Guarded by this
@@ -89,6 +93,15 @@ final class WatchStreams implements AutoCloseable {
    * @param onNews runs when there may be something to poll, on any thread; must not wait
    */
   WatchStreams(ClientState client, WatchOptions options, Runnable onNews) {
+    this(client, options, onNews, null);
+  }
+
+  WatchStreams(
+      ClientState client,
+      WatchOptions options,
+      Runnable onNews,
+      ReadAhead.@Nullable Budget budget) {
+    this.budget = budget;
     this.client = client;
     this.options = options;
     this.onNews = onNews;
@@ -105,6 +118,7 @@ final class WatchStreams implements AutoCloseable {
     private final Node carrier;
 
     private final Pulse pulse;
+    private final ReadAhead ahead = new ReadAhead(budget);
     private final WatchRequest request;
     private final ClientCall<WatchRequest, WatchResponse> call;
 
@@ -146,7 +160,7 @@ final class WatchStreams implements AutoCloseable {
     void start() {
       carrier.reconnect();
       call.start(this, node.headers(client.principal()));
-      call.request(MESSAGES_AHEAD);
+      call.request(ahead.firstRequest());
       call.sendMessage(request);
       call.halfClose();
     }
@@ -154,8 +168,17 @@ final class WatchStreams implements AutoCloseable {
     @Override
     public void onMessage(WatchResponse response) {
       pulse.onHeard(System.nanoTime());
-      unread.incrementAndGet();
-      events.add(new Message(this, response));
+      ReadAhead.Verdict verdict = ahead.onArrived(response);
+      if (verdict != ReadAhead.Verdict.DROP_AND_END) {
+        unread.incrementAndGet();
+        events.add(new Message(this, response));
+      }
+      if (verdict == ReadAhead.Verdict.KEEP_AND_REQUEST) {
+        call.request(1);
+      } else if (verdict != ReadAhead.Verdict.KEEP) {
+        events.add(new End(this, NO_MEMORY));
+        call.cancel(NO_MEMORY.message(), null);
+      }
       onNews.run();
     }
 
@@ -166,10 +189,17 @@ final class WatchStreams implements AutoCloseable {
       onNews.run();
     }
 
-    void onTaken() {
+    void cancel(String reason) {
+      ahead.end();
+      call.cancel(reason, null);
+    }
+
+    void onTaken(WatchResponse response) {
       heardNanos = client.timer().nanoTime();
       unread.decrementAndGet();
-      call.request(1);
+      if (ahead.onTaken(response)) {
+        call.request(1);
+      }
     }
 
     boolean isSilent(long nowNanos) {
@@ -304,7 +334,7 @@ final class WatchStreams implements AutoCloseable {
       streams = List.copyOf(open);
       open.clear();
     }
-    streams.forEach(stream -> stream.call.cancel("The watch was closed.", null));
+    streams.forEach(stream -> stream.cancel("The watch was closed."));
     onNews.run();
   }
 
@@ -353,7 +383,7 @@ final class WatchStreams implements AutoCloseable {
     if (first) {
       route.onBegun(map().heirsOf(stream.planned.shards()), plan.isServed());
     }
-    stream.onTaken();
+    stream.onTaken(response);
     map().onSeen(response, cursor);
     if (first && response.getChangesCount() == 0) {
       return null;
@@ -371,6 +401,12 @@ final class WatchStreams implements AutoCloseable {
   }
 
   private void onEnd(Stream stream, FailureStatus failure) {
+    if (failure.equals(NO_MEMORY)) { // neither the node nor the map is at fault
+      plan.onEnd(stream.planned);
+      followPlan();
+      client.timer().schedule(onNews, route.pause());
+      return;
+    }
     WatchShards map = map();
     if (failure.failure() == Failure.INVALID_CURSOR && plan.onInvalidCursor(stream.planned, map)) {
       route.onBegun(Set.of(), plan.isServed());
@@ -442,7 +478,7 @@ final class WatchStreams implements AutoCloseable {
     for (Stream stream : List.copyOf(open)) {
       if (!added.remove(stream.planned)) {
         open.remove(stream);
-        stream.call.cancel("The watch continues in another stream.", null);
+        stream.cancel("The watch continues in another stream.");
       }
     }
     for (WatchPlan.Stream<Node> planned : added) {
