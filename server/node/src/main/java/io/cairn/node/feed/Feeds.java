@@ -9,6 +9,7 @@ import io.cairn.node.forward.Routing;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -20,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,12 +32,6 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class Feeds implements AutoCloseable {
-
-  /**
-   * The most feeds that may keep a log file open while they are not running on a feed thread. Each
-   * has a buffer of 256 KiB.
-   */
-  private static final int OPEN_FILES = 64;
 
   private static final long END_MILLIS = 2_000;
   private static final long END_CHECK_MILLIS = 5;
@@ -60,17 +54,20 @@ final class Feeds implements AutoCloseable {
   private final AtomicInteger forwarded = new AtomicInteger();
 
   private final AtomicLong unsentBytes = new AtomicLong();
-  private final Semaphore files = new Semaphore(OPEN_FILES);
+  private final long mostUnsentBytes;
+  private final KeptReaders readers;
   private volatile boolean closed;
 
   Feeds(
       Surroundings around,
-      NodeConfig.Feed limits,
+      HeapBudget heap,
       String clusterId,
       NodeMetrics metrics,
       FailStop failStop) {
     this.around = around;
-    this.limits = limits;
+    limits = heap.config().feed();
+    mostUnsentBytes = heap.unsentFeedBytes();
+    readers = new KeptReaders(heap.feedReaderBytes());
     opener = new FeedOpener(around.shards(), clusterId);
     this.metrics = metrics;
     int count = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -167,8 +164,8 @@ final class Feeds implements AutoCloseable {
         : byShard.computeIfAbsent(number, unused -> new ShardFeeds(shard, threads));
   }
 
-  Semaphore files() {
-    return files;
+  KeptReaders readers() {
+    return readers;
   }
 
   /**
@@ -176,7 +173,7 @@ final class Feeds implements AutoCloseable {
    * nothing for the longest time loses its subscription.
    */
   boolean hasRoom() {
-    if (unsentBytes.get() < limits.maxUnsentBytes()) {
+    if (unsentBytes.get() < mostUnsentBytes) {
       return true;
     }
     long nowNanos = System.nanoTime();

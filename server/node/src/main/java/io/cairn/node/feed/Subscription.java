@@ -36,6 +36,9 @@ final class Subscription extends OpenFeed {
     /** True if its last message ended before the log did. */
     private boolean isBehind;
 
+    /** Those of {@link KeptReaders}. */
+    private int slots;
+
     private volatile long sentEndOffset;
 
     private Part(ShardFeeds feeds, ShardFeed feed) {
@@ -59,6 +62,9 @@ final class Subscription extends OpenFeed {
    */
   private static final int CHANGES_PER_COPY = 7;
 
+  /** A shard that is behind sends so much in a row, because its reader may be closed afterwards. */
+  private static final int ROW_BYTES = 256 << 10;
+
   private final FeedMessage.Wishes wishes;
   private volatile List<Part> parts = List.of();
   private volatile boolean keepsFiles;
@@ -68,6 +74,10 @@ final class Subscription extends OpenFeed {
   private int nextPart;
   private int nextBehind;
   private long outOfTurnBytes;
+  private long rowBytes;
+
+  /** The part that sent the last message. Only its reader may be open without slots. */
+  private @Nullable Part current;
 
   Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
     super(request, caller, all, answers);
@@ -105,7 +115,10 @@ final class Subscription extends OpenFeed {
       if (!isTaken()) {
         return false;
       }
-      Part part = nextOrNull();
+      Part part =
+          current != null && current.isBehind && rowBytes < ROW_BYTES
+              ? current
+              : switchTo(nextOrNull());
       if (part == null) {
         maybeShowLife();
         return false;
@@ -168,6 +181,23 @@ final class Subscription extends OpenFeed {
     return null;
   }
 
+  private @Nullable Part switchTo(@Nullable Part next) {
+    if (current != null && !current.parked) {
+      current.slots = all.readers().keepOrRelease(current.feed);
+    }
+    if (next != null) {
+      giveSlotsBack(next);
+    }
+    current = next;
+    rowBytes = 0;
+    return next;
+  }
+
+  private void giveSlotsBack(Part part) {
+    all.readers().giveBack(part.slots);
+    part.slots = 0;
+  }
+
   /** Returns the next shard that may have something to send; null if none has. */
   private @Nullable Part nextOrNull() {
     for (int i = 0; i < parts.size() && outOfTurnBytes > 0; i++) {
@@ -195,6 +225,7 @@ final class Subscription extends OpenFeed {
     Place place = part.feed.place();
     part.sentEndOffset = place.bound().offset();
     part.isBehind = progress == ShardFeed.Progress.MORE && !message.hasEntries();
+    rowBytes += message.costBytes();
     outOfTurnBytes =
         message.hasEntries()
             ? CHANGES_PER_COPY * message.costBytes()
@@ -280,32 +311,23 @@ final class Subscription extends OpenFeed {
     for (Part part : parts) {
       part.feeds.remove(part.feed);
       part.feed.release();
+      giveSlotsBack(part);
     }
-    closeFiles();
   }
 
-  /**
-   * Closes the log's files until this subscription runs again. Only a few feeds whose clients read
-   * fast may keep them open, which saves searching the log for the position.
-   */
+  /** Only feeds whose clients read may keep the log's files open. */
   @Override
   void afterTurn() {
-    boolean reads = parts.stream().anyMatch(part -> !part.parked && part.feed.isReading());
-    boolean mayKeep = stalledNanos(System.nanoTime()) < STALLED_NANOS;
-    if (reads && mayKeep && (keepsFiles || all.files().tryAcquire())) {
-      keepsFiles = true;
-      return;
+    switchTo(null);
+    boolean isStalled = stalledNanos(System.nanoTime()) >= STALLED_NANOS;
+    boolean keepsAny = false;
+    for (Part part : parts) {
+      if (isStalled && part.slots > 0) {
+        part.feed.release();
+        giveSlotsBack(part);
+      }
+      keepsAny |= part.slots > 0;
     }
-    if (reads) {
-      parts.stream().filter(part -> !part.parked).forEach(part -> part.feed.release());
-    }
-    closeFiles();
-  }
-
-  private void closeFiles() {
-    if (keepsFiles) {
-      keepsFiles = false;
-      all.files().release();
-    }
+    keepsFiles = keepsAny;
   }
 }

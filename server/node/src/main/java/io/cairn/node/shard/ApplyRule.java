@@ -59,6 +59,7 @@ final class ApplyRule {
         hurryTicks = HURRY_TICKS; // only so many may be pending
       }
     }
+    cursor.release();
   }
 
   /** The shard's leader, replicas or keys have changed, or are about to. */

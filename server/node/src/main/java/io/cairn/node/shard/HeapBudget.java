@@ -32,6 +32,16 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
         Math.max(config.log().retryWindowBytes(), config.log().retentionBytes()));
   }
 
+  /** The messages that watches have not read. Java limits network buffers to the heap's size. */
+  public long unsentFeedBytes() {
+    return Math.min(config.feed().maxUnsentBytes(), heapBytes / 4);
+  }
+
+  /** The log readers that change feeds keep between two messages. */
+  public long feedReaderBytes() {
+    return heapBytes / 16;
+  }
+
   /** The newest records of all logs, for followers and change feeds that are a little behind. */
   public long recentBytes() {
     return Math.min(8 << 20, heapBytes / 64);

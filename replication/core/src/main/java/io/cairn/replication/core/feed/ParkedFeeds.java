@@ -166,6 +166,7 @@ public final class ParkedFeeds {
       while (parked > 0 && offset < end) {
         LogRecord record = nextRecord(replica);
         compare(record, woken);
+        operation.release();
         epoch = record.epoch();
         offset = record.endOffset();
         crc = record.crc();

@@ -92,6 +92,9 @@ public final class ShardFeed {
 
   private ReplicaLog.@Nullable Reader reader;
 
+  /** The largest record of the open reader. */
+  private int largestBytes;
+
   /** The record that is being sent; null between two records. */
   private @Nullable LogRecord record;
 
@@ -221,6 +224,8 @@ public final class ShardFeed {
 
   /** Closes the log reader and drops the current record. The next {@link #advance} reopens it. */
   public void release() {
+    operation.release();
+    largestBytes = 0;
     record = null;
     isAtOperation = false;
     ReplicaLog.Reader open = reader;
@@ -233,6 +238,11 @@ public final class ShardFeed {
   /** True if this feed has a log reader open. */
   public boolean isReading() {
     return reader != null;
+  }
+
+  /** The most memory that records take until {@link #release}, here and in the reader's buffer. */
+  public long heldBytes() {
+    return 2L * largestBytes;
   }
 
   // The log
@@ -295,6 +305,7 @@ public final class ShardFeed {
         offset,
         next.baseOffset());
     record = next;
+    largestBytes = Math.max(largestBytes, next.lengthBytes());
     operation.wrap(next);
     isAtOperation = false;
     return next;

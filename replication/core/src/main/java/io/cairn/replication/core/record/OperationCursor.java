@@ -14,7 +14,9 @@ import java.util.Arrays;
  * }</pre>
  */
 public final class OperationCursor {
-  private byte[] bytes = new byte[0];
+  private static final byte[] NO_RECORD = new byte[0];
+
+  private byte[] bytes = NO_RECORD;
   private long offset;
   private int remaining;
   private int nextPosition;
@@ -39,9 +41,19 @@ public final class OperationCursor {
     return this;
   }
 
-  /** Moves to the next operation. Returns false if there is none. */
+  /**
+   * Lets go of the record. Every shard and every feed keeps a cursor, and a record may have
+   * megabytes.
+   */
+  public void release() {
+    bytes = NO_RECORD;
+    remaining = 0;
+  }
+
+  /** Moves to the next operation. If there is none, releases the record and returns false. */
   public boolean next() {
     if (remaining == 0) {
+      release();
       return false;
     }
     remaining--;

@@ -167,6 +167,7 @@ public final class PendingTail {
       cursor.wrap(record);
       while (cursor.next()) {
         if (cursor.offset() >= fromOffset && keys.isChangedBy(cursor)) {
+          cursor.release();
           return true;
         }
       }
