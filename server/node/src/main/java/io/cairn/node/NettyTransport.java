@@ -4,6 +4,7 @@ import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
+import io.cairn.node.request.PartialRequests;
 import io.cairn.node.request.StreamResets;
 import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
@@ -11,6 +12,7 @@ import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.FileBudget;
 import io.grpc.BindableService;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import java.io.IOException;
@@ -49,11 +51,13 @@ final class NettyTransport implements Transport {
   @Override
   public void start(List<BindableService> services, Security security) throws IOException {
     Access access = security.access();
+    PartialRequests partial = new PartialRequests(Runtime.getRuntime().maxMemory());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 config.network().listen().resolve(), TlsFiles.ofClientPort(security.tlsOrNull()))
             .addTransportFilter(access.connections())
             .addStreamTracerFactory(new StreamResets())
+            .addStreamTracerFactory(partial)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(() -> listen(security))
@@ -65,7 +69,9 @@ final class NettyTransport implements Transport {
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
     services.forEach(
-        service -> builder.addService(Malformed.refusedBy(access.guard(service.bindService()))));
+        service ->
+            builder.addService(
+                Malformed.refusedBy(access.guard(ServerInterceptors.intercept(service, partial)))));
     server = builder.build().start();
   }
 

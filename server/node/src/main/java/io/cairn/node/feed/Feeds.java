@@ -33,6 +33,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Feeds implements AutoCloseable {
 
+  static final FailureStatus NO_MEMORY =
+      FailureStatus.ofRead(
+          Failure.OVERLOADED,
+          "The open change feeds take a third of this node's heap: watch fewer keys or shards,"
+              + " try another node, or raise CAIRN_HEAP.");
+
   private static final long END_MILLIS = 2_000;
   private static final long END_CHECK_MILLIS = 5;
 
@@ -55,6 +61,8 @@ final class Feeds implements AutoCloseable {
 
   private final AtomicLong unsentBytes = new AtomicLong();
   private final long mostUnsentBytes;
+  private final long mostHeldBytes;
+  private final AtomicLong heldBytes = new AtomicLong();
   private final KeptReaders readers;
   private volatile boolean closed;
 
@@ -66,6 +74,7 @@ final class Feeds implements AutoCloseable {
       FailStop failStop) {
     this.around = around;
     limits = heap.config().feed();
+    mostHeldBytes = heap.openFeedBytes();
     mostUnsentBytes = heap.unsentFeedBytes();
     readers = new KeptReaders(heap.feedReaderBytes());
     opener = new FeedOpener(around.shards(), clusterId);
@@ -123,7 +132,9 @@ final class Feeds implements AutoCloseable {
     FailureStatus refused =
         closed
             ? answers.notAdmitted(Failure.SHUTTING_DOWN)
-            : ofItsKind >= limits.maxSubscriptions() ? tooMany() : null;
+            : ofItsKind >= limits.maxSubscriptions()
+                ? tooMany()
+                : feed.tryHoldRequest() ? null : NO_MEMORY;
     if (refused != null) {
       answers.refuseRead(feed.caller, refused);
       return;
@@ -162,6 +173,15 @@ final class Feeds implements AutoCloseable {
     return shard == null
         ? null
         : byShard.computeIfAbsent(number, unused -> new ShardFeeds(shard, threads));
+  }
+
+  /** Reserves memory for the keys or positions of a feed. */
+  boolean tryHold(long bytes) {
+    boolean fits = heldBytes.addAndGet(bytes) <= mostHeldBytes;
+    if (!fits) {
+      heldBytes.addAndGet(-bytes);
+    }
+    return fits;
   }
 
   KeptReaders readers() {
@@ -205,7 +225,8 @@ final class Feeds implements AutoCloseable {
     metrics.refused(failure);
   }
 
-  void onEnded(OpenFeed feed) {
+  void onEnded(OpenFeed feed, long itsBytes) {
+    heldBytes.addAndGet(-itsBytes);
     open.remove(feed);
     if (feed instanceof ForwardedFeed) {
       forwarded.decrementAndGet();

@@ -29,10 +29,17 @@ abstract class OpenFeed {
 
   private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
 
+  /** The approximate memory of a watched range in one shard, without its keys. */
+  static final long RANGE_BYTES = 400;
+
+  /** The request itself, the selection of keys, and the request that is forwarded. */
+  private static final long REQUEST_COPIES = 3;
+
   final WatchCaller caller;
   final Feeds all;
   final Answers answers;
   private final long heartbeatNanos;
+  private final long requestBytes;
   private final AtomicReference<@Nullable FailureStatus> refusal = new AtomicReference<>();
 
   /** Counts the requests to run this feed since its last run began; see {@link #askForTurn}. */
@@ -49,12 +56,15 @@ abstract class OpenFeed {
   // Used only in turns
   boolean toldCopying;
   private long unsentBytes;
+  private long heldBytes;
   private boolean ended;
 
   OpenFeed(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
     int heartbeat = request.getHeartbeatMillis();
     heartbeatNanos =
         TimeUnit.MILLISECONDS.toNanos(heartbeat == 0 ? DEFAULT_HEARTBEAT_MILLIS : heartbeat);
+    requestBytes =
+        REQUEST_COPIES * request.getSerializedSize() + RANGE_BYTES * request.getRangesCount();
     this.caller = caller;
     this.all = all;
     this.answers = answers;
@@ -74,6 +84,18 @@ abstract class OpenFeed {
 
   /** The most operations that this feed has yet to read in any one shard here. Any thread. */
   abstract long lag();
+
+  /** Must have returned true before {@link #begin}. */
+  final boolean tryHoldRequest() {
+    return tryHold(requestBytes);
+  }
+
+  /** Reserves memory until the feed ends. */
+  final boolean tryHold(long bytes) {
+    boolean fits = all.tryHold(bytes);
+    heldBytes += fits ? bytes : 0;
+    return fits;
+  }
 
   final void begin() {
     caller.wakeups().goTo(this::askForTurn);
@@ -187,7 +209,7 @@ abstract class OpenFeed {
       ended = true;
       release();
       all.onTaken(unsentBytes);
-      all.onEnded(this);
+      all.onEnded(this, heldBytes);
     }
   }
 }

@@ -155,6 +155,10 @@ final class Subscription extends OpenFeed {
       }
       opened.add(new Part(feeds, feed));
     }
+    if (!tryHold(RANGE_BYTES * opened.size())) {
+      endWith(Feeds.NO_MEMORY);
+      return false;
+    }
     for (Part part : opened) {
       part.feeds.add(part.feed, () -> wake(part));
     }

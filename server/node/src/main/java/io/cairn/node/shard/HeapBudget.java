@@ -37,6 +37,11 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return Math.min(config.feed().maxUnsentBytes(), heapBytes / 4);
   }
 
+  /** The keys and positions of all open change feeds. */
+  public long openFeedBytes() {
+    return heapBytes / 3;
+  }
+
   /** The log readers that change feeds keep between two messages. */
   public long feedReaderBytes() {
     return heapBytes / 16;
