@@ -32,6 +32,7 @@ final class ReplicaRuntime {
   private final ThreadPoolExecutor helpers;
   private final LogWriter logs;
   private final NodeThread catchUp;
+  private final NodeThread inSyncReads;
   private final Map<Integer, CountDownLatch> serving = new ConcurrentHashMap<>();
 
   /** The commit signals by shard number. A shard keeps its signal when it is reopened. */
@@ -62,6 +63,7 @@ final class ReplicaRuntime {
             "cairn-replicas-%d", Math.max(2, Runtime.getRuntime().availableProcessors()), failStop);
     logs = new LogWriter(engines, failStop);
     catchUp = new NodeThread("cairn-catch-up", failStop);
+    inSyncReads = new NodeThread("cairn-in-sync-reads", failStop);
   }
 
   /** Returns threads that end when they have no work. Each shard has one job in it at most. */
@@ -109,6 +111,7 @@ final class ReplicaRuntime {
             metrics.shard(number),
             links,
             catchUp,
+            inSyncReads,
             rest,
             signal(number),
             () -> latch(number).countDown());
@@ -141,6 +144,7 @@ final class ReplicaRuntime {
   /** Begins no further reads for followers that are behind. */
   void stopCatchUp() {
     catchUp.shutdown();
+    inSyncReads.shutdown();
   }
 
   /** Ends the threads. Call it after all replicas have stopped. */

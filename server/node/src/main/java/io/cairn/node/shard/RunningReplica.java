@@ -44,6 +44,8 @@ final class RunningReplica {
    * @param logs writes the logs of all shards
    * @param helpers run a replica when no other thread has time for it
    * @param catchUp reads the log for followers that are behind
+   * @param inSyncReads does that for in-sync followers. Commits wait for them, so they must not
+   *     queue behind the megabytes that another node lacks.
    * @param commits notified when the high watermark has risen
    * @param onServing called when the replica leads and serves
    */
@@ -61,6 +63,7 @@ final class RunningReplica {
       ShardMetrics metrics,
       ReplicaLinks links,
       NodeThread catchUp,
+      NodeThread inSyncReads,
       Rest rest,
       CommitSignal commits,
       Runnable onServing) {}
@@ -119,7 +122,7 @@ final class RunningReplica {
             shardLog,
             applier,
             new ApplyRule(around.appliers(), expires),
-            read -> around.catchUp().execute(() -> readLog(read, APPEND_PATIENCE)),
+            read -> threadFor(read).execute(() -> readLog(read, APPEND_PATIENCE)),
             read -> around.catchUp().execute(() -> readKeys(read)));
   }
 
@@ -206,6 +209,12 @@ final class RunningReplica {
     }
   }
 
+  private NodeThread threadFor(Effect.ReadLog read) {
+    return replica.status().isr().contains(read.to().nodeId())
+        ? around.inSyncReads()
+        : around.catchUp();
+  }
+
   /**
    * Reads records for a follower that is behind. Tries again after a moment if the log thread has
    * yet to append them, or the connection is congested. The answer has no records if they have been
@@ -213,14 +222,13 @@ final class RunningReplica {
    */
   private void readLog(Effect.ReadLog read, int patience) {
     if (around.links().isCongested(read.to())) {
-      around
-          .catchUp()
+      threadFor(read)
           .after(CONGESTION_MILLIS, TimeUnit.MILLISECONDS, () -> readLog(read, patience));
       return;
     }
     if (read.fromOffset() >= log.endOffset() && patience > 0) {
       LockSupport.parkNanos(this, APPEND_CHECK_NANOS);
-      around.catchUp().execute(() -> readLog(read, patience - 1));
+      threadFor(read).execute(() -> readLog(read, patience - 1));
       return;
     }
     List<LogRecord> records = new ArrayList<>();

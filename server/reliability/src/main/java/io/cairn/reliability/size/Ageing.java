@@ -4,7 +4,6 @@ import io.cairn.client.CairnClient;
 import io.cairn.reliability.Shell;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.Waits;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,7 +13,6 @@ import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -174,10 +172,7 @@ public final class Ageing {
     for (LocalNode node : cluster.nodes()) {
       memories.add(LimitedCluster.memoryMib(node.handle()));
       trends.add("memory of node " + node.id() + ", MiB", 0, (double) memories.get(node.id() - 1));
-      trends.add(
-          "disk of node " + node.id() + ", MiB",
-          0,
-          (double) (bytesIn(cluster.data(node.id()).toFile()) >> 20));
+      trends.add("disk of node " + node.id() + ", MiB", 0, allocatedMib(cluster.data(node.id())));
       try (Stream<Path> files = Files.list(Path.of("/proc/" + node.handle().pid() + "/fd"))) {
         trends.add("open files of node " + node.id(), 0, (double) files.count());
       }
@@ -197,9 +192,10 @@ public final class Ageing {
             + readers.failures());
   }
 
-  private static long bytesIn(File file) {
-    File[] inside = file.listFiles();
-    return inside == null ? file.length() : Arrays.stream(inside).mapToLong(Ageing::bytesIn).sum();
+  /** Log segments are sparse files, so their lengths say little. Files may vanish meanwhile. */
+  private static double allocatedMib(Path folder) throws IOException {
+    return Double.parseDouble(
+        Shell.run("sh", "-c", "du -sm \"$0\" 2>/dev/null | cut -f1", folder.toString()));
   }
 
   private static void tell(String line) {

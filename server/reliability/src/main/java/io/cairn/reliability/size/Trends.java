@@ -21,7 +21,7 @@ final class Trends {
 
     /** The first quarter is left to caches and logs, which fill up. */
     boolean grows() {
-      return median(4) > MOST_GROWTH * median(2) + noise;
+      return Double.isNaN(median(4)) || median(4) > MOST_GROWTH * median(2) + noise;
     }
   }
 
