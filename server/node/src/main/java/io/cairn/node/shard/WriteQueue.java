@@ -21,6 +21,9 @@ final class WriteQueue {
   /** Stands for the work of a write that does not depend on its size. */
   private static final int WRITE_BYTES = 512;
 
+  /** A pause with few writes makes its window seem a thousand times too slow. */
+  private static final int MOST_CAUTION = 4;
+
   private int writes;
   private long bytes;
 
@@ -63,6 +66,8 @@ final class WriteQueue {
     }
     write.queuedBytes = 0;
     if (writes == 0) {
+      // A queue that keeps running empty completes no window, which could correct the estimate.
+      nanosPerByte /= 2;
       windowBytes = 0;
     }
   }
@@ -75,7 +80,8 @@ final class WriteQueue {
       nanosPerByte =
           windowShortestNanos < WINDOW_NANOS / 4
               ? 0
-              : Math.max(measured, (3 * nanosPerByte + measured) / 4);
+              : Math.max(
+                  measured, Math.min(MOST_CAUTION * measured, (3 * nanosPerByte + measured) / 4));
       windowBytes = 0;
     }
     if (windowBytes == 0) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,6 +38,34 @@ class WriteQueueTest {
   @Test
   void aWriteWhoseDeadlineHasPassedIsNotCarriedOut() {
     assertThat(queue.tryEnter(write(0, 1), 100, 2 * MILLI)).isFalse();
+  }
+
+  @Test
+  void burstsAreTakenAgainSoonAfterAPause() {
+    List<OwnWrite> paused = enter(2, 0);
+    confirm(paused.subList(0, 1), 100 * MILLI);
+    confirm(paused.subList(1, 2), 900 * MILLI);
+
+    List<OwnWrite> burst = List.of();
+    for (long now = 1_000 * MILLI; now < 2_000 * MILLI; now += 50 * MILLI) {
+      burst = enter(300, now);
+      confirm(burst, now + 20 * MILLI);
+    }
+    assertThat(burst.size()).isEqualTo(300);
+  }
+
+  private List<OwnWrite> enter(int count, long now) {
+    return Stream.generate(() -> write(now, 1_000))
+        .limit(count)
+        .filter(write -> queue.tryEnter(write, 100, now))
+        .toList();
+  }
+
+  private void confirm(List<OwnWrite> writes, long now) {
+    for (OwnWrite write : writes) {
+      write.settle(new WriteResult.Confirmed(1, false));
+      queue.leave(write, now);
+    }
   }
 
   private OwnWrite write(long nowNanos, int deadlineMillis) {

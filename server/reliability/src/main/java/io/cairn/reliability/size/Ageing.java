@@ -136,7 +136,7 @@ public final class Ageing {
       cluster.requireAlive();
       sample(load, readers, follow);
       if (faults < 2
-          && Instant.now().isAfter(start.plus(time.multipliedBy(faults + 1L).dividedBy(5)))) {
+          && Instant.now().isAfter(start.plus(time.multipliedBy(faults + 1L).dividedBy(10)))) {
         load.onFaultEdge();
         cluster.kill(2 + faults);
         load.onFaultEdge();
