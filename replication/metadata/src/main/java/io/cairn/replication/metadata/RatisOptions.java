@@ -146,7 +146,9 @@ public record RatisOptions(
     }
 
     public static Storage defaults() {
-      return new Storage(1_000, 1 << 20);
+      // A restart replays the changes since the last snapshot before it has a controller. With
+      // hundreds of shards, each takes a cold process tens of milliseconds.
+      return new Storage(200, 1 << 20);
     }
   }
 
