@@ -24,7 +24,10 @@ final class ReadAhead {
   /** The memory for all messages that have arrived and were not taken. */
   record Budget(long mostBytes, AtomicLong usedBytes) {}
 
-  /** What becomes of a message and its stream. An ended stream continues later, at its cursor. */
+  /**
+   * Whether to buffer a message, and whether to cancel its stream. After a cancellation, the watch
+   * opens a new stream at its cursor, so no change is lost.
+   */
   enum Verdict {
     KEEP,
     KEEP_AND_REQUEST,

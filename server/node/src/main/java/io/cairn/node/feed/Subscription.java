@@ -36,7 +36,7 @@ final class Subscription extends OpenFeed {
     /** True if its last message ended before the log did. */
     private boolean isBehind;
 
-    /** Those of {@link KeptReaders}. */
+    /** The slots of {@link KeptReaders} that its open log reader occupies. */
     private int slots;
 
     private volatile long sentEndOffset;
@@ -63,7 +63,7 @@ final class Subscription extends OpenFeed {
   private static final int CHANGES_PER_COPY = 7;
 
   /** A shard that is behind sends so much in a row, because its reader may be closed afterwards. */
-  private static final int ROW_BYTES = 256 << 10;
+  private static final int BURST_BYTES = 256 << 10;
 
   private final FeedMessage.Wishes wishes;
   private volatile List<Part> parts = List.of();
@@ -74,7 +74,7 @@ final class Subscription extends OpenFeed {
   private int nextPart;
   private int nextBehind;
   private long outOfTurnBytes;
-  private long rowBytes;
+  private long burstBytes;
 
   /** The part that sent the last message. Only its reader may be open without slots. */
   private @Nullable Part current;
@@ -116,7 +116,7 @@ final class Subscription extends OpenFeed {
         return false;
       }
       Part part =
-          current != null && current.isBehind && rowBytes < ROW_BYTES
+          current != null && current.isBehind && burstBytes < BURST_BYTES
               ? current
               : switchTo(nextOrNull());
       if (part == null) {
@@ -193,7 +193,7 @@ final class Subscription extends OpenFeed {
       giveSlotsBack(next);
     }
     current = next;
-    rowBytes = 0;
+    burstBytes = 0;
     return next;
   }
 
@@ -229,7 +229,7 @@ final class Subscription extends OpenFeed {
     Place place = part.feed.place();
     part.sentEndOffset = place.bound().offset();
     part.isBehind = progress == ShardFeed.Progress.MORE && !message.hasEntries();
-    rowBytes += message.costBytes();
+    burstBytes += message.costBytes();
     outOfTurnBytes =
         message.hasEntries()
             ? CHANGES_PER_COPY * message.costBytes()

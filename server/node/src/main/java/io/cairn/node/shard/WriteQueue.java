@@ -21,7 +21,10 @@ final class WriteQueue {
   /** Stands for the work of a write that does not depend on its size. */
   private static final int WRITE_BYTES = 512;
 
-  /** A pause with few writes makes its window seem a thousand times too slow. */
+  /**
+   * Caps the estimate at this multiple of the newest measurement, so that one pause is soon
+   * forgotten.
+   */
   private static final int MOST_CAUTION = 4;
 
   private int writes;
