@@ -80,9 +80,9 @@ record Budget(String subject, @Nullable String baseline, double limit, String ki
     return kind.equals("node-time");
   }
 
-  /** The number of measurements whose median decides. Bytes vary far less than times. */
+  /** The most measurements whose median decides. Bytes vary far less than times. */
   int rounds() {
-    return baseline == null ? 3 : 5;
+    return baseline == null ? 3 : 15;
   }
 
   String unit() {

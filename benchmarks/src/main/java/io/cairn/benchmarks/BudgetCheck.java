@@ -9,9 +9,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges each budget by the median of a fixed number of rounds, all of which count. Once most of
- * them agree, the others cannot change the verdict and are left out. A benchmark and its baseline
- * are measured one after the other, and take turns to be first.
+ * Judges each budget by the median of its rounds, all of which count. A shared machine can run at
+ * half its speed for seconds, so rounds continue until one verdict has a clear lead. A benchmark
+ * and its baseline are measured one after the other, and take turns to be first.
  *
  * <p>Brief measurements share a JVM, where benchmarks can disturb each other. So a budget that was
  * broken once, or kept implausibly well, gets thorough ones in its remaining rounds.
@@ -44,9 +44,11 @@ final class BudgetCheck {
     }
 
     boolean isOpen() {
-      return Math.max(kept, broken) <= budget.rounds() / 2;
+      return Math.abs(kept - broken) < CLEAR_LEAD && Math.max(kept, broken) <= budget.rounds() / 2;
     }
   }
+
+  private static final int CLEAR_LEAD = 3;
 
   private static final String ROW = "%-46s %12s %10s %12s %10s %10s  %s%n";
 

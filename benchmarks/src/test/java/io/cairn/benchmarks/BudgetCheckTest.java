@@ -58,14 +58,16 @@ class BudgetCheckTest {
   @ParameterizedTest
   @CsvSource({
     "111, true",
-    "99111, true",
-    "19191, true",
+    "9911111, true",
+    "991911111, true",
+    "919191919191911, true",
     "999, false",
-    "11999, false",
-    "91919, false"
+    "1199999, false",
+    "119199999, false",
+    "191919191919199, false"
   })
-  void theMedianOfFiveTimesDecides(String times, boolean isKept) throws Exception {
-    answer("Raw", "11111");
+  void timesAreMeasuredUntilTheirMedianIsClear(String times, boolean isKept) throws Exception {
+    answer("Raw", "1".repeat(15));
     answer("Ours", times);
 
     assertThat(check("time Ours Raw 5")).isEqualTo(isKept);
@@ -74,7 +76,7 @@ class BudgetCheckTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, true", "9111, true", "999, false", "91919, false"})
+  @CsvSource({"1, true", "91111, true", "999, false", "91999, false"})
   void aShortCheckRepeatsOnlyABudgetThatWasBroken(String times, boolean isKept) throws Exception {
     answer("Raw", "11111");
     answer("Ours", times);
@@ -94,8 +96,8 @@ class BudgetCheckTest {
 
   @Test
   void whatIsOverItsBudgetIsMeasuredForLongerOnBothSides() throws Exception {
-    answer("Raw", "1111");
-    answer("Ours", "4111");
+    answer("Raw", "11111");
+    answer("Ours", "41111");
 
     assertThat(check("time Ours Raw 1.5")).isTrue();
     assertThat(measured.subList(2, 8)).containsOnly("long Raw", "long Ours");
@@ -103,10 +105,10 @@ class BudgetCheckTest {
 
   /** If the baseline's measured time is too high, a slow benchmark seems to keep its budget. */
   @ParameterizedTest
-  @CsvSource({"9111, false", "999, true"})
+  @CsvSource({"91111, false", "999, true"})
   void whatIsTooGoodToBeTrueIsMeasuredForLonger(String baseline, boolean isKept) throws Exception {
     answer("Raw", baseline);
-    answer("Ours", "2222");
+    answer("Ours", "22222");
 
     assertThat(check("time Ours Raw 1.5")).isEqualTo(isKept);
     assertThat(measured).startsWith("Raw", "Ours", "long Ours", "long Raw");
