@@ -3,6 +3,7 @@ package io.cairn.compare;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.Forces;
 import io.cairn.compare.report.Machine;
+import io.cairn.compare.report.Report;
 import io.cairn.compare.servers.CairnStore;
 import io.cairn.compare.servers.EchoStore;
 import io.cairn.compare.servers.EtcdStore;
@@ -67,21 +68,33 @@ public final class Main {
                   Directories.delete(directory);
                 }));
     List<Store> stores = stores(installation, options);
-    if (inTurns) {
+    if (!outage) {
       List<Side> sides =
           options.sides().stream()
               .distinct()
               .map(text -> Side.parse(text, stores, options))
               .toList();
-      List<Workload> loads =
-          options.loads().stream().distinct().map(text -> Workload.parse(text, options)).toList();
-      List<String> about = about(arguments, sides.stream().map(Side::store).toList(), directory);
-      new SideBySide(options, sides, loads, Forces.preload(children, home, directory))
-          .run(children, directory, about);
-      return;
-    }
-    if (!outage) {
-      new Comparison(options, about(arguments, stores, directory)).run(children, stores, directory);
+      Report report =
+          new Report(
+              options.output(),
+              about(arguments, sides.stream().map(Side::store).toList(), directory));
+      Forces forces = Forces.preload(children, home, directory);
+      for (int nodes : options.nodes()) {
+        List<Workload> loads =
+            inTurns
+                ? options.loads().stream()
+                    .distinct()
+                    .map(text -> Workload.parse(text, nodes))
+                    .toList()
+                : Workload.preset(options, nodes).stream()
+                    .filter(load -> sides.stream().anyMatch(load::suits))
+                    .toList();
+        if (!loads.isEmpty()) {
+          new SideBySide(options, nodes, sides, loads, forces, report).run(children, directory);
+        }
+      }
+      System.out.print(report.text());
+      report.requireNoFailure();
       return;
     }
     List<Store> both =
@@ -102,6 +115,7 @@ public final class Main {
             new CairnStore(installation, false, 0, List.of()),
             new CairnStore(installation, false, READ_LEASE_MILLIS, List.of()),
             new CairnStore(installation, true, 0, List.of()),
+            new CairnStore(installation, false, 0, options.splitKeys(3)),
             new CairnStore(installation, false, 0, options.splitKeys(24)),
             new EtcdStore(installation),
             new RedisStore(installation, "Redis"),

@@ -23,9 +23,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
  * The options of the command line.
  *
  * @param only a regular expression for the sections that are measured
- * @param settleMillis time under load before each measurement window
- * @param warmUpMillis time under load for each client before its first window; in turns, the limit
- *     for all together
+ * @param warmUpMillis the longest warm-up of all sides together
  * @param keyCount keys in each data set
  * @param sides what takes turns; see {@link Side#parse}
  * @param loads the loads of the turns; see {@link Workload#parse}
@@ -36,7 +34,6 @@ record Options(
     Pattern only,
     int rounds,
     long windowMillis,
-    long settleMillis,
     long warmUpMillis,
     int keyCount,
     List<Work> works,
@@ -50,6 +47,7 @@ record Options(
           "cairn",
           "cairn-lease",
           "cairn-two-shards",
+          "cairn-3-shards",
           "cairn-24-shards",
           "etcd",
           "redis",
@@ -58,7 +56,7 @@ record Options(
           "echo");
 
   static final int SMALL_BYTES = 128;
-  private static final int LARGE_BYTES = 1024;
+  static final int LARGE_BYTES = 1024;
 
   /** The defaults of the options, except those of the folders. */
   private static final Map<String, String> DEFAULTS =
@@ -125,17 +123,17 @@ record Options(
     numbersOrNone(given, "--in-flight-1k")
         .forEach(count -> works.add(new Work(count, LARGE_BYTES)));
     long windowMillis = Math.round(seconds(given, "--seconds") * 1_000);
+    Set<String> stores = stores(text(given, "--stores"));
     return new Options(
-        stores(text(given, "--stores")),
+        stores,
         nodes,
         Pattern.compile(text(given, "--only")),
         numbers(given, "--rounds").get(0),
         windowMillis,
-        Math.min(700, windowMillis / 2),
-        Math.round(seconds(given, "--warm-up") * 1_000),
+        Math.round(seconds(given, "--warm-up") * 1_000) * (inTurns ? 1 : stores.size()),
         numbers(given, "--keys").get(0),
         works,
-        List.of(text(given, "--sides").split(",", -1)),
+        inTurns ? List.of(text(given, "--sides").split(",", -1)) : List.copyOf(stores),
         List.of(text(given, "--loads").split(",", -1)),
         Path.of(text(given, "--dir")).toAbsolutePath(),
         Path.of(text(given, "--output")).toAbsolutePath());
@@ -214,11 +212,5 @@ record Options(
     return IntStream.range(1, shards)
         .mapToObj(shard -> Dataset.name(SMALL_BYTES, (int) ((long) shard * keyCount / shards)))
         .toList();
-  }
-
-  Set<Integer> valueSizes() {
-    Set<Integer> sizes = new TreeSet<>();
-    works.forEach(work -> sizes.add(work.valueBytes()));
-    return sizes;
   }
 }

@@ -10,10 +10,4 @@ import io.cairn.compare.client.Measured;
  * @param cpuSeconds CPU time of all servers and the client during the window
  */
 public record Sample(
-    String section, String contender, Work work, int round, Measured measured, double cpuSeconds) {
-
-  /** CPU seconds for 100,000 operations. */
-  public double cpuOfHundredThousand() {
-    return measured.operations() == 0 ? Double.NaN : cpuSeconds * 100_000 / measured.operations();
-  }
-}
+    String section, String contender, Work work, int round, Measured measured, double cpuSeconds) {}

@@ -2,16 +2,13 @@ package io.cairn.compare;
 
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.client.Operation;
-import io.cairn.compare.process.Child;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.ClientProcess;
-import io.cairn.compare.process.CpuTime;
 import io.cairn.compare.servers.Server;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +37,7 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Returns the client process for this {@link Contender#variant}. The first call starts it and
+   * Returns the client process for this {@link Workload#variant}. The first call starts it and
    * waits for the servers.
    */
   ClientProcess client(String variant) throws IOException, InterruptedException {
@@ -72,25 +69,11 @@ final class Session implements AutoCloseable {
     client(variant).ask("fill " + keyCount + " " + valueBytes);
   }
 
-  /** The result of a load: the client's measurements and the CPU time of all processes. */
-  record Cost(Measured measured, double cpuSeconds) {}
-
-  /**
-   * Puts the store under load, and measures only the last part of that time, the window.
-   *
-   * @param settleMillis time under load before the window
-   */
-  Cost run(
-      String variant,
-      Operation operation,
-      Work work,
-      int keyCount,
-      long settleMillis,
-      long windowMillis)
+  /** Puts the store under load, and measures until the last operation has ended. */
+  Measured run(String variant, Operation operation, Work work, int keyCount, long windowMillis)
       throws IOException, InterruptedException {
     ClientProcess client = client(variant);
-    List<Child> measured = new ArrayList<>(servers.stream().map(Server::child).toList());
-    measured.add(client.child());
+
     String command =
         String.join(
             " ",
@@ -99,14 +82,9 @@ final class Session implements AutoCloseable {
             Integer.toString(work.inFlight()),
             Integer.toString(keyCount),
             Integer.toString(work.valueBytes()),
-            Long.toString(settleMillis),
+            Integer.toString(work.perSecond()),
             Long.toString(windowMillis));
-    client.tell(command);
-    client.answer(command);
-    double before = CpuTime.seconds(measured);
-    // This answer comes after the end of the window, when no operation is under way.
-    Measured result = Measured.parse(client.answer(command));
-    return new Cost(result, CpuTime.seconds(measured) - before);
+    return Measured.parse(client.ask(command));
   }
 
   @Override

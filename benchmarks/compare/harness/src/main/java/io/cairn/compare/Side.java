@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -15,9 +16,27 @@ import java.util.stream.Stream;
  * A cluster that takes turns with others.
  *
  * @param name as on the command line
- * @param label a Cairn cluster's name in the samples
+ * @param label its name in the samples
  */
 record Side(String name, String label, Store store) {
+  private static final Map<String, String> LABELS =
+      Map.of(
+          "cairn-lease",
+          "Cairn, read lease",
+          "cairn-two-shards",
+          "Cairn, keys in two shards",
+          "cairn-3-shards",
+          "Cairn, 3 shards",
+          "cairn-24-shards",
+          "Cairn, 24 shards",
+          "redis",
+          "Redis",
+          "valkey",
+          "Valkey",
+          "rheakv",
+          "RheaKV",
+          "echo",
+          "gRPC echo, stores nothing");
   private static final Pattern BUILD =
       Pattern.compile("(cairn|[^:]*/[^:]*)(?::([1-9]\\d{0,2}))?((?::[^:=]+=[^:]*)*)");
 
@@ -30,7 +49,7 @@ record Side(String name, String label, Store store) {
     if (!parts.matches()) {
       return stores.stream()
           .filter(store -> store.name().equals(text))
-          .map(store -> new Side(text, Plan.label(text), store))
+          .map(store -> new Side(text, LABELS.getOrDefault(text, text), store))
           .findFirst()
           .orElseThrow(() -> new IllegalArgumentException("there is no side \"" + text + "\""));
     }

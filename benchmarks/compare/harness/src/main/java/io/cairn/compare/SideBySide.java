@@ -3,15 +3,13 @@ package io.cairn.compare;
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.Forces;
-import io.cairn.compare.report.Samples;
+import io.cairn.compare.report.Report;
 import io.cairn.compare.servers.CairnStore;
 import io.cairn.rig.load.ProcessorTime;
 import io.cairn.rig.load.Turn;
 import io.cairn.rig.load.Turns;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
@@ -20,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /**
  * Compares clusters that all run at once, and get their load in {@link Turns}. Each round goes
@@ -31,6 +30,7 @@ final class SideBySide {
 
   private static final int MOST_TURNS_IN_A_ROW = 8;
 
+  private static final long UNMEASURED_MILLIS = 1_000;
   private static final long SLOW_DISK_MICROS = 1_000;
 
   private final Options options;
@@ -39,17 +39,25 @@ final class SideBySide {
   private final Forces forces;
   private final int nodes;
   private final Map<Side, Session> sessions = new HashMap<>();
-  private final List<Sample> samples = new ArrayList<>();
+  private final Report report;
 
   /** From 1 on while the turns count; otherwise 0. */
   private int round;
 
-  SideBySide(Options options, List<Side> sides, List<Workload> loads, Forces forces) {
+  SideBySide(
+      Options options,
+      int nodes,
+      List<Side> sides,
+      List<Workload> loads,
+      Forces forces,
+      Report report) {
+    this.report = report;
     this.options = options;
-    this.sides = sides;
+    this.sides =
+        sides.stream().filter(side -> loads.stream().anyMatch(load -> load.suits(side))).toList();
     this.loads = loads;
     this.forces = forces;
-    this.nodes = options.nodes().iterator().next();
+    this.nodes = nodes;
     for (Workload load : loads) {
       if (sidesOf(load).isEmpty()) {
         throw new IllegalArgumentException("no side can run " + load.name());
@@ -57,19 +65,21 @@ final class SideBySide {
     }
   }
 
-  /**
-   * Measures, and writes the report after each round. The caller ends the children.
-   *
-   * @throws IOException also if a measured call has failed
-   */
-  void run(Children children, Path directory, List<String> about)
-      throws IOException, InterruptedException {
+  /** Measures, and writes the report after each round. */
+  void run(Children children, Path directory) throws IOException, InterruptedException {
     for (Side side : sides) {
       System.err.println("starting " + side.name());
       sessions.put(
           side,
           new Session(children, side.store(), directory.resolve("side-" + sessions.size()), nodes));
-      session(side).fill("", options.keyCount(), Options.SMALL_BYTES);
+      for (int bytes :
+          loads.stream()
+              .filter(load -> load.suits(side))
+              .map(load -> load.work().valueBytes())
+              .distinct()
+              .toList()) {
+        session(side).fill("", options.keyCount(), bytes);
+      }
     }
     warmUp();
     Map<Workload, Turns> all = new LinkedHashMap<>();
@@ -78,23 +88,14 @@ final class SideBySide {
       sidesOf(load).forEach(side -> turns.add(side.name(), () -> turn(side, load)));
       all.put(load, turns);
     }
-    Path report = Files.createDirectories(options.output()).resolve("report.md");
     for (round = 1; round <= options.rounds(); round++) {
-      List<String> lines = new ArrayList<>(about);
       for (Map.Entry<Workload, Turns> each : all.entrySet()) {
-        lines.add(table(each.getKey(), each.getValue().run(1)));
+        report.put(each.getKey().name(), table(each.getKey(), each.getValue().run(1)));
       }
-      Files.write(report, lines);
-      Files.write(options.output().resolve("samples.csv"), new Samples(samples).csv());
     }
     round = 0;
-    System.out.print(Files.readString(report));
-    String counts = "\n" + count().indent(4);
-    Files.writeString(report, counts, StandardOpenOption.APPEND);
-    System.out.print(counts);
-    if (all.values().stream().anyMatch(turns -> turns.failed() > 0)) {
-      throw new IOException("calls have failed; see " + report);
-    }
+    report.put(nodes == 1 ? "counts of one node" : "counts", count());
+    sessions.values().forEach(Session::close);
   }
 
   /**
@@ -109,7 +110,7 @@ final class SideBySide {
       for (Map.Entry<Side, Double> each : cold.entrySet()) {
         DoubleSummaryStatistics compilers = new DoubleSummaryStatistics();
         for (Workload load : loads) {
-          if (load.label(each.getKey()).isPresent()) {
+          if (load.suits(each.getKey())) {
             compilers.accept(warm(each.getKey(), load));
           }
         }
@@ -155,29 +156,20 @@ final class SideBySide {
             ofClient.usedSince());
     if (round > 0) {
       double seconds = (turn.nodes().workNanos() + turn.client().workNanos()) / 1e9;
-      samples.add(
-          new Sample(
-              load.section().id(),
-              load.label(side).orElseThrow(),
-              load.work(),
-              round,
-              result,
-              seconds));
+      report.add(new Sample(load.section(), load.label(side), load.work(), round, result, seconds));
     }
     return turn;
   }
 
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
     forces.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
+    // A fixed rate would take hours to warm a side up.
+    Work work =
+        round > 0 ? load.work() : new Work(load.work().inFlight(), load.work().valueBytes());
+    long millis =
+        round > 0 ? options.windowMillis() : Math.min(UNMEASURED_MILLIS, options.windowMillis());
     return session(side)
-        .run(
-            load.variant(),
-            load.section().operation(),
-            load.work(),
-            options.keyCount(),
-            0,
-            options.windowMillis())
-        .measured();
+        .run(load.variant(side), load.operation(), work, options.keyCount(), millis);
   }
 
   /** Relates each side of this build to the earlier ones, and to all other builds and stores. */
@@ -187,7 +179,9 @@ final class SideBySide {
         turns.report(
             (side, other) ->
                 here.get(side).isThisBuild() && (other < side || !here.get(other).isThisBuild()));
-    return "\n### " + load.name() + "\n\n" + table.indent(4).stripTrailing();
+    return here.stream()
+        .map(side -> report.latencies(load.section(), load.label(side), load.work()))
+        .collect(Collectors.joining("\n", table.stripTrailing() + "\n", ""));
   }
 
   /** Counts in turns of their own, because reading the metrics would wake the compilers. */
@@ -195,7 +189,7 @@ final class SideBySide {
     List<String> lines = new ArrayList<>(List.of(Counts.HEADING));
     for (Workload load : loads) {
       for (Side side : sidesOf(load)) {
-        if (side.store() instanceof CairnStore) {
+        if (side.store() instanceof CairnStore && load.work().perSecond() == 0) {
           List<ProcessHandle> processes = new ArrayList<>(servers(side));
           processes.add(client(side, load));
           Counts before = Counts.read(session(side).servers(), processes, forces);
@@ -209,7 +203,7 @@ final class SideBySide {
   }
 
   private List<Side> sidesOf(Workload load) {
-    return sides.stream().filter(side -> load.label(side).isPresent()).toList();
+    return sides.stream().filter(load::suits).toList();
   }
 
   private Session session(Side side) {
@@ -221,6 +215,6 @@ final class SideBySide {
   }
 
   private ProcessHandle client(Side side, Workload load) throws IOException, InterruptedException {
-    return session(side).client(load.variant()).child().handle();
+    return session(side).client(load.variant(side)).child().handle();
   }
 }

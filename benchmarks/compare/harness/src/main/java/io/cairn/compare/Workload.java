@@ -1,9 +1,19 @@
 package io.cairn.compare;
 
+import static io.cairn.compare.client.Operation.EVENTUAL_PUT;
+import static io.cairn.compare.client.Operation.INCREMENT;
+import static io.cairn.compare.client.Operation.PUT_TWO;
+import static io.cairn.compare.client.Operation.TRANSACT;
+import static io.cairn.compare.client.Operation.TRANSFER;
+import static io.cairn.compare.client.Operation.WATCHED_PUT;
+
+import io.cairn.compare.client.Operation;
 import io.cairn.compare.servers.CairnStore;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -11,50 +21,118 @@ import java.util.regex.Pattern;
  * A load under which the sides take turns.
  *
  * @param name as on the command line
- * @param variant see {@link Contender#variant}
+ * @param section names the number of nodes and the operation in the samples
+ * @param isUnary true for a call for each operation
  * @param hasSlowDisk true if each force takes 1 ms more
  */
-record Workload(String name, Section section, Work work, String variant, boolean hasSlowDisk) {
+record Workload(
+    String name,
+    String section,
+    Operation operation,
+    Work work,
+    boolean isUnary,
+    boolean hasSlowDisk) {
   private static final Pattern FORM =
-      Pattern.compile("([^:]+)(?::([1-9]\\d{0,3}))?(:unary)?(:slow)?");
+      Pattern.compile("([^:]+)(?::([1-9]\\d{0,3}))?(?::([1-9]\\d{0,5})/s)?(:1k)?(:unary)?(:slow)?");
   private static final int IN_FLIGHT = 256;
 
-  /**
-   * Parses {@code NAME[:IN_FLIGHT][:unary][:slow]}. NAME is a section's id without its first word.
-   */
-  static Workload parse(String text, Options options) {
-    Map<String, Section> sections = new LinkedHashMap<>();
-    for (Section section : Plan.of(options.nodes(), options.stores(), options.only())) {
-      sections.put(section.id().split("-", 2)[1], section);
-    }
+  static Workload parse(String text, int nodes) {
+    Map<String, Operation> operations = operations(nodes);
     Matcher parts = FORM.matcher(text);
-    Section section = parts.matches() ? sections.get(parts.group(1)) : null;
-    if (section == null) {
+    Operation operation = parts.matches() ? operations.get(parts.group(1)) : null;
+    if (operation == null) {
       throw new IllegalArgumentException(
-          "\"%s\" is not NAME[:IN_FLIGHT][:unary][:slow] with a name of %s"
-              .formatted(text, sections.keySet()));
+          "\"%s\" is not NAME[:IN_FLIGHT][:RATE/s][:1k][:unary][:slow] with a name of %s"
+              .formatted(text, operations.keySet()));
     }
-    int inFlight = parts.group(2) == null ? IN_FLIGHT : Integer.parseInt(parts.group(2));
+    Work work =
+        new Work(
+            parts.group(2) == null ? IN_FLIGHT : Integer.parseInt(parts.group(2)),
+            parts.group(4) == null ? Options.SMALL_BYTES : Options.LARGE_BYTES,
+            parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3)));
     return new Workload(
         text,
-        section,
-        new Work(inFlight, Options.SMALL_BYTES),
-        parts.group(3) == null ? "" : "unary",
-        parts.group(4) != null);
+        (nodes == 1 ? "one-" : "three-") + parts.group(1),
+        operation,
+        work,
+        parts.group(5) != null,
+        parts.group(6) != null);
   }
 
-  /** Returns the side's name in the samples; empty if it cannot run this load. */
-  Optional<String> label(Side side) {
-    String suffix = hasSlowDisk ? ", slow disk" : "";
-    if (side.store() instanceof CairnStore) {
-      return Optional.of(side.label() + (variant.isEmpty() ? "" : ", a call each") + suffix);
+  /** Returns the loads of the plain command: each chosen operation in each chosen size. */
+  static List<Workload> preset(Options options, int nodes) {
+    List<String> names = new ArrayList<>();
+    operations(nodes)
+        .forEach(
+            (name, operation) -> {
+              for (Work work : options.works()) {
+                String sized =
+                    name
+                        + ":"
+                        + work.inFlight()
+                        + (work.valueBytes() == Options.SMALL_BYTES ? "" : ":1k");
+                names.add(sized);
+                if (operation == Operation.STRONG_PUT || operation == Operation.STRONG_GET) {
+                  names.add(sized + ":unary");
+                }
+              }
+            });
+    return names.stream()
+        .distinct()
+        .map(name -> parse(name, nodes))
+        .filter(load -> options.only().matcher(load.section).find())
+        .toList();
+  }
+
+  private static Map<String, Operation> operations(int nodes) {
+    Map<String, Operation> named = new LinkedHashMap<>();
+    if (nodes == 1) {
+      named.put("put", Operation.STRONG_PUT);
+      named.put("get", Operation.STRONG_GET);
+      return named;
     }
-    if (hasSlowDisk && side.name().equals("etcd")) {
-      return Optional.empty(); // Go does not force through the C library
+    for (Operation each : Operation.values()) {
+      named.put(
+          each == Operation.WATCHED_PUT
+              ? "watch"
+              : each.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+          each);
     }
-    return section.contenders().stream()
-        .filter(one -> one.store().equals(side.name()) && one.variant().equals(variant))
-        .map(one -> one.label() + suffix)
-        .findFirst();
+    return named;
+  }
+
+  boolean suits(Side side) {
+    boolean isAlone = section.startsWith("one-");
+    return switch (side.name()) {
+      case "etcd" -> // Go does not force through the C library
+          !hasSlowDisk && isNoneOf(EVENTUAL_PUT, INCREMENT);
+      case "rheakv" -> isNoneOf(EVENTUAL_PUT, INCREMENT, TRANSACT, TRANSFER, PUT_TWO, WATCHED_PUT);
+      case "redis", "valkey" ->
+          !isUnary
+              && (isAlone
+                  || isNoneOf(Operation.STRONG_GET, TRANSACT, TRANSFER, PUT_TWO, WATCHED_PUT));
+      case "echo" -> isAlone && work.valueBytes() == Options.SMALL_BYTES;
+      default -> true;
+    };
+  }
+
+  private boolean isNoneOf(Operation... lacking) {
+    return !List.of(lacking).contains(operation);
+  }
+
+  /** Returns the option for the side's client. The other clients never batch their calls. */
+  String variant(Side side) {
+    if (isUnary && side.store() instanceof CairnStore) {
+      return "unary";
+    }
+    return isUnary && side.name().equals("rheakv") ? "unbatched" : "";
+  }
+
+  /** Returns the side's name in the samples. */
+  String label(Side side) {
+    return side.label()
+        + (isUnary ? ", a call each" : "")
+        + (hasSlowDisk ? ", slow disk" : "")
+        + (work.perSecond() > 0 ? ", " + work.perSecond() + " a second" : "");
   }
 }

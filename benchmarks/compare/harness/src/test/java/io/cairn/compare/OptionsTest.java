@@ -10,8 +10,6 @@ import io.cairn.compare.servers.Store;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class OptionsTest {
@@ -24,7 +22,7 @@ class OptionsTest {
     Options options = parse();
 
     assertThat(options.rounds()).isEqualTo(3);
-    assertThat(options.warmUpMillis()).isEqualTo(60_000);
+    assertThat(options.warmUpMillis()).isEqualTo(60_000L * Options.STORES.size());
     assertThat(options.works())
         .containsExactly(
             new Work(1, 128),
@@ -53,7 +51,7 @@ class OptionsTest {
     wrong("--rounds takes numbers from 1 on", "--rounds", "0");
     wrong("--nodes is 1, 3 or 1,3", "--nodes", "5");
     wrong(
-        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-24-shards,etcd,redis,valkey,rheakv,echo",
+        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-3-shards,cairn-24-shards,etcd,redis,valkey,rheakv,echo",
         "--stores",
         "zookeeper");
     wrong("--seconds takes seconds, more than 0, below 3600", "--seconds", "-1");
@@ -66,21 +64,13 @@ class OptionsTest {
   }
 
   @Test
-  void planHasOnlyTheStoresThatTakePart() {
-    List<Section> plan = Plan.of(Set.of(3), Set.of("etcd"), Pattern.compile(""));
-
-    assertThat(plan).extracting(Section::id).doesNotContain("one-put", "three-eventual-put");
-    assertThat(plan).allSatisfy(one -> assertThat(one.contenders()).hasSize(1));
-    assertThat(plan).allSatisfy(one -> assertThat(one.subjects()).isEmpty());
-  }
-
-  @Test
-  void planHasOnlyTheSectionsThatAreAskedFor() {
+  void thePresetHasOnlyTheLoadsThatAreAskedFor() {
     Options options = parse("--only", "ycsb-[ab]");
 
-    assertThat(Plan.of(options.nodes(), options.stores(), options.only()))
-        .extracting(Section::id)
-        .containsExactly("three-ycsb-a", "three-ycsb-b");
+    assertThat(Workload.preset(options, 3))
+        .hasSize(10)
+        .extracting(Workload::section)
+        .containsOnly("three-ycsb-a", "three-ycsb-b");
   }
 
   @Test
@@ -90,13 +80,14 @@ class OptionsTest {
     List<Store> stores = List.of(new EtcdStore(new Installation(home, home, home)));
     Side etcd = Side.parse("etcd", stores, options);
     Side cairn = Side.parse("cairn:3:a=b", stores, options);
-    Workload slow = Workload.parse("strong-put:16:slow", options);
+    Workload slow = Workload.parse("strong-put:16:slow", 3);
 
     assertThat(slow.work()).isEqualTo(new Work(16, 128));
     assertThat(slow.label(cairn)).contains("Cairn, 3 shards, a=b, slow disk");
-    assertThat(slow.label(etcd)).isEmpty();
-    assertThat(Workload.parse("watch", options).label(etcd)).contains("etcd, Watch");
-    assertThatIllegalArgumentException().isThrownBy(() -> Workload.parse("watch:0", options));
+    assertThat(slow.suits(etcd)).isFalse();
+    assertThat(Workload.parse("put-two:unary", 3).suits(etcd)).isTrue();
+    assertThat(Workload.parse("put:500/s:1k", 1).work()).isEqualTo(new Work(256, 1024, 500));
+    assertThatIllegalArgumentException().isThrownBy(() -> Workload.parse("watch:0", 3));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Side.parse("no/build", stores, options))
         .withMessageContaining("build that checkout");

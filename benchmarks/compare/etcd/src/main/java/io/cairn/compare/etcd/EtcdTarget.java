@@ -18,9 +18,11 @@ import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,7 +115,7 @@ public final class EtcdTarget implements Target {
                   done -> done != null);
       case STRONG_GET -> get(kv, GetOption.DEFAULT);
       case EVENTUAL_GET -> get(kv, serializable);
-      case PUT_TWO -> throw new IllegalArgumentException("etcd has no shards; see TRANSFER");
+      case PUT_TWO -> putTwo(kv);
       case INCREMENT -> throw new IllegalArgumentException("etcd has no increment");
       case EVENTUAL_PUT -> throw new IllegalArgumentException("etcd has no weaker put");
     };
@@ -122,6 +124,21 @@ public final class EtcdTarget implements Target {
   private static Call put(KV kv) {
     return (key, value, answer) ->
         answer.from(kv.put(ByteSequence.from(key), ByteSequence.from(value)), put -> put != null);
+  }
+
+  private static Call putTwo(KV kv) {
+    AtomicReference<byte[]> neighbour = new AtomicReference<>(new byte[1]);
+    return (key, value, answer) -> {
+      byte[] second = neighbour.getAndSet(Arrays.copyOf(key, key.length + 1));
+      ByteSequence data = ByteSequence.from(value);
+      answer.from(
+          kv.txn()
+              .Then(
+                  Op.put(ByteSequence.from(key), data, PutOption.DEFAULT),
+                  Op.put(ByteSequence.from(second), data, PutOption.DEFAULT))
+              .commit(),
+          done -> done != null && done.isSucceeded());
+    };
   }
 
   /** Works like the STM of etcd's Go client. jetcd has no STM. */

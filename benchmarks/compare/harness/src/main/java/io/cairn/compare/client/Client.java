@@ -72,9 +72,8 @@ public final class Client {
                 keys.computeIfAbsent(
                     operation + "/" + data.size(), name -> Ycsb.keys(operation, data.size())),
                 Integer.parseInt(words[2]),
-                Long.parseLong(words[5]),
-                Long.parseLong(words[6]),
-                () -> say("window"))
+                Integer.parseInt(words[5]),
+                Long.parseLong(words[6]))
             .toLine();
       }
       case "failover" -> {

@@ -1,6 +1,9 @@
 package io.cairn.compare.client;
 
 import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.LoopClock;
+import io.cairn.rig.load.PacedLoop;
+import io.cairn.rig.load.Schedule;
 import io.cairn.rig.load.Timeline;
 import java.util.function.IntSupplier;
 
@@ -32,44 +35,41 @@ final class Load {
    * Repeats an operation.
    *
    * @param keys draws the index of the next key
-   * @param warmUpMillis 0 measures every operation, until the last has ended
-   * @param onWindow runs when the warm-up ends and the measurement begins
+   * @param perSecond 0 for as many as possible. At a fixed rate, a latency counts from the time at
+   *     which its operation was due.
    */
   static Measured measure(
-      Call call,
-      Dataset data,
-      IntSupplier keys,
-      int inFlight,
-      long warmUpMillis,
-      long windowMillis,
-      Runnable onWindow)
+      Call call, Dataset data, IntSupplier keys, int inFlight, int perSecond, long windowMillis)
       throws InterruptedException {
-    Lanes lanes =
-        new Lanes(
-            inFlight,
-            number -> true,
-            (number, answer) -> call.start(data, keys.getAsInt(), answer));
-    Timeline whole = lanes.measure(); // so that the warm-up compiles the measuring too
-    lanes.start();
-    Thread.sleep(warmUpMillis);
-    onWindow.run();
-    Timeline window = warmUpMillis == 0 ? whole : lanes.measure();
-    Thread.sleep(windowMillis);
-    if (warmUpMillis > 0) {
-      window.end(System.nanoTime());
+    Timeline window;
+    if (perSecond == 0) {
+      Lanes lanes =
+          new Lanes(
+              inFlight,
+              number -> true,
+              (number, answer) -> call.start(data, keys.getAsInt(), answer));
+      window = lanes.measure();
+      lanes.start();
+      Thread.sleep(windowMillis);
+      lanes.stop();
+      lanes.awaitEnd();
+    } else {
+      PacedLoop loop = new PacedLoop(new Schedule.Open(perSecond), inFlight, LoopClock.real());
+      window = loop.start("load", (number, answer) -> call.start(data, keys.getAsInt(), answer));
+      Thread.sleep(windowMillis);
+      loop.finish();
     }
-    lanes.stop();
-    lanes.awaitEnd();
-    whole.end(System.nanoTime());
-    Throwable failure = lanes.firstFailureOrNull();
-    if (failure != null) {
-      System.err.println("first of " + lanes.failures() + " failures: " + failure);
+    window.end(System.nanoTime());
+    if (window.failed() > 0) {
+      System.err.println(
+          "first of " + window.failed() + " failures: " + window.firstFailureOrNull());
     }
     return new Measured(
         window.answered(),
         window.nanos() / 1e9,
         window.latencies().percentileNanos(50) / 1e3,
         window.latencies().percentileNanos(99) / 1e3,
-        lanes.failures());
+        window.latencies().percentileNanos(99.9) / 1e3,
+        window.failed());
   }
 }

@@ -3,14 +3,18 @@ package io.cairn.compare.client;
 import java.util.Locale;
 
 /**
- * A client's results in one measurement window, the time after the warm-up.
+ * A client's results in one measurement window.
  *
  * @param operations number of operations answered in the window
  * @param p50Micros median latency in microseconds
- * @param failed failed operations since the load began, warm-up included
  */
 public record Measured(
-    long operations, double seconds, double p50Micros, double p99Micros, long failed) {
+    long operations,
+    double seconds,
+    double p50Micros,
+    double p99Micros,
+    double p999Micros,
+    long failed) {
 
   /** Operations a second. */
   public double rate() {
@@ -20,7 +24,14 @@ public record Measured(
   /** Returns one line for {@link #parse}. */
   String toLine() {
     return String.format(
-        Locale.ROOT, "%d %.6f %.3f %.3f %d", operations, seconds, p50Micros, p99Micros, failed);
+        Locale.ROOT,
+        "%d %.6f %.3f %.3f %.3f %d",
+        operations,
+        seconds,
+        p50Micros,
+        p99Micros,
+        p999Micros,
+        failed);
   }
 
   /**
@@ -30,7 +41,7 @@ public record Measured(
    */
   public static Measured parse(String line) {
     String[] parts = line.strip().split(" ", -1);
-    if (parts.length != 5) {
+    if (parts.length != 6) {
       throw new IllegalArgumentException("not a measurement: " + line);
     }
     return new Measured(
@@ -38,6 +49,7 @@ public record Measured(
         Double.parseDouble(parts[1]),
         Double.parseDouble(parts[2]),
         Double.parseDouble(parts[3]),
-        Long.parseLong(parts[4]));
+        Double.parseDouble(parts[4]),
+        Long.parseLong(parts[5]));
   }
 }

@@ -10,6 +10,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LoadTest {
   @Test
@@ -40,10 +42,10 @@ class LoadTest {
         .withMessage("1 keys could not be put");
   }
 
-  @Test
-  void onlyTheWindowCounts() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void everyOperationCounts(int perSecond) throws Exception {
     AtomicLong all = new AtomicLong();
-    AtomicLong atWindow = new AtomicLong();
 
     ExecutorService store = Executors.newSingleThreadExecutor();
     Measured measured;
@@ -57,18 +59,13 @@ class LoadTest {
               new Dataset(10, 128),
               () -> 0,
               1,
-              50,
-              50,
-              () -> atWindow.set(all.get()));
+              perSecond,
+              50);
     } finally {
       store.shutdownNow();
     }
 
-    assertThat(atWindow.get()).isPositive();
-    // One operation may have begun before the window and ended in it.
-    assertThat(measured.operations())
-        .isPositive()
-        .isLessThanOrEqualTo(all.get() - atWindow.get() + 1);
+    assertThat(measured.operations()).isEqualTo(all.get());
     assertThat(measured.failed()).isZero();
   }
 
@@ -81,7 +78,7 @@ class LoadTest {
 
   @Test
   void measurementSurvivesItsLine() {
-    Measured measured = new Measured(123_456, 2.5, 0.125, 99.875, 7);
+    Measured measured = new Measured(123_456, 2.5, 0.125, 99.875, 120.5, 7);
 
     assertThat(Measured.parse(measured.toLine())).isEqualTo(measured);
     assertThat(measured.rate()).isEqualTo(49_382.4);

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitBatches<T> implements Call {
 
-  /** A command that writes. */
+  /** Sends the commands for a batch, and returns a result for each of its puts. */
   interface Command<T> {
-    RedisFuture<T> send(byte[] key, byte[] value);
+    List<RedisFuture<T>> send(List<Put> batch);
   }
 
   /** The timeout that makes WAIT block indefinitely. */
@@ -52,7 +52,7 @@ final class WaitBatches<T> implements Call {
     this.asExpected = asExpected;
   }
 
-  private record Put(byte[] key, byte[] value, Answer answer) {}
+  record Put(byte[] key, byte[] value, Answer answer) {}
 
   @Override
   public void start(byte[] key, byte[] value, Answer answer) {
@@ -76,10 +76,7 @@ final class WaitBatches<T> implements Call {
     if (batch.isEmpty()) {
       return;
     }
-    List<RedisFuture<T>> results = new ArrayList<>(batch.size());
-    for (Put put : batch) {
-      results.add(command.send(put.key(), put.value()));
-    }
+    List<RedisFuture<T>> results = command.send(batch);
     commands
         .waitForReplication(replicas, FOR_EVER)
         .whenComplete((reached, failure) -> end(batch, results, reached, failure));
