@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
+import java.util.function.LongSupplier;
 
 /**
  * Decides when a shard's committed records go to its store, if no call waits for that. Until then
@@ -27,11 +28,16 @@ final class ApplyRule {
   /** Covers the steps of a split or a merge, some of which wait for the store. */
   static final int HURRY_TICKS = 60;
 
+  /** The sweep must find a key this long before it expires. That is twice the longest wait. */
+  static final long NEAR_MILLIS = 2 * MOST_TICKS * Shards.TICK_MILLIS;
+
   private final Appliers appliers;
   private final OperationCursor cursor = new OperationCursor();
 
-  /** True once the shard has had a key that expires. Such keys are found only in the store. */
-  private boolean expires;
+  private final LongSupplier shardMillis;
+
+  /** Set by the leader's expiry sweep, which finds keys only in the store. */
+  private volatile boolean isSwept;
 
   private long bytes;
   private int waitedTicks;
@@ -41,25 +47,30 @@ final class ApplyRule {
   private long batchBytes = BATCH_BYTES;
   private boolean isDue;
 
-  /**
-   * @param expires true if the store has a key that expires
-   */
-  ApplyRule(Appliers appliers, boolean expires) {
+  ApplyRule(Appliers appliers, LongSupplier shardMillis) {
     this.appliers = appliers;
-    this.expires = expires;
+    this.shardMillis = shardMillis;
+  }
+
+  /** Tells whether keys are about to be deleted for their expiry. Any thread. */
+  void onSweep(boolean needsStore) {
+    isSwept = needsStore;
   }
 
   void onCommitted(LogRecord record) {
     bytes += record.lengthBytes();
     tickBytes += record.lengthBytes();
     cursor.wrap(record);
-    while (!expires && cursor.next()) {
-      expires = cursor.expiryMillis() != 0 && !cursor.hasClock();
-      if (cursor.kind() == Operation.Kind.DELETE_RANGE) {
-        hurryTicks = HURRY_TICKS; // only so many may be pending
+    while (cursor.next()) {
+      boolean expiresSoon =
+          cursor.expiryMillis() != 0
+              && !cursor.hasClock()
+              && cursor.expiryMillis() - shardMillis.getAsLong() <= NEAR_MILLIS;
+      // Only so many range deletes may be pending.
+      if (expiresSoon || cursor.kind() == Operation.Kind.DELETE_RANGE) {
+        hurryTicks = HURRY_TICKS;
       }
     }
-    cursor.release();
   }
 
   /** The shard's leader, replicas or keys have changed, or are about to. */
@@ -75,14 +86,14 @@ final class ApplyRule {
 
   void onTick() {
     boolean isStream =
-        tickBytes >= STREAM_TICK_BYTES && readTicks == 0 && hurryTicks == 0 && !expires;
+        tickBytes >= STREAM_TICK_BYTES && readTicks == 0 && hurryTicks == 0 && !isSwept;
     long streamBytes = isStream ? Math.min(STREAM_BATCH_BYTES, appliers.takeStreamBytes()) : 0;
     batchBytes = Math.max(BATCH_BYTES, streamBytes);
     tickBytes = 0;
     readTicks = Math.max(0, readTicks - 1);
     if (bytes > 0) {
       isDue |=
-          expires
+          isSwept
               || hurryTicks > 0
               || ++waitedTicks >= MOST_TICKS
               || (!isStream && appliers.takeSmallBatch());

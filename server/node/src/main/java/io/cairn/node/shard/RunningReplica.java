@@ -82,6 +82,7 @@ final class RunningReplica {
   final Replica replica;
   final ReplicaLog log;
   final ReplicaThread replicaThread;
+  final ApplyRule applyRule;
   volatile long expiryLateMillis;
   final FeedSource feedSource;
 
@@ -106,7 +107,7 @@ final class RunningReplica {
     this.log = log;
     store = new ReplicaStore(around.shard(), opened, log, around.engines());
     feedSource = new ReplicaFeedSource(replica.status(), log, store);
-    boolean expires = !opened.deadlines(null, Long.MAX_VALUE - 1, 1).isEmpty();
+    applyRule = new ApplyRule(around.appliers(), replica.clock()::atTick);
     int shard = around.shard();
     FailStop failStop = around.failStop();
     ShardMetrics metrics = around.metrics();
@@ -121,7 +122,7 @@ final class RunningReplica {
             replica,
             shardLog,
             applier,
-            new ApplyRule(around.appliers(), expires),
+            applyRule,
             read -> threadFor(read).execute(() -> readLog(read, APPEND_PATIENCE)),
             read -> around.catchUp().execute(() -> readKeys(read)));
   }

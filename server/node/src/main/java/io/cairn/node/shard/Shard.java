@@ -286,6 +286,14 @@ public final class Shard {
     }
   }
 
+  /** Makes committed writes reach the store at each tick, for as long as the sweep needs that. */
+  public void hurryForSweep(boolean needsStore) {
+    RunningReplica own = slot.runningOrNull();
+    if (own != null) {
+      own.applyRule.onSweep(needsStore);
+    }
+  }
+
   /** Returns how far the deletion of expired keys is behind; 0 if this node does not lead. */
   public long expiryLateMillis() {
     RunningReplica own = slot.runningOrNull();

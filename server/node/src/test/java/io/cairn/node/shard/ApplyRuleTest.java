@@ -16,7 +16,7 @@ class ApplyRuleTest {
   private static final LogRecord SMALL = ApplierTest.record(0, 10);
 
   private final Appliers appliers = ApplierTest.appliers(new FailStop(failure -> {}));
-  private final ApplyRule rule = new ApplyRule(appliers, false);
+  private final ApplyRule rule = new ApplyRule(appliers, () -> 0);
 
   @AfterEach
   void endThreads() {
@@ -26,7 +26,7 @@ class ApplyRuleTest {
   @Test
   void manyBusyShardsApplyAboutOnceASecond() {
     List<ApplyRule> rules =
-        Stream.generate(() -> new ApplyRule(appliers, false)).limit(200).toList();
+        Stream.generate(() -> new ApplyRule(appliers, () -> 0)).limit(200).toList();
     int batches = 0;
     for (int tick = 0; tick < ApplyRule.MOST_TICKS; tick++) {
       appliers.onTick();
@@ -57,11 +57,17 @@ class ApplyRuleTest {
   }
 
   @Test
-  void expiryNeverWaitsForMoreThanATick() {
-    assertThat(ticksOnABusyNode(new ApplyRule(appliers, true), SMALL)).isOne();
+  void onlyADeadlineThatIsNearEndsTheWaiting() {
+    assertThat(
+            ticksOnABusyNode(
+                rule, recordOf(Operation.put(KEY, KEY, 10_000, Operation.NO_CLIENT, 0))))
+        .isEqualTo(ApplyRule.MOST_TICKS);
+    rule.onSweep(true);
+    assertThat(ticksOnABusyNode(rule, SMALL)).isOne();
+    rule.onSweep(false);
+    assertThat(ticksOnABusyNode(rule, SMALL)).isEqualTo(ApplyRule.MOST_TICKS);
     assertThat(ticksOnABusyNode(rule, recordOf(Operation.put(KEY, KEY, 7, Operation.NO_CLIENT, 0))))
         .isOne();
-    assertThat(ticksOnABusyNode(rule, SMALL)).isOne();
   }
 
   @Test
@@ -71,7 +77,7 @@ class ApplyRuleTest {
     assertThat(ticksOnABusyNode(rule, SMALL)).isOne();
     LogRecord clear =
         recordOf(Operation.deleteRange(KEY, ByteSource.of(new byte[] {2}), Operation.NO_CLIENT, 0));
-    assertThat(ticksOnABusyNode(new ApplyRule(appliers, false), clear)).isOne();
+    assertThat(ticksOnABusyNode(new ApplyRule(appliers, () -> 0), clear)).isOne();
   }
 
   @Test
@@ -87,7 +93,7 @@ class ApplyRuleTest {
   @Test
   void aLoadThatIsSpreadOverShardsGetsOneBatchASecondInEach() {
     List<ApplyRule> rules =
-        Stream.generate(() -> new ApplyRule(appliers, false)).limit(24).toList();
+        Stream.generate(() -> new ApplyRule(appliers, () -> 0)).limit(24).toList();
     LogRecord ofOneTick = ApplierTest.record(0, 4 << 10);
     int batches = 0;
     for (int tick = 0; tick < ApplyRule.MOST_TICKS; tick++) {
@@ -104,7 +110,7 @@ class ApplyRuleTest {
   @Test
   void manyStreamsShareTheMemory() {
     List<ApplyRule> rules =
-        Stream.generate(() -> new ApplyRule(appliers, false)).limit(200).toList();
+        Stream.generate(() -> new ApplyRule(appliers, () -> 0)).limit(200).toList();
     for (int tick = 0; tick < 2; tick++) {
       appliers.onTick();
       for (ApplyRule each : rules) {

@@ -240,6 +240,15 @@ public final class ExpirySweep {
     node.onBatch(expired, deadlines);
   }
 
+  /** True if this node leads, and keys are being deleted or are due within this time. */
+  public boolean hasWorkWithin(long millis) {
+    Due now = node.status().dueOrNull();
+    return now != null
+        && (reachedMillis != 0
+            || isWallSet
+            || !node.deadlines(place, now.millis() + millis, 1).isEmpty());
+  }
+
   /** True if more keys were due than the last batch could take. */
   public boolean hasMore() {
     return more;

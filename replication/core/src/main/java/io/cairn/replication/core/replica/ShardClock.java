@@ -75,7 +75,7 @@ public final class ShardClock {
    * Returns a time that has surely come: that of the last tick, or of the last mark while the clock
    * is a guess. The leader uses it to decide whether a key has expired.
    */
-  long atTick() {
+  public long atTick() {
     return isGuess ? mark.millis : tickMillis;
   }
 

@@ -39,6 +39,9 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   private static final int TURNS_PER_FAR_LOOK = 300;
 
+  /** Two turns, so that the store is up to date when a key is due. */
+  private static final long HURRY_MILLIS = 400;
+
   private final Shard shard;
   private final Prefetch prefetch;
   private final SweepRate rate = new SweepRate();
@@ -85,6 +88,7 @@ final class ShardExpiry implements ExpirySweep.Node {
     beganNanos = System.nanoTime();
     sweep.turn();
     report(0, 0);
+    shard.hurryForSweep(sweep.hasWorkWithin(HURRY_MILLIS));
     if (shard.status().appliedOffset() >= end) {
       boolean isFar = nearLooksLeft-- <= 0;
       long until = isFar ? Long.MAX_VALUE - 1 : shard.clock().at(beganNanos) + NEAR_MILLIS;
