@@ -7,6 +7,7 @@ import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.position.Place;
 import io.cairn.replication.core.position.WatchPlan;
 import io.cairn.replication.core.record.KeySelection;
+import io.cairn.v1.ChangeGroup;
 import io.cairn.v1.ChangeType;
 import io.cairn.v1.WatchResponse;
 import java.util.Collection;
@@ -40,8 +41,14 @@ record WatchShards(ShardMap map) implements WatchPlan.Shards {
 
   /** Advances the session, so that no later read is older than the changes of a message. */
   void onSeen(WatchResponse message, Cursor cursor) {
+    Set<Integer> grouped =
+        message.getGroupsList().stream().map(ChangeGroup::getShard).collect(Collectors.toSet());
     for (Place place : cursor.places()) {
-      if (message.getChangesCount() == 0 || place.shard() != message.getHeader().getShard()) {
+      boolean isChanged =
+          grouped.isEmpty()
+              ? place.shard() == message.getHeader().getShard()
+              : grouped.contains(place.shard());
+      if (message.getChangesCount() == 0 || !isChanged) {
         continue;
       }
       if (place.namesKeys()) {

@@ -146,6 +146,9 @@ final class WatchStreams implements AutoCloseable {
     private WatchRequest request() {
       WatchRequest.Builder request =
           options.request().toBuilder().addAllShards(planned.namedShards());
+      if (budget == null) { // a forwarded watch keeps the form that its caller has asked for
+        request.setGrouped(true);
+      }
       Cursor from = planned.fromOrNull();
       if (from != null) {
         request.setCursor(FeedCursors.write(clusterId, from));

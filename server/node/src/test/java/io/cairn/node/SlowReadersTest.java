@@ -4,6 +4,7 @@ import static io.cairn.node.TestNodes.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeFeedGrpc;
@@ -92,6 +93,34 @@ class SlowReadersTest {
     }
 
     assertThat(entriesBetween).isBetween(1, 5);
+  }
+
+  @Test
+  void aWatchThatAsksForItGetsSeveralShardsInOneMessage() {
+    ChangeFeedGrpc.ChangeFeedBlockingStub feeds = ChangeFeedGrpc.newBlockingStub(channel);
+    WatchRequest.Builder behind =
+        WatchRequest.newBuilder()
+            .setCursor(feeds.watch(WatchRequest.getDefaultInstance()).next().getCursor());
+    List.of("a", "c1", "c2", "e").forEach(key -> put(key, 1));
+
+    WatchResponse plain = Iterators.get(feeds.watch(behind.build()), 1);
+    assertThat(plain.getChangesList()).extracting(Change::getKey).containsExactly(bytes("a"));
+    assertThat(plain.getGroupsList()).isEmpty();
+
+    WatchResponse joined = Iterators.get(feeds.watch(behind.setGrouped(true).build()), 1);
+    assertThat(joined.getChangesList())
+        .extracting(change -> change.getKey().toStringUtf8())
+        .containsExactly("a", "c1", "c2", "e");
+    assertThat(joined.getGroupsList())
+        .extracting(group -> group.getCount() + " of " + group.getShard())
+        .containsExactly("1 of 0", "2 of 2", "1 of 4");
+
+    put("b", 1);
+    assertThat(
+            Iterators.get(feeds.watch(behind.setCursor(joined.getCursor()).build()), 1)
+                .getChangesList())
+        .extracting(Change::getKey)
+        .containsExactly(bytes("b"));
   }
 
   /** Three times limits.max-in-flight holds eight of these messages. */

@@ -34,7 +34,7 @@ final class FeedMessage implements ShardFeed.Sink {
    * A message is sent when it has this size. Small, because each client that does not read keeps
    * one in memory.
    */
-  private static final int BYTES = 16 << 10;
+  static final int BYTES = 16 << 10;
 
   /** The same for a message with entries, for each of which the store is searched anew. */
   private static final int COPY_BYTES = 128 << 10;
@@ -73,6 +73,10 @@ final class FeedMessage implements ShardFeed.Sink {
   /** Its size. A short message counts as a full one, because it is nearly as much work. */
   long costBytes() {
     return Math.max(bytes, BYTES);
+  }
+
+  long bytes() {
+    return bytes;
   }
 
   int changes() {

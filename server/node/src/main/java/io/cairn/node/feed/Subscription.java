@@ -65,6 +65,9 @@ final class Subscription extends OpenFeed {
   /** A shard that is behind sends so much in a row, because its reader may be closed afterwards. */
   private static final int BURST_BYTES = 256 << 10;
 
+  /** Limits a turn that joins the changes of many shards. */
+  private static final int MOST_GROUPS = 128;
+
   private final FeedMessage.Wishes wishes;
   private volatile List<Part> parts = List.of();
   private volatile boolean keepsFiles;
@@ -75,6 +78,7 @@ final class Subscription extends OpenFeed {
   private int nextBehind;
   private long outOfTurnBytes;
   private long burstBytes;
+  private final UnsentChanges unsent;
 
   /** The part that sent the last message. Only its reader may be open without slots. */
   private @Nullable Part current;
@@ -82,6 +86,7 @@ final class Subscription extends OpenFeed {
   Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
     super(request, caller, all, answers);
     unanswered = request;
+    unsent = new UnsentChanges(request);
     wishes =
         new FeedMessage.Wishes(
             Set.copyOf(request.getOnlyList()), request.getKeysOnly(), request.getMaxChanges());
@@ -111,7 +116,18 @@ final class Subscription extends OpenFeed {
       return false;
     }
     parts.forEach(part -> part.waits = false);
-    for (int message = 0; message < MESSAGES_PER_TURN; message++) {
+    boolean more = advanceParts();
+    sendUnsent();
+    return more;
+  }
+
+  /** Returns true if there is more to do at once. */
+  private boolean advanceParts() {
+    int mostSteps =
+        unsent.joinsShards()
+            ? Math.max(MESSAGES_PER_TURN, Math.min(MOST_GROUPS, parts.size()))
+            : MESSAGES_PER_TURN;
+    for (int step = 0; step < mostSteps; step++) {
       if (!isTaken()) {
         return false;
       }
@@ -221,7 +237,7 @@ final class Subscription extends OpenFeed {
     return null;
   }
 
-  /** Sends the next message of one shard. Returns false if the subscription has ended. */
+  /** Reads the next changes of one shard. Returns false if the subscription has ended. */
   private boolean advance(Part part) {
     Shard shard = part.feeds.shard();
     FeedMessage message = new FeedMessage(wishes, shard.clock());
@@ -236,7 +252,10 @@ final class Subscription extends OpenFeed {
             : outOfTurnBytes - message.costBytes();
     if (message.changes() > 0
         || (toldCopying && place.copyFrom() == null && !isCopying(places()))) {
-      send(message.message().setHeader(answers.header(shard)), places());
+      unsent.add(message, answers.header(shard));
+      if (unsent.isFull()) {
+        sendUnsent();
+      }
     }
     switch (progress) {
       case MORE -> {}
@@ -249,6 +268,7 @@ final class Subscription extends OpenFeed {
       case STOPPED -> {
         Obstacle obstacle = part.feed.obstacleOrNull();
         if (obstacle != null && obstacle != Obstacle.AHEAD) {
+          sendUnsent();
           if (obstacle == Obstacle.SPLIT || obstacle == Obstacle.MERGED) {
             List<Place> last = places();
             last.remove(place);
@@ -291,8 +311,15 @@ final class Subscription extends OpenFeed {
     return answers.header(parts.stream().map(part -> part.feeds.shard()).toList());
   }
 
+  private void sendUnsent() {
+    if (!unsent.isEmpty()) {
+      sendCursor(places());
+    }
+  }
+
+  /** The places lie after the unsent changes, so these go along. */
   private void sendCursor(List<Place> places) {
-    send(WatchResponse.newBuilder().setHeader(header()), places);
+    send(unsent.take(this::header), places);
   }
 
   private void send(WatchResponse.Builder message, List<Place> places) {
