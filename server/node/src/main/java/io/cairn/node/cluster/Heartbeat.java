@@ -113,6 +113,7 @@ record Heartbeat(
         new Usage(
             new Placement.Disk(wire.getDiskTotalBytes(), wire.getDiskFreeBytes()),
             wire.getBusy(),
+            wire.hasSaturated() ? wire.getSaturated() : wire.getBusy(),
             wire.getLogEndsList().stream()
                 .collect(Collectors.toMap(io.cairn.peer.v1.LogEnd::getShard, Heartbeat::usage)),
             Set.copyOf(wire.getCopiedShardsList())),
@@ -172,6 +173,7 @@ record Heartbeat(
             .setDiskDelayMillis(disk.delayMillis())
             .setKnownVersion(knownVersion)
             .setBusy(usage.busy())
+            .setSaturated(usage.saturated())
             .addAllCopiedShards(usage.copied())
             .setDiskTotalBytes(usage.disk().totalBytes())
             .setDiskFreeBytes(usage.disk().freeBytes())

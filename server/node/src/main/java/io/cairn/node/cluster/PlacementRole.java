@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import com.google.common.collect.Maps;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.upkeep.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -12,11 +13,13 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.placement.LeaderGathering;
 import io.cairn.replication.core.placement.Placement;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -49,11 +52,16 @@ final class PlacementRole {
   /** A feed's copy counts as advancing for this many ticks after it was reported. */
   private static final long COPY_TICKS = 5_000 / Shards.TICK_MILLIS;
 
-  private record Led(long epoch, long sinceTick) {}
+  /**
+   * @param isChosen true if it took over from a healthy leader, and not by a plan
+   */
+  private record Led(int leader, long epoch, long sinceTick, boolean isChosen) {}
 
   private final Map<Integer, Placement.Disk> disks = new HashMap<>();
   private final Map<Integer, Placement.ShardUsage> shards = new HashMap<>();
   private final Set<Integer> busy = new HashSet<>();
+  private final Set<Integer> saturated = new HashSet<>();
+  private final LeaderGathering gathering = new LeaderGathering();
   private final Set<Integer> full = new HashSet<>();
   private final Map<Integer, Long> awaySince = new HashMap<>();
 
@@ -74,6 +82,9 @@ final class PlacementRole {
   /** When the leader of each shard was last moved by this role. */
   private final Map<Integer, Long> transferred = new HashMap<>();
 
+  /** By shard, the leader that this role has proposed for the next epoch. */
+  private final Map<Integer, Integer> planned = new HashMap<>();
+
   private long now;
   private long lastPlan;
   private long disturbedAt;
@@ -93,6 +104,8 @@ final class PlacementRole {
     disks.clear();
     shards.clear();
     busy.clear();
+    saturated.clear();
+    lastPlan = now;
     full.clear();
     awaySince.clear();
     targets.clear();
@@ -107,6 +120,7 @@ final class PlacementRole {
     disks.put(nodeId, heartbeat.usage().disk());
     note(full, nodeId, heartbeat.diskFull());
     note(busy, nodeId, heartbeat.usage().busy());
+    note(saturated, nodeId, heartbeat.usage().saturated());
     heartbeat.usage().copied().forEach(shard -> copiedAt.put(shard, now));
     heartbeat
         .usage()
@@ -174,6 +188,8 @@ final class PlacementRole {
     if (now - lastPlan < PERIOD_TICKS || unanswered > 0 || !disks.keySet().containsAll(living)) {
       return List.of();
     }
+    LeaderGathering.Aim aim =
+        gathering.next((now - lastPlan) * Shards.TICK_MILLIS, metadata, shards, saturated);
     lastPlan = now;
     Placement.Plan plan =
         Placement.next(
@@ -186,7 +202,9 @@ final class PlacementRole {
                 longerThan(ClusterSetting.REPAIR_AFTER, REPAIR_MILLIS, awaySince, metadata),
                 repaired,
                 restless(),
-                mergeable(metadata)));
+                mergeable(metadata),
+                aim,
+                Maps.filterValues(leaders, Led::isChosen).keySet()));
     plan.changes().forEach(change -> tell(change, metadata));
     unanswered = plan.changes().size();
     newest = plan;
@@ -217,7 +235,9 @@ final class PlacementRole {
         disturbedAt = now;
       }
       if (known == null || known.epoch != shard.epoch()) {
-        leaders.put(shard.shard(), new Led(shard.epoch(), now));
+        leaders.put(
+            shard.shard(),
+            new Led(shard.leader(), shard.epoch(), now, known != null && isChosen(shard, known)));
       }
       if (shard.pending() == null) {
         repaired.remove(shard.shard());
@@ -267,6 +287,16 @@ final class PlacementRole {
     return unused;
   }
 
+  private boolean isChosen(ShardMetadata shard, Led before) {
+    boolean isPlanned = Objects.equals(planned.remove(shard.shard()), shard.leader());
+    return shard.leader() == before.leader
+        ? before.isChosen
+        : !isPlanned
+            && shard.memberOrNull(before.leader) != null
+            && !awaySince.containsKey(before.leader)
+            && !full.contains(before.leader);
+  }
+
   private Set<Integer> restless() {
     Set<Integer> restless = new TreeSet<>();
     leaders.forEach(
@@ -294,6 +324,7 @@ final class PlacementRole {
       LOG.info("Shard {}: node {} is to lose its replica", remove.shard(), remove.removing());
     } else if (change instanceof IsrChange.Transfer transfer) {
       transferred.put(transfer.shard(), now);
+      planned.put(transfer.shard(), transfer.target());
       LOG.info(
           "Shard {}: node {} is to lead instead of node {}",
           transfer.shard(),

@@ -106,7 +106,7 @@ final class UsageMeter {
   UsageMeter(Engines engines, DoubleSupplier machineLoad) {
     this.machineLoad = machineLoad;
     this.engines = engines;
-    measure(false, Map.of(), Set.of());
+    measure(false, false, Map.of(), Set.of());
   }
 
   /** Returns what was measured last. */
@@ -155,7 +155,7 @@ final class UsageMeter {
     }
     loads = newer;
     looks = newerLooks;
-    measure(Math.max(ownShare, machineShare) > 1 - SPARE, shards, copied);
+    measure(Math.max(ownShare, machineShare) > 1 - SPARE, ownShare > BUSY, shards, copied);
     listeners.forEach(Runnable::run);
   }
 
@@ -219,9 +219,10 @@ final class UsageMeter {
     return null;
   }
 
-  private void measure(boolean busy, Map<Integer, ShardUsage> shards, Set<Integer> copied) {
+  private void measure(
+      boolean busy, boolean saturated, Map<Integer, ShardUsage> shards, Set<Integer> copied) {
     try {
-      usage = new Usage(engines.disk(), busy, shards, copied);
+      usage = new Usage(engines.disk(), busy, saturated, shards, copied);
     } catch (IOException failed) {
       LOG.warn("The free space of the disk cannot be measured: {}", failed.toString());
     }

@@ -31,6 +31,7 @@ class HeartbeatTest {
             new Usage(
                 new Placement.Disk(100, 40),
                 true,
+                false,
                 Map.of(
                     0, new Placement.ShardUsage(7, 900, Key.of(new byte[] {'g'}), 50, false),
                     1, new Placement.ShardUsage(0, 0, null, 3, true)),

@@ -12,6 +12,7 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
@@ -20,6 +21,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Healthy shards keep their leaders while clients still wait for others. */
 class PlacementRoleTest {
   private static final int SECOND_TICKS = 20;
+
+  /** The calls a second that saturate a leader. */
+  private static final long CAPACITY = 12_000;
 
   private final PlacementRole role = new PlacementRole();
   private ClusterMetadata metadata = ClusterMetadata.empty();
@@ -65,6 +71,72 @@ class PlacementRoleTest {
     create(6, 1);
     makeNodeOneBusy();
     assertThat(secondsUntilALeaderMoves()).isEqualTo(10);
+  }
+
+  @Test
+  void leadersGatherUnderLoadAndStayThroughPauses() {
+    assertThat(movesIn(60, 6_000)).isEqualTo(4);
+    assertThat(leaders()).hasSize(1);
+    assertThat(movesIn(3_600, 0) + movesIn(600, 6_000)).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {12_600, 18_000, 30_000, 90_000})
+  void aLoadThatIsTooMuchForOneSpreadsThemUntilItFalls(int load) {
+    movesIn(300, load);
+    assertThat(leaders()).hasSize(3);
+    assertThat(movesIn(7_200, load)).isZero();
+    movesIn(700, 3_000);
+    assertThat(leaders()).hasSize(1);
+  }
+
+  @Test
+  void anHourlyPeakSoonMovesNoLeader() {
+    int[] moves =
+        IntStream.range(0, 8).map(hour -> movesIn(300, 30_000) + movesIn(3_300, 3_000)).toArray();
+    assertThat(moves).endsWith(0, 0, 0, 0, 0);
+  }
+
+  @Test
+  void anOperatorsTransferStays() {
+    movesIn(60, 6_000);
+    apply(new IsrChange.Transfer(1, metadata.shards().get(1).epoch(), 3));
+    assertThat(movesIn(600, 6_000)).isZero();
+  }
+
+  @Test
+  void theSurvivorsOfTheOnlyLeaderGatherAgain() {
+    movesIn(200, 6_000);
+    apply(new NodeChange.Failed(1, new UUID(0, 1), 1, List.of()));
+    movesIn(30, 6_000);
+    assertThat(leaders()).hasSize(1).isSubsetOf(2, 3);
+  }
+
+  /** Spreads a load evenly over the shards, and carries out the plans. */
+  private int movesIn(int seconds, long load) {
+    int moves = 0;
+    for (int second = 0; second < seconds; second++) {
+      Placement.ShardUsage each = new Placement.ShardUsage(0, load / 6, null, second, false);
+      for (int node : List.of(1, 2, 3)) {
+        report(
+            node,
+            metadata.shards().values().stream()
+                .filter(shard -> shard.leader() == node)
+                .collect(Collectors.toMap(ShardMetadata::shard, shard -> each)));
+      }
+      for (MetadataChange change : role.tick(SECOND_TICKS, metadata)) {
+        apply(change);
+        role.onAnswer();
+        moves++;
+      }
+    }
+    return moves;
+  }
+
+  private Set<Integer> leaders() {
+    return metadata.shards().values().stream()
+        .map(ShardMetadata::leader)
+        .collect(Collectors.toSet());
   }
 
   @Test
@@ -136,7 +208,13 @@ class PlacementRoleTest {
   }
 
   private void report(int node, Map<Integer, Placement.ShardUsage> shards) {
-    Usage usage = new Usage(new Placement.Disk(1L << 40, 1L << 40), false, shards, Set.of());
+    Usage usage =
+        new Usage(
+            new Placement.Disk(1L << 40, 1L << 40),
+            false,
+            shards.values().stream().mapToLong(Placement.ShardUsage::load).sum() > CAPACITY,
+            shards,
+            Set.of());
     role.onReport(
         node,
         new Heartbeat(

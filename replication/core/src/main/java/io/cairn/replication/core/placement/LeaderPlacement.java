@@ -83,11 +83,47 @@ final class LeaderPlacement {
             .leaving();
   }
 
+  void place() {
+    switch (facts.aim()) {
+      case SPREAD -> spread();
+      case GATHER -> gather();
+      case KEEP -> {}
+    }
+  }
+
+  /**
+   * Gives one more shard to the node that leads the most. That only adds to its lead, so the moves
+   * come to an end. They are slow, so that the node can report when it has enough.
+   */
+  private void gather() {
+    Map<Integer, Integer> counts = new TreeMap<>();
+    metadata.shards().values().stream()
+        .filter(shard -> shard.hasLeader() && !facts.full().contains(shard.leader()))
+        .forEach(shard -> counts.merge(shard.leader(), 1, Integer::sum));
+    int target =
+        counts.entrySet().stream()
+            .max(Map.Entry.comparingByValue())
+            .map(Map.Entry::getKey)
+            .orElse(NodeMetadata.NONE);
+    busiestFirst().stream()
+        .filter(
+            shard ->
+                shard.hasLeader()
+                    && !facts.restless().contains(shard.shard())
+                    && !facts.chosen().contains(shard.shard()))
+        .filter(
+            shard ->
+                shard.isr().stream()
+                    .anyMatch(member -> member.nodeId() == target && mayLead(shard, member)))
+        .findFirst()
+        .ifPresent(shard -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)));
+  }
+
   /**
    * Balances the leader load across the nodes. If all shards are quiet, each node leads about the
    * same number. The busiest shards move first.
    */
-  void spread() {
+  private void spread() {
     Map<Integer, Long> led = ledLoad();
     for (ShardMetadata shard : busiestFirst()) {
       long load = load(shard);

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * proposes what it returns, and asks again when that has had its effect.
  *
  * <p>The first rule that has something to do wins: replace what is lost, empty the nodes that
- * leave, separate replicas in one zone, relieve full disks, spread the data, spread the leaders,
- * divide a shard that keeps a node busy, merge a small one that nobody uses. Each move that spreads
- * data or leaders lowers a measure of imbalance, so the moves come to an end.
+ * leave, separate replicas in one zone, relieve full disks, spread the data, spread or gather the
+ * leaders, divide a shard that keeps a node busy, merge a small one that nobody uses. Each move
+ * that spreads data or leaders lowers a measure of imbalance, so the moves come to an end.
  *
  * <p>Each node sends one copy at a time and receives one at a time, so a larger cluster moves more
  * at once.
@@ -117,6 +117,7 @@ public final class Placement {
    * @param repaired shards whose pending change replaces a lost node
    * @param restless shards whose leader changed a moment ago
    * @param unused shards that nobody has used for a long time
+   * @param chosen shards whose leader an operator has chosen. They are not gathered.
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -126,7 +127,9 @@ public final class Placement {
       Set<Integer> lost,
       Set<Integer> repaired,
       Set<Integer> restless,
-      Set<Integer> unused) {
+      Set<Integer> unused,
+      LeaderGathering.Aim aim,
+      Set<Integer> chosen) {
     ShardUsage usage(ShardMetadata shard) {
       return shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
     }
@@ -186,7 +189,7 @@ public final class Placement {
                 this::separate,
                 this::relieve,
                 this::spread,
-                leaders::spread,
+                leaders::place,
                 this::divide,
                 this::merge);
     for (Runnable rule : rules) {

@@ -114,7 +114,17 @@ class PlacementProperties {
           number,
           new ShardUsage(bytes, load, middles.get(number), ends.getOrDefault(number, 0L), false));
     }
-    return new Facts(disks, shards, busy, full, away, repaired, Set.of(), unused);
+    return new Facts(
+        disks,
+        shards,
+        busy,
+        full,
+        away,
+        repaired,
+        Set.of(),
+        unused,
+        LeaderGathering.Aim.SPREAD,
+        Set.of());
   }
 
   /** Carries out what is proposed until there is nothing more to do. */

@@ -2,6 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.placement.LeaderGathering;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
@@ -66,7 +67,17 @@ final class Placer {
     Set<Integer> lost =
         world.shape.has(Trait.LASTING_FAULT) ? Set.of() : olderThan(LOST_MICROS, heardMicros);
     Placement.Facts facts =
-        new Placement.Facts(disks, usages, Set.of(), avoided, lost, Set.of(), Set.of(), unused);
+        new Placement.Facts(
+            disks,
+            usages,
+            Set.of(),
+            avoided,
+            lost,
+            Set.of(),
+            Set.of(),
+            unused,
+            LeaderGathering.Aim.SPREAD,
+            Set.of());
     List<MetadataChange> changes = Placement.next(metadata, facts).changes();
     isAtRest = changes.isEmpty();
     return changes;
