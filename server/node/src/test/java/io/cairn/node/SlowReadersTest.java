@@ -4,7 +4,6 @@ import static io.cairn.node.TestNodes.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeFeedGrpc;
@@ -103,11 +102,11 @@ class SlowReadersTest {
             .setCursor(feeds.watch(WatchRequest.getDefaultInstance()).next().getCursor());
     List.of("a", "c1", "c2", "e").forEach(key -> put(key, 1));
 
-    WatchResponse plain = Iterators.get(feeds.watch(behind.build()), 1);
+    WatchResponse plain = secondOf(feeds.watch(behind.build()));
     assertThat(plain.getChangesList()).extracting(Change::getKey).containsExactly(bytes("a"));
     assertThat(plain.getGroupsList()).isEmpty();
 
-    WatchResponse joined = Iterators.get(feeds.watch(behind.setGrouped(true).build()), 1);
+    WatchResponse joined = secondOf(feeds.watch(behind.setGrouped(true).build()));
     assertThat(joined.getChangesList())
         .extracting(change -> change.getKey().toStringUtf8())
         .containsExactly("a", "c1", "c2", "e");
@@ -116,9 +115,7 @@ class SlowReadersTest {
         .containsExactly("1 of 0", "2 of 2", "1 of 4");
 
     put("b", 1);
-    assertThat(
-            Iterators.get(feeds.watch(behind.setCursor(joined.getCursor()).build()), 1)
-                .getChangesList())
+    assertThat(secondOf(feeds.watch(behind.setCursor(joined.getCursor()).build())).getChangesList())
         .extracting(Change::getKey)
         .containsExactly(bytes("b"));
   }
@@ -162,6 +159,11 @@ class SlowReadersTest {
         .containsOnly(Status.Code.OK, Status.Code.CANCELLED)
         .filteredOn(Status.Code.OK::equals)
         .hasSize(8);
+  }
+
+  private static WatchResponse secondOf(Iterator<WatchResponse> feed) {
+    feed.next();
+    return feed.next();
   }
 
   private void put(String key, int valueBytes) {

@@ -100,7 +100,7 @@ class PlacementRoleTest {
   @Test
   void anOperatorsTransferStays() {
     movesIn(60, 6_000);
-    apply(new IsrChange.Transfer(1, metadata.shards().get(1).epoch(), 3));
+    apply(new IsrChange.Transfer(1, Objects.requireNonNull(metadata.shards().get(1)).epoch(), 3));
     assertThat(movesIn(600, 6_000)).isZero();
   }
 
