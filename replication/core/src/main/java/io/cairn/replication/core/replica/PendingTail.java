@@ -11,9 +11,9 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -250,12 +250,20 @@ public final class PendingTail {
   }
 
   /**
-   * Returns a sorted copy of the entries, for a scan. Call {@link #deletedRanges} next, and take
-   * the store's snapshot last. Then ignore what is below the snapshot's applied offset. Any thread.
+   * Returns a sorted copy of the entries in a range, for a scan. Call {@link #deletedRanges} next,
+   * and take the store's snapshot last. Then ignore what is below the snapshot's applied offset.
+   * Any thread.
    */
-  public ConcurrentNavigableMap<Key, Entry> entries() {
+  public NavigableMap<Key, Entry> entries(KeySelection.Range range) {
     wasCopied.set(true);
-    return new ConcurrentSkipListMap<>(entries);
+    NavigableMap<Key, Entry> sorted = new TreeMap<>();
+    entries.forEach(
+        (key, entry) -> {
+          if (range.contains(key)) {
+            sorted.put(key, entry);
+          }
+        });
+    return sorted;
   }
 
   /** True if {@link #entries} was called since the last call. A long tail makes that slow. */

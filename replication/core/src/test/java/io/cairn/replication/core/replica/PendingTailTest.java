@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
@@ -45,7 +46,7 @@ class PendingTailTest {
     tail.add(record(1, operation(0)));
     tail.removeBelow(1);
 
-    Key kept = tail.entries().firstKey();
+    Key kept = tail.entries(new KeySelection.Range(Key.EMPTY, Key.EMPTY)).firstKey();
 
     assertThat(kept).isEqualTo(Key.of(KEY));
     assertThat(kept.array()).hasSize(KEY.length).isNotSameAs(first.bytes());
@@ -110,7 +111,7 @@ class PendingTailTest {
     } finally {
       readers.shutdownNow();
     }
-    assertThat(tail.entries()).isEmpty();
+    assertThat(tail.entries(new KeySelection.Range(Key.EMPTY, Key.EMPTY))).isEmpty();
     assertThat(tail.deletedRanges()).isEmpty();
   }
 

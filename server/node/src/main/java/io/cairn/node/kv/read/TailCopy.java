@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,11 +47,7 @@ final class TailCopy {
   }
 
   private boolean takeEntries(Shard shard, ScanRange range) {
-    ConcurrentNavigableMap<Key, PendingTail.Entry> tail = shard.pendingTail().entries();
-    tail = tail.tailMap(Key.of(range.start()), true);
-    if (range.end().length > 0) {
-      tail = tail.headMap(Key.of(range.end()), false);
-    }
+    NavigableMap<Key, PendingTail.Entry> tail = shard.pendingTail().entries(Ranges.keys(range));
     if (range.reverse()) {
       tail = tail.descendingMap();
     }
