@@ -35,6 +35,8 @@ class PlacementRoleTest {
   /** The calls a second that saturate a leader. */
   private static final long CAPACITY = 12_000;
 
+  private int aside;
+
   private final PlacementRole role = new PlacementRole();
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
@@ -98,6 +100,15 @@ class PlacementRoleTest {
   }
 
   @Test
+  void aNodeThatStandsAsideGetsNoLeader() {
+    aside = 1;
+    assertThat(movesIn(300, 6_000)).isEqualTo(4);
+    assertThat(leaders()).hasSize(1).doesNotContain(1);
+    movesIn(300, 30_000);
+    assertThat(leaders()).containsOnly(2, 3);
+  }
+
+  @Test
   void anOperatorsTransferStays() {
     movesIn(60, 6_000);
     apply(new IsrChange.Transfer(1, Objects.requireNonNull(metadata.shards().get(1)).epoch(), 3));
@@ -123,6 +134,9 @@ class PlacementRoleTest {
             metadata.shards().values().stream()
                 .filter(shard -> shard.leader() == node)
                 .collect(Collectors.toMap(ShardMetadata::shard, shard -> each)));
+        if (node == aside) {
+          role.avoid(node);
+        }
       }
       for (MetadataChange change : role.tick(SECOND_TICKS, metadata)) {
         apply(change);

@@ -52,7 +52,7 @@ final class LeaderPlacement {
 
   /**
    * Transfers the leadership to the in-sync replica whose node has the least load from the shards
-   * it leads.
+   * it leads. A node that is full or stands aside comes last.
    */
   void handOver(ShardMetadata shard) {
     if (changes.size() >= MAX_TRANSFERS) {
@@ -62,7 +62,9 @@ final class LeaderPlacement {
     shard.isr().stream()
         .filter(member -> mayLead(shard, member))
         .map(IsrMember::nodeId)
-        .min(Comparator.comparing(nodeId -> led.getOrDefault(nodeId, 0L)))
+        .min(
+            Comparator.<Integer, Boolean>comparing(facts.full()::contains)
+                .thenComparing(nodeId -> led.getOrDefault(nodeId, 0L)))
         .ifPresentOrElse(
             target -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)),
             () ->

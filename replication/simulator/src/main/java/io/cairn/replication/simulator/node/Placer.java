@@ -23,6 +23,9 @@ final class Placer {
   /** A shard without a write for this time counts as unused. */
   private final int unusedMicros;
 
+  /** The clients are too slow to make leaders gather, so that is given for a third of the runs. */
+  private final LeaderGathering.Aim aim;
+
   private final Map<Integer, Placement.Disk> disks = new TreeMap<>();
   private final Map<Integer, Placement.ShardUsage> usages = new TreeMap<>();
   private final Map<Integer, Long> writtenMicros = new TreeMap<>();
@@ -35,6 +38,7 @@ final class Placer {
     this.world = world;
     unusedMicros =
         world.chance.between(50_000, world.shape.has(Trait.MERGING) ? 300_000 : 1_500_000);
+    aim = unusedMicros % 3 == 0 ? LeaderGathering.Aim.GATHER : LeaderGathering.Aim.SPREAD;
   }
 
   boolean isAtRest() {
@@ -68,17 +72,9 @@ final class Placer {
         world.shape.has(Trait.LASTING_FAULT) ? Set.of() : olderThan(LOST_MICROS, heardMicros);
     Placement.Facts facts =
         new Placement.Facts(
-            disks,
-            usages,
-            Set.of(),
-            avoided,
-            lost,
-            Set.of(),
-            Set.of(),
-            unused,
-            LeaderGathering.Aim.SPREAD,
-            Set.of());
+            disks, usages, Set.of(), avoided, lost, Set.of(), Set.of(), unused, aim, Set.of());
     List<MetadataChange> changes = Placement.next(metadata, facts).changes();
+
     isAtRest = changes.isEmpty();
     return changes;
   }
