@@ -61,7 +61,8 @@ final class PlacementRole {
   private final Map<Integer, Placement.ShardUsage> shards = new HashMap<>();
   private final Set<Integer> busy = new HashSet<>();
   private final Set<Integer> saturated = new HashSet<>();
-  private final LeaderGathering gathering = new LeaderGathering();
+  private final Set<Integer> distant = new HashSet<>();
+  private LeaderGathering gathering = new LeaderGathering();
   private final Set<Integer> full = new HashSet<>();
   private final Map<Integer, Long> awaySince = new HashMap<>();
 
@@ -105,6 +106,8 @@ final class PlacementRole {
     shards.clear();
     busy.clear();
     saturated.clear();
+    gathering = new LeaderGathering();
+    planned.clear();
     lastPlan = now;
     full.clear();
     awaySince.clear();
@@ -139,6 +142,14 @@ final class PlacementRole {
                 }
               }
             });
+  }
+
+  /**
+   * Leaders do not gather in a cluster over several sites, because they might leave the clients'
+   * site.
+   */
+  void onSite(int nodeId, boolean isDistant) {
+    note(distant, nodeId, isDistant);
   }
 
   /** Gives the node no leaders and no replicas, until its next report. */
@@ -189,7 +200,10 @@ final class PlacementRole {
       return List.of();
     }
     LeaderGathering.Aim aim =
-        gathering.next((now - lastPlan) * Shards.TICK_MILLIS, metadata, shards, saturated);
+        living.stream().anyMatch(distant::contains)
+            ? LeaderGathering.Aim.SPREAD
+            : gathering.next(
+                (now - lastPlan) * Shards.TICK_MILLIS, metadata, shards, saturated, busy);
     lastPlan = now;
     Placement.Plan plan =
         Placement.next(
@@ -206,6 +220,9 @@ final class PlacementRole {
                 aim,
                 Maps.filterValues(leaders, Led::isChosen).keySet()));
     plan.changes().forEach(change -> tell(change, metadata));
+    if (aim == LeaderGathering.Aim.GATHER) {
+      transferred.clear(); // they must be free to leave if the node turns out to be too small
+    }
     unanswered = plan.changes().size();
     newest = plan;
     return plan.changes();

@@ -36,6 +36,7 @@ class PlacementRoleTest {
   private static final long CAPACITY = 12_000;
 
   private int aside;
+  private int crowded;
 
   private final PlacementRole role = new PlacementRole();
   private ClusterMetadata metadata = ClusterMetadata.empty();
@@ -106,6 +107,36 @@ class PlacementRoleTest {
     assertThat(leaders()).hasSize(1).doesNotContain(1);
     movesIn(300, 30_000);
     assertThat(leaders()).containsOnly(2, 3);
+  }
+
+  @Test
+  void aShortStrainMovesNothingButALastingOneMovesEvenTheShardsThatJustCame() {
+    movesIn(50, 6_000);
+    assertThat(movesIn(3, 30_000) + movesIn(10, 6_000)).isZero();
+    assertThat(movesIn(20, 30_000)).isEqualTo(4);
+  }
+
+  @Test
+  void leadersLeaveAMachineThatOthersKeepBusyAndTryAgainAfterADay() {
+    movesIn(60, 6_000);
+    crowded = leaders().iterator().next();
+    movesIn(30, 6_000);
+    assertThat(leaders()).hasSize(3);
+    crowded = 0;
+    movesIn(87_000, 6_000);
+    assertThat(leaders()).hasSize(1);
+  }
+
+  @Test
+  void leadersStayAtTheirSites() {
+    role.onSite(1, true);
+    assertThat(movesIn(300, 6_000)).isZero();
+  }
+
+  @Test
+  void rareBurstsDoNotAddUp() {
+    assertThat(IntStream.range(0, 5).map(burst -> movesIn(20, 6_000) + movesIn(900, 0)).sum())
+        .isZero();
   }
 
   @Test
@@ -225,7 +256,7 @@ class PlacementRoleTest {
     Usage usage =
         new Usage(
             new Placement.Disk(1L << 40, 1L << 40),
-            false,
+            node == crowded,
             shards.values().stream().mapToLong(Placement.ShardUsage::load).sum() > CAPACITY,
             shards,
             Set.of());

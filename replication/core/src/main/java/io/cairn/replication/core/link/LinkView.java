@@ -77,6 +77,12 @@ public final class LinkView {
     return entries.containsKey(nodeId);
   }
 
+  /** True if the operator has said that the node is at another site. */
+  public boolean isDistant(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry != null && entry.report.distant();
+  }
+
   /** True if the node reported until some seconds ago, and its next report should have come. */
   public boolean isOverdue(int nodeId) {
     Long at = reportedAt.get(nodeId);
