@@ -51,7 +51,8 @@ import picocli.CommandLine.Option;
       "  cairn ui                     see the nodes, their load and the keys in a browser",
       "  cairn COMMAND --help         learn more, with examples",
       "",
-      "Exit codes: 0 done; 1 failed, or get/exists found no such key; 2 wrong command line; 3 node unhealthy.",
+      "Exit codes: 0 success; 1 failure, or get/exists found no such key; 2 usage"
+          + " error; 3 node unhealthy.",
       "Data goes to stdout, messages to stderr. NO_COLOR is respected."
     })
 final class RootCommand extends HelpedCommand {

@@ -36,7 +36,7 @@ final class NodeGauges {
     metrics.gauge(
         "cairn.access.differs",
         "",
-        "1 while the node's access file and that of a member keep differing",
+        "1 while the node's access file persistently differs from a quorum member's",
         node,
         n -> n.cluster().accessFiles().problems().isEmpty() ? 0 : 1);
     metrics.gauge(
@@ -54,7 +54,7 @@ final class NodeGauges {
     metrics.gauge(
         "cairn.disk.sick",
         "",
-        "1 while the disk counts as sick, because syncs or reads hang or crawl",
+        "1 while the disk is considered unhealthy because fsyncs or reads are too slow",
         upkeep,
         u -> u.disk().isSick() ? 1 : 0);
     backups(node);
@@ -70,12 +70,12 @@ final class NodeGauges {
   private void rowCache(Engines engines) {
     metrics.counter(
         "cairn.row.cache.hits",
-        "Reads of a key that the row cache answered",
+        "Reads served from the row cache",
         engines,
         e -> e.rowCacheStatistics().hits());
     metrics.counter(
         "cairn.row.cache.misses",
-        "Reads of a key that went past the row cache to the store",
+        "Reads that missed the row cache",
         engines,
         e -> e.rowCacheStatistics().misses());
     metrics.gauge(
@@ -90,13 +90,13 @@ final class NodeGauges {
     metrics.gauge(
         "cairn.backup.age",
         "seconds",
-        "Age of the last cut that a backup has stored; NaN if the cluster knows of none",
+        "Age of the latest restore point; NaN if the cluster knows of no backup",
         node,
         n -> ageSeconds(n.backupStatus()));
     metrics.gauge(
         "cairn.backup.overdue",
         "",
-        "1 while the next cut of a backup is overdue",
+        "1 while the next restore point is overdue",
         node,
         n -> n.backupStatus().getLastCut().getOverdue() ? 1 : 0);
     metrics.gauge(
@@ -184,14 +184,14 @@ final class NodeGauges {
         number,
         "cairn.store.memory",
         "bytes",
-        "Bytes of the store's write buffers",
+        "Bytes in the store's memtables",
         shard,
         s -> upkeep.disk().statistics(s).memoryBytes());
     metrics.shardGauge(
         number,
         "cairn.store.backlog",
         "",
-        "Files that wait for a compaction; from 8 on, writers are slowed down",
+        "Files waiting for compaction; backpressure starts at 8",
         shard,
         upkeep.disk()::backlog);
     metrics.shardGauge(
@@ -205,7 +205,7 @@ final class NodeGauges {
         number,
         "cairn.disk.stalled",
         "",
-        "1 while a sync of the log hangs longer than log.slow-sync",
+        "1 while an fsync of the log is taking longer than log.slow-sync",
         shard,
         s -> s.isDiskStalled() ? 1 : 0);
   }

@@ -33,7 +33,7 @@ final class Security implements AutoCloseable {
       NodeConfig config, ToIntFunction<byte[]> shardOf, NodeMetrics metrics, FailStop failStop) {
     NodeConfig.Network network = config.network();
     boolean hasUsers = network.accessFile() != null;
-    Counter denied = metrics.counter("cairn.denied", "Calls that were refused for lack of rights");
+    Counter denied = metrics.counter("cairn.denied", "Calls rejected for lack of permission");
     try {
       tls = network.tls() == null ? null : new TlsFiles(config);
       access = new Access(network, tls, shardOf, denied::increment);
@@ -43,13 +43,14 @@ final class Security implements AutoCloseable {
     metrics.gauge(
         "cairn.certificate.expiry",
         "seconds",
-        "Time until the node's certificate or an authority that it needs ends; NaN without TLS",
+        "Time until the node's certificate or a required CA certificate expires; NaN without TLS",
         this,
         Security::secondsLeft);
     metrics.gauge(
         "cairn.certificate.ending",
         "",
-        "1 if a certificate that the node needs is in its last third and its last 14 days, or has ended",
+        "1 if a required certificate has expired, or is in both the last third and the"
+            + " last 14 days of its lifetime",
         this,
         it -> it.endingOrNull() == null ? 0 : 1);
     metrics.counter(

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /** {@code cairn backup}: the group of its subcommands. */
 @Command(
     name = "backup",
-    description = "Make and check backups: each is one moment of the whole cluster.",
+    description = "Create and verify consistent backups of the whole cluster.",
     subcommands = {
       CreateCommand.class,
       FollowCommand.class,
@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
     },
     footer = {
       "  cairn backup create /backups --keep 14d     one backup, while the cluster serves",
-      "  cairn backup follow /backups --keep 14d     a backup each minute, as a service",
+      "  cairn backup follow /backups --keep 14d     continuous backup, for point-in-time recovery",
       "  cairn backup list /backups --verify",
       "  cairn restore /backups"
     })

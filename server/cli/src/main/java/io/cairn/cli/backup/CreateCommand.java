@@ -16,8 +16,9 @@ import picocli.CommandLine.Command;
 @Command(
     name = "create",
     description = {
-      "Copy all keys as they are at one moment, while the cluster serves.",
-      "Prints the time of that moment. A failure or a kill leaves the earlier backups as they are."
+      "Take a consistent full backup while the cluster keeps serving.",
+      "Prints the time of the restore point (cut). A failed or killed backup does not"
+          + " affect earlier backups."
     },
     footer = {
       "  cairn backup create /backups",
@@ -33,7 +34,11 @@ final class CreateCommand extends RecordingCommand {
       new SingleBackup(backups, client, cutter).run(patience, keep, this::print);
     } catch (CutDroppedException last) {
       throw CliException.failed(
-          "No cut succeeded in " + Units.duration(patience) + ". " + last.getMessage(), last);
+          "No restore point could be created in "
+              + Units.duration(patience)
+              + ". "
+              + last.getMessage(),
+          last);
     }
   }
 

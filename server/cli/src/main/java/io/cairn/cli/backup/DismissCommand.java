@@ -20,11 +20,11 @@ import picocli.CommandLine.Parameters;
     name = "dismiss",
     description = {
       "Make the cluster forget its last backup, or its unfinished restores.",
-      "That ends their advice and alerts. No key and no backup changes."
+      "This clears their status messages and alerts. It changes no keys and no backup files."
     },
     footer = {
-      "  cairn backup dismiss cut                        backups have ended on purpose",
-      "  cairn backup dismiss restore                    no restore will be repeated",
+      "  cairn backup dismiss cut                        you have stopped taking backups",
+      "  cairn backup dismiss restore                    you will not resume the restore",
       "  cairn backup dismiss restore --prefix users/    only those within these keys"
     })
 final class DismissCommand extends ClientCommand {
@@ -34,7 +34,9 @@ final class DismissCommand extends ClientCommand {
     RESTORE
   }
 
-  @Parameters(paramLabel = "cut|restore", description = "The note to forget.")
+  @Parameters(
+      paramLabel = "cut|restore",
+      description = "What to forget: the last restore point (cut), or unfinished restores.")
   Note note;
 
   @Mixin RangeOptions range;
@@ -48,7 +50,8 @@ final class DismissCommand extends ClientCommand {
       throw CliException.usage("--from must be before --to.");
     }
     if (note == Note.CUT && !range.isEverything()) {
-      throw CliException.usage("A cut has all keys: leave out --prefix, --from and --to.");
+      throw CliException.usage(
+          "A restore point (cut) covers all keys: leave out --prefix, --from and --to.");
     }
   }
 
@@ -64,7 +67,7 @@ final class DismissCommand extends ClientCommand {
   private static String dismissCut(CairnClient client, BackupStatus before) {
     client.backups(BackupsRequest.newBuilder().setDismissCut(true).build());
     return before.hasLastCut()
-        ? "Backups are no longer watched, until the next one is made."
+        ? "Backups are no longer monitored, until the next one is made."
         : "The cluster knows of no backup.";
   }
 

@@ -16,8 +16,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "follow",
     description = {
-      "Copy all keys, then store every change, with a cut each minute. Each cut can be restored.",
-      "Waits for a cluster that is down. SIGTERM ends it with a last cut. After a restart it continues."
+      "Back up continuously, for point-in-time recovery.",
+      "Takes a full backup, then records every change and creates a restore point (cut)"
+          + " each minute. Waits if the cluster is down, and resumes after a restart. On"
+          + " SIGTERM it creates a final restore point and exits."
     },
     footer = {
       "  cairn backup follow /backups --keep 14d",
@@ -31,7 +33,8 @@ final class FollowCommand extends RecordingCommand {
       paramLabel = "DURATION",
       defaultValue = "1m",
       converter = DurationConverter.class,
-      description = "The time between two cuts: the most that a restore loses. Default: 1m.")
+      description =
+          "Interval between restore points, and so the most that a restore loses. Default: 1m.")
   Duration cutEvery;
 
   @Option(
@@ -41,7 +44,8 @@ final class FollowCommand extends RecordingCommand {
       defaultValue = "24h",
       converter = DurationConverter.TimeToLive.class,
       description =
-          "Begin a new run this often. A restore reads one run from its beginning. Default: 24h.")
+          "Interval between full backups. Each starts a new run, which a restore reads from"
+              + " its beginning. Default: 24h.")
   Duration copyEvery;
 
   @Override

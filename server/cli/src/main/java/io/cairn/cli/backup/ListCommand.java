@@ -34,12 +34,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "list",
     description = {
-      "Show the runs of a directory, and the times that can be restored. Needs no node.",
-      "The exit code is 3 if there is no cut, a file is bad, or the newest cut has gaps or is too old."
+      "List the backups in a directory or bucket. Needs no running node.",
+      "A run is a full backup with the changes after it, and a cut is a restore point."
+          + " Exit code 3 if there is no restore point, a file is damaged, or the newest"
+          + " restore point has gaps or is too old."
     },
     footer = {
       "  cairn backup list /backups",
-      "  cairn backup list /backups --all               every time that can be restored",
+      "  cairn backup list /backups --all               every restore point",
       "  cairn backup list /backups --max-age 2h        for monitoring",
       "  cairn backup list /backups --verify"
     })
@@ -52,10 +54,13 @@ final class ListCommand extends BaseCommand {
 
   @Mixin TargetArgument directory;
 
-  @Option(names = "--all", order = 1, description = "Print the time and the run of each cut.")
+  @Option(
+      names = "--all",
+      order = 1,
+      description = "Print the time and the run of each restore point.")
   boolean all;
 
-  @Option(names = "--verify", order = 2, description = "Read every file, and check it.")
+  @Option(names = "--verify", order = 2, description = "Read every file and verify its checksum.")
   boolean verify;
 
   @Option(
@@ -63,7 +68,7 @@ final class ListCommand extends BaseCommand {
       order = 3,
       paramLabel = "DURATION",
       converter = DurationConverter.TimeToLive.class,
-      description = "The newest cut must not be older: 90s, 2h, 7d.")
+      description = "Maximum age of the newest restore point: 90s, 2h, 7d.")
   @Nullable Duration maxAge;
 
   @Option(
@@ -122,7 +127,7 @@ final class ListCommand extends BaseCommand {
     if (maxAge != null && !catalog.cuts().isEmpty()) {
       Duration age = catalog.age().orElse(null);
       if (age == null) {
-        problems.add("No cut is whole and has a credible time");
+        problems.add("No restore point is complete and has a plausible time");
       } else if (age.compareTo(maxAge) > 0) {
         problems.add("The newest cut is " + Units.duration(age) + " old");
       }

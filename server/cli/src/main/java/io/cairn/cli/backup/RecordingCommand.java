@@ -24,15 +24,15 @@ abstract class RecordingCommand extends ClientCommand {
       paramLabel = "DURATION",
       converter = DurationConverter.TimeToLive.class,
       description =
-          "Delete the runs whose last cut is older, except --keep-runs. Default: delete"
-              + " nothing.")
+          "Retention period: delete runs whose last restore point is older, except for"
+              + " --keep-runs. Default: delete nothing.")
   @Nullable Duration keep;
 
   @Option(
       names = "--keep-runs",
       order = 11,
       paramLabel = "N",
-      description = "The number of sound runs that --keep leaves, however old. Default: 2.")
+      description = "Number of intact runs that --keep retains regardless of age. Default: 2.")
   int keepRuns = BackupDirectory.DEFAULT_LEAST_RUNS;
 
   @Override

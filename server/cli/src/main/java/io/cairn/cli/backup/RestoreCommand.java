@@ -26,15 +26,17 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restore",
     description = {
-      "Write the keys of a backup to a running cluster of any size. Checks all files first.",
-      "Prints its plan: whose backup it is, its age and gaps, and how many keys go and come.",
-      "It is not atomic: stop the programs that use these keys. If it is interrupted, repeat it with --replace: it continues with the same cut."
+      "Restore a backup into a running cluster of any size.",
+      "First verifies the files and prints a plan: the source cluster, the age and gaps"
+          + " of the restore point (cut), and the number of keys to delete and write.",
+      "A restore is not atomic, so stop the programs that use these keys. To resume an"
+          + " interrupted restore, repeat the command with --replace."
     },
     footer = {
       "  cairn restore /backups --prefix users/ --to-time 2026-12-24T17:30:00Z --replace",
       "  cairn restore /backups --prefix users/ --into old-users/     look before replacing",
       "  cairn restore /backups --prepare cairn-data     the first node of a new cluster",
-      "  cairn restore /backups                          the newest cut, into that cluster",
+      "  cairn restore /backups                          the newest restore point, into that cluster",
       "  cairn restore /backups --lower-versions         into any empty node, as a trial"
     })
 public final class RestoreCommand extends ClientCommand {
@@ -47,26 +49,27 @@ public final class RestoreCommand extends ClientCommand {
       order = 4,
       paramLabel = "TIME",
       converter = TimeConverter.class,
-      description = "Take the newest cut at or before this time. Default: the newest of all.")
+      description = "Use the newest restore point at or before this time. Default: the newest.")
   @Nullable Instant time;
 
   @Option(
       names = "--replace",
       order = 5,
       description =
-          "First delete the keys that the cluster has in the restored range. Asks at a terminal.")
+          "First delete the existing keys in the restored range. Asks for confirmation in a"
+              + " terminal.")
   boolean replace;
 
   @Option(
       names = "--keep-expired",
       order = 6,
-      description = "Give each key the time to live that it had left at the cut.")
+      description = "Give each key the TTL that it had left at the restore point.")
   boolean keepExpired;
 
   @Option(
       names = "--lower-versions",
       order = 7,
-      description = "Allow versions, and so the tokens of locks, to be lower than in the backup.")
+      description = "Allow versions, and therefore fencing tokens, to be lower than in the backup.")
   boolean lowerVersions;
 
   @Option(
@@ -74,16 +77,15 @@ public final class RestoreCommand extends ClientCommand {
       order = 8,
       paramLabel = "DATA-DIR",
       description =
-          "Restore nothing, but make an empty data directory whose versions begin above those of"
-              + " the backup.")
+          "Instead of restoring, create an empty data directory whose versions start above"
+              + " those of the backup.")
   @Nullable Path prepared;
 
   @Option(
       names = "--into",
       order = 9,
       paramLabel = "PREFIX",
-      description =
-          "Write the keys under this prefix. It takes the place of --prefix, if that is given.")
+      description = "Restore the keys under this prefix, which replaces --prefix in each key.")
   @Nullable String into;
 
   @Option(
@@ -95,7 +97,7 @@ public final class RestoreCommand extends ClientCommand {
   @Option(
       names = "--yes",
       order = 11,
-      description = "Do not ask. Without a terminal it never asks.")
+      description = "Do not ask for confirmation. Implied without a terminal.")
   boolean yes;
 
   @Option(
@@ -103,7 +105,8 @@ public final class RestoreCommand extends ClientCommand {
       order = 12,
       paramLabel = "DIR",
       description =
-          "A directory in which the changes of up to four shards are sorted. Default: the temporary one.")
+          "Directory for sorting the changes of up to four shards. Default: the temporary"
+              + " directory.")
   @Nullable Path scratch;
 
   @Mixin BytesOption bytes;

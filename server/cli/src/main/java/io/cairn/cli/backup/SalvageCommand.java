@@ -25,8 +25,8 @@ import picocli.CommandLine.Option;
     name = "salvage",
     description = {
       "Make a backup from the data directories of stopped nodes, when their cluster cannot start again.",
-      "The directories are only read. Give all that are left. Then restore into a new cluster.",
-      "The exit code is 3 if the backup was made, but is known to lack something."
+      "Pass all surviving directories; they are not modified. Then restore into a new cluster.",
+      "Exit code 3 if the backup was created, but is known to be incomplete."
     },
     footer = {
       "  cairn backup salvage /salvaged --data-dir node3",
@@ -49,7 +49,7 @@ final class SalvageCommand extends BaseCommand {
       order = 2,
       paramLabel = "DIR",
       description =
-          "A directory with space for the largest shard's replicas. Default: the temporary one.")
+          "Directory with space for the largest shard's replicas. Default: the temporary directory.")
   Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Override
@@ -103,8 +103,8 @@ final class SalvageCommand extends BaseCommand {
     }
     if (!result.hasAllNodes()) {
       say(
-          "Not all nodes were given. Writes that the others confirmed while these were stopped or"
-              + " cut off are not in the backup, and nothing here would show it.");
+          "Not all nodes were given. Writes that the others acknowledged while these nodes"
+              + " were stopped or cut off are not in the backup, and nothing here would show it.");
     }
     say(
         "Next: `cairn restore %1$s --prepare DATA-DIR`, start a cluster with a new name on that, then `cairn restore %1$s`."

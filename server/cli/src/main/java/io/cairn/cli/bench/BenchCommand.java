@@ -23,14 +23,13 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench",
     description = {
-      "Send operations to nodes, and measure how many they answer and how fast. Use it to choose hardware, or to"
-          + " see what a change costs.",
+      "Measure the throughput and latency of a running node or cluster.",
       "Writes only keys that begin with --prefix, and leaves them there unless --clean-up is given. Ctrl-C ends it"
           + " early and prints what was measured. Exit code 1 if an operation failed."
     },
     footer = {
-      "  cairn bench --load                        how much, with 64 in flight",
-      "  cairn bench --load --rate 5000            how fast, at 5,000 operations a second",
+      "  cairn bench --load                        throughput with 64 operations in flight",
+      "  cairn bench --load --rate 5000            latency at 5,000 operations per second",
       "  cairn bench --mix put=100 --in-flight 256 --svg puts.svg",
       "  cairn bench --mix get@eventual=90,scan=10 --keys zipfian --key-count 10000000 --load",
       "  cairn bench --clean-up -o json | jq .all"

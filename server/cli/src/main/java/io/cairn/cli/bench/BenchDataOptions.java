@@ -41,8 +41,8 @@ final class BenchDataOptions {
       paramLabel = "uniform|zipfian|latest|sequential",
       defaultValue = "uniform",
       description =
-          "The order of keys: random (default), random with a few very often, mostly those put last, or"
-              + " one after the other.")
+          "Key distribution: uniformly random (default), skewed to a few hot keys, skewed"
+              + " to the latest puts, or sequential.")
   KeyOrder keys;
 
   @Option(
@@ -50,7 +50,7 @@ final class BenchDataOptions {
       order = 13,
       paramLabel = "N",
       defaultValue = "100000",
-      description = "How many keys. Default: 100000.")
+      description = "Number of keys. Default: 100000.")
   long keyCount;
 
   @Option(
@@ -65,7 +65,7 @@ final class BenchDataOptions {
       order = 15,
       paramLabel = "SIZE[-SIZE]",
       defaultValue = "128",
-      description = "Bytes of a value: 128 (default), 4KiB, or between two: 64-1024.")
+      description = "Value size in bytes: 128 (default), 4KiB, or a range such as 64-1024.")
   String valueSize;
 
   @Option(
@@ -73,7 +73,8 @@ final class BenchDataOptions {
       order = 16,
       paramLabel = "TEXT",
       defaultValue = "cairn-bench/",
-      description = "All keys begin with it; no others are touched. Default: cairn-bench/.")
+      description =
+          "Prefix of the benchmark's keys. No other keys are touched. Default: cairn-bench/.")
   String prefix;
 
   @Option(
@@ -81,7 +82,7 @@ final class BenchDataOptions {
       order = 17,
       paramLabel = "N",
       defaultValue = "1",
-      description = "The same seed draws the same operations. Default: 1.")
+      description = "Random seed. The same seed generates the same operations. Default: 1.")
   long seed;
 
   /**

@@ -22,9 +22,9 @@ final class BenchPaceOptions {
       order = 1,
       paramLabel = "N",
       description =
-          "Open loop: send N operations a second, no matter how fast they are answered. Latencies"
-              + " count from when an operation was due. Default: closed loop, which sends the next"
-              + " operation when one is answered.")
+          "Open loop: send N operations per second, regardless of responses. Latency is"
+              + " measured from when an operation was due. Default: closed loop, which sends the"
+              + " next operation when one completes.")
   @Nullable Long rate;
 
   @Option(
@@ -32,8 +32,8 @@ final class BenchPaceOptions {
       order = 2,
       paramLabel = "N",
       description =
-          "The most operations in flight. With --rate, further ones wait, and their latencies include"
-              + " the wait. Default: 64; 1000 with --rate.")
+          "Maximum operations in flight. With --rate, further operations queue, and their"
+              + " latency includes the wait. Default: 64; 1000 with --rate.")
   @Nullable Integer inFlight;
 
   @Option(

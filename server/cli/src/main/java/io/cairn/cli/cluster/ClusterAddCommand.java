@@ -9,9 +9,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "add",
     description = {
-      "Make a node a replica of more shards. It copies them while the other nodes continue to serve, and becomes"
-          + " a replica of each when it has caught up.",
-      "The node must already run, with the cluster's name and members."
+      "Add replicas to a node. It copies the shards while the cluster keeps serving,"
+          + " and becomes a replica of each when it has caught up.",
+      "The node must already be running, with this cluster's cluster.name and cluster.members."
     },
     footer = {
       "  cairn cluster add 4",

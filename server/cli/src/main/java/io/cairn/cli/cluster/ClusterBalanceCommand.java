@@ -13,8 +13,8 @@ import picocli.CommandLine.Command;
 @Command(
     name = "balance",
     description = {
-      "Spread the leaders of shards evenly over the nodes, as far as these are in sync.",
-      "After a failover or a restart, a node does not lead its former shards again by itself."
+      "Spread shard leaders evenly over the in-sync nodes.",
+      "The controller also places leaders automatically, unless placement-hold is on."
     },
     footer = "  cairn cluster balance")
 final class ClusterBalanceCommand extends ClusterChangeCommand {

@@ -30,10 +30,10 @@ import picocli.CommandLine.Command;
       ClusterForceLeaderCommand.class
     },
     footer = {
-      "  cairn cluster status                the nodes, the leaders, and who is behind",
+      "  cairn cluster status                health, leaders and replication lag",
       "  cairn cluster add 4                 node 4, which already runs, copies every shard",
       "  cairn cluster replace 3 4           node 4 replaces node 3",
-      "  cairn cluster drain 4               other nodes get what node 4 has, so that it can go"
+      "  cairn cluster drain 4               move everything off node 4, to decommission it"
     })
 public final class ClusterCommand extends BaseCommand {
 

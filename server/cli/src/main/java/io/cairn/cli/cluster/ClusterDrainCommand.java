@@ -17,8 +17,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     description = {
-      "Take a node out of the cluster: other nodes lead its shards, then get its replicas. Returns when it holds none.",
-      "Not needed before a restart: a node that is stopped hands over what it leads."
+      "Decommission a node: move its leaderships and then its replicas to other nodes."
+          + " Returns when the node holds no shards.",
+      "Not needed before a restart: a node hands over its leaderships when it shuts down."
     },
     footer = {
       "  cairn cluster drain 4",
@@ -30,7 +31,10 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
   @Parameters(paramLabel = "NODE", description = "The node's number.")
   int nodeId;
 
-  @Option(names = "--cancel", order = 1, description = "Take it back. What has moved, stays moved.")
+  @Option(
+      names = "--cancel",
+      order = 1,
+      description = "Cancel the drain. Replicas that have already moved are not moved back.")
   boolean cancel;
 
   @Option(

@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
     name = "force-leader",
     description = {
       "Let a replica that is NOT in sync lead a shard, because none of its in-sync replicas will come back.",
-      "Confirmed writes that this replica does not have ARE LOST. Refused while an in-sync replica runs."
+      "Acknowledged writes that this replica lacks ARE LOST. Refused while an in-sync"
+          + " replica is running."
     },
     footer = "  cairn cluster force-leader --shard 0 --accept-data-loss 3")
 final class ClusterForceLeaderCommand extends ClusterChangeCommand {
@@ -31,10 +32,10 @@ final class ClusterForceLeaderCommand extends ClusterChangeCommand {
   @Option(
       names = "--accept-data-loss",
       order = 2,
-      description = "Accept the loss of confirmed writes that this node does not have.")
+      description = "Accept the loss of acknowledged writes that this node lacks.")
   boolean acceptDataLoss;
 
-  @Parameters(paramLabel = "NODE", description = "The node that is to lead.")
+  @Parameters(paramLabel = "NODE", description = "The new leader.")
   int nodeId;
 
   @Override

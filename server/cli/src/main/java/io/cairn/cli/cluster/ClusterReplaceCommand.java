@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
     name = "replace",
     description = {
       "Replace a node. The new node copies the shards of the old one, which then no longer holds them.",
-      "The new node must already run; the old one need not."
+      "The new node must be running. The old node may be down."
     },
     footer = {
       "  cairn cluster replace 3 4",

@@ -19,20 +19,25 @@ import picocli.CommandLine.Parameters;
     name = "set",
     description = {
       "Change a setting of the whole cluster; without arguments, show all settings.",
-      "min-insync-replicas: the in-sync replicas that a STRONG write needs. With fewer it is refused; EVENTUAL writes continue.",
-      "read-lease: how long a leader answers STRONG reads without asking the other in-sync replicas, at most 10s. Reads are faster, and a failover takes longer by this time. Not for machines that are suspended while they run.",
-      "upgrade-hold: on keeps the feature level after an upgrade until you raise it.",
-      "replication-factor: how many nodes hold each shard. Without it there are 3, or more if you add them.",
-      "repair-after: how long a node may be away until others get its replicas; 10 minutes without it.",
-      "placement-hold: on keeps replicas and leaders where they are until you move them.",
-      "split-size: a shard with more data is divided; without it 8GiB, or a sixteenth of the disk."
+      "min-insync-replicas: how many replicas must be in sync for a STRONG write. With"
+          + " fewer, STRONG writes are rejected and EVENTUAL writes continue.",
+      "read-lease: how long a leader may serve STRONG reads without contacting its"
+          + " followers, at most 10s. Speeds up reads, but delays a failover by this time."
+          + " Unsafe on machines that can be suspended.",
+      "upgrade-hold: if on, the feature level does not rise automatically after an upgrade.",
+      "replication-factor: replicas per shard. Default: 3, or more if you add them.",
+      "repair-after: how long a node may be down before its replicas are rebuilt on"
+          + " other nodes. Default: 10m.",
+      "placement-hold: if on, replicas and leaders stay where they are until you move them.",
+      "split-size: the size at which a shard splits. Default: 8GiB, or a sixteenth of the disk.",
+      "merge-after: how long a small shard must be unused before it is merged. Default: 1h."
     },
     footer = {
       "  cairn cluster set",
       "  cairn cluster set min-insync-replicas 2",
       "  cairn cluster set read-lease 300ms",
       "  cairn cluster set replication-factor 5",
-      "  cairn cluster set read-lease 0             0 is the default of every setting"
+      "  cairn cluster set read-lease 0             0 resets any setting to its default"
     })
 final class ClusterSetCommand extends ClusterChangeCommand {
 

@@ -18,12 +18,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "split",
     description = {
-      "Divide a shard: a new one gets this key and those after it. Each shard can then have a leader and replicas of its own.",
-      "All nodes continue to serve, and copy nothing. Writes to the shard wait for a moment.",
-      "If the shard's leader cannot do it now, it tries again, also after Ctrl-C; --cancel takes that back."
+      "Split a shard at a key, which becomes the first key of a new shard. Each shard"
+          + " can then have its own leader and replicas.",
+      "No data is copied, and all nodes keep serving. Writes to the shard pause briefly.",
+      "If the leader cannot split the shard now, it keeps trying, even after Ctrl-C."
+          + " Use --cancel to stop that."
     },
     footer = {
-      "  cairn cluster split user/m          the shard that has user/m is divided there",
+      "  cairn cluster split user/m          split the shard that contains user/m",
       "  cairn cluster status --all          the first key of each shard",
       "  cairn cluster balance               spread the leaders over the nodes"
     })
@@ -32,10 +34,7 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
   @Parameters(arity = "0..1", paramLabel = "KEY", description = "The first key of the new shard.")
   @Nullable String text;
 
-  @Option(
-      names = "--cancel",
-      order = 1,
-      description = "Take back what was asked for and is not done yet.")
+  @Option(names = "--cancel", order = 1, description = "Cancel a pending split.")
   boolean cancel;
 
   @Mixin BytesOption notation;

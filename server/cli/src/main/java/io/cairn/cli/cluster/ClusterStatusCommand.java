@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
     name = "status",
     aliases = "describe",
     description = {
-      "Show whether a cluster is well, its problems and its nodes, on one screen.",
+      "Show a cluster's health, problems and nodes.",
       "Begins with `All is well.`, or with one problem for each cause and exit code 3."
           + " Problems are, for example, a node that does not answer, a broken link, a shard without leader, and a"
           + " replica that is not in sync."

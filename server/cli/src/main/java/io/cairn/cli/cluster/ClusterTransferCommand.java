@@ -20,7 +20,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "transfer",
     description =
-        "Let another in-sync replica lead shards. Clients follow by themselves, and repeat interrupted requests.",
+        "Transfer the leadership of shards to another in-sync replica. Clients follow"
+            + " automatically, and retry interrupted requests.",
     footer = {
       "  cairn cluster transfer --to 2                   node 2 leads all shards that it holds",
       "  cairn cluster transfer --from 1                 other in-sync replicas lead the shards of node 1",

@@ -19,13 +19,15 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "upgrade",
     description = {
-      "Show how far an upgrade of the cluster is, finish it, or keep the way back open.",
-      "Upgrade by restarting the nodes with the new version, one after the other. The feature level names what all nodes understand. It rises 24 hours after the last node has joined; until then each node can go back to the old version."
+      "Show the progress of a rolling upgrade, finish it, or keep a rollback possible.",
+      "To upgrade, restart the nodes with the new version, one at a time. The feature"
+          + " level selects the formats that the cluster uses. It rises 24 hours after the"
+          + " last node is upgraded; until then you can roll any node back."
     },
     footer = {
       "  cairn cluster upgrade              versions, levels, and what to do next",
-      "  cairn cluster upgrade finish       raise the level now: there is no way back",
-      "  cairn cluster upgrade hold         do not raise it until I say so"
+      "  cairn cluster upgrade finish       raise the level now, which rules out a rollback",
+      "  cairn cluster upgrade hold         do not raise the level automatically"
     })
 final class ClusterUpgradeCommand extends ClusterChangeCommand {
   enum Action {

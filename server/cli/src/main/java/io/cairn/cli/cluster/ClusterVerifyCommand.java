@@ -36,9 +36,9 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "verify",
     description = {
-      "Check that all replicas of each shard are sound and equal. The cluster keeps serving.",
-      "Each replica reads all its files, at most at replication.snapshot-rate. A damaged one is then"
-          + " copied anew by its node.",
+      "Verify that the replicas of each shard are intact and equal, while the cluster serves.",
+      "Each replica reads all its files, limited by replication.snapshot-rate. A"
+          + " damaged replica is then rebuilt automatically.",
       "Without --shards, each node also checks and repairs its files of the cluster's metadata.",
       "Exit code 3 if a file or a replica is damaged or differs; else 1 if one could not be verified."
     },

@@ -16,7 +16,7 @@ final class ShardsOption {
       order = 3,
       split = ",",
       paramLabel = "SHARD",
-      description = "Only these. Default: all.")
+      description = "Only these shards. Default: all.")
   final List<Integer> numbers = new ArrayList<>();
 
   /** True if the option is not given, so that it stands for all shards. */

@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
     name = "status",
     description = {
       "Show the state of each node in --endpoints.",
-      "Exit code 3 if one does not answer, does not serve reads and writes, or knows of a problem of"
-          + " its cluster."
+      "Exit code 3 if a node does not respond, cannot serve reads and writes, or"
+          + " reports a problem in its cluster."
     },
     footer = {
       "  cairn status",

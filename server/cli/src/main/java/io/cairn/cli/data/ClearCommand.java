@@ -18,19 +18,19 @@ import picocli.CommandLine.Option;
 @Command(
     name = "clear",
     description = {
-      "Delete every key, or every key of a range. This cannot be undone.",
-      "Asks first, unless --yes is given. Without a terminal, --yes is required."
+      "Delete all keys, or a range of keys. Only a backup can bring them back.",
+      "Asks for confirmation unless --yes is given. Without a terminal, --yes is required."
     },
     footer = {
-      "  cairn clear                               everything, after a question",
-      "  cairn clear --prefix session/ --yes       a prefix, without one",
+      "  cairn clear                               everything, after confirmation",
+      "  cairn clear --prefix session/ --yes       a prefix, without confirmation",
       "  cairn clear --from a --to b --yes"
     })
 public final class ClearCommand extends ClientCommand {
 
   @Mixin RangeOptions range;
 
-  @Option(names = "--yes", order = 4, description = "Do not ask.")
+  @Option(names = "--yes", order = 4, description = "Do not ask for confirmation.")
   boolean yes;
 
   @Mixin BytesOption bytes;
@@ -54,7 +54,8 @@ public final class ClearCommand extends ClientCommand {
     range.range(bytes);
     if (!yes && !shell().inputIsTerminal()) {
       throw CliException.usage(
-          "clear asks before it deletes, but stdin is not a terminal; add --yes to delete without a question.");
+          "clear asks before it deletes, but stdin is not a terminal; add --yes to delete"
+              + " without confirmation.");
     }
   }
 

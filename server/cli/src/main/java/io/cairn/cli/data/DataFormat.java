@@ -15,7 +15,7 @@ final class DataFormat {
       order = 80,
       paramLabel = "plain|json",
       defaultValue = "plain",
-      description = "plain (default), or json: an object a line.")
+      description = "plain (default), or json: one object per line.")
   Form form;
 
   boolean isJson() {

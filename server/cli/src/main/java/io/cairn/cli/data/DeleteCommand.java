@@ -15,7 +15,8 @@ import picocli.CommandLine.Mixin;
     name = "delete",
     description = {
       "Delete a key, and report whether it existed. Exit code 0 in both cases.",
-      "Prints the version of the deletion. With a condition that does not hold, nothing is deleted and the exit code is 1."
+      "Prints the version of the deletion. If a condition fails, nothing is deleted and"
+          + " the exit code is 1."
     },
     footer = {
       "  cairn delete greeting",

@@ -37,7 +37,8 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Write keys and values in key order to a file or stdout, as TSV, CSV or JSON Lines.",
-      "`cairn import` reads each back, byte for byte. A file gets its name only when it is complete."
+      "`cairn import` reads each format back losslessly. The file appears only when it"
+          + " is complete."
     },
     footer = {
       "  cairn export backup.tsv",
@@ -74,7 +75,8 @@ public final class ExportCommand extends ClientCommand {
       names = "--escape-formulas",
       order = 7,
       description =
-          "Keep cells such as =1+1 text for a spreadsheet: write \\x3d1+1. Import undoes it by itself.")
+          "Stop spreadsheets from evaluating cells: write =1+1 as \\x3d1+1. Import reverses"
+              + " this automatically.")
   boolean escapesFormulas;
 
   @Mixin DelimiterOption delimiter;

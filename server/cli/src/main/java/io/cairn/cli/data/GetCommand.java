@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "get",
     description = {
-      "Print the value of a key and a line feed.",
+      "Print the value of a key, followed by a newline.",
       "Exit code 1 if there is no such key."
     },
     footer = {

@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Write the rows of a file: TSV, CSV, JSON, or plain lines as keys.",
+      "Import keys and values from TSV, CSV or JSON, or plain lines as keys.",
       "A bad row is reported with its line number and skipped. The others are written, and the exit"
           + " code is 1. If an import ends early, run it again: writing a row twice changes nothing.",
       "",
@@ -120,7 +120,7 @@ public final class ImportCommand extends ClientCommand {
       order = 8,
       paramLabel = "N",
       defaultValue = "4096",
-      description = "The most rows that are sent but not confirmed. Default: 4096.")
+      description = "Maximum rows that are sent but not yet acknowledged. Default: 4096.")
   int inFlight;
 
   @Mixin BytesOption bytes;

@@ -13,8 +13,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "increment",
     description = {
-      "Add to the number in a key, and print the sum. A key that does not exist counts as 0.",
-      "Nobody else can come between reading and writing, and nothing is added twice."
+      "Add to a counter, and print its new value. A missing key counts as 0.",
+      "The increment is atomic, and automatic retries never apply it twice."
     },
     footer = {
       "  cairn increment visits                    adds 1",

@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "keys",
     description = {
-      "Print keys in key order, one a line.",
+      "Print keys in key order, one per line.",
       "Tabs, line feeds, backslashes and bytes that are not text are printed as \\t, \\n, \\\\ and \\xNN.",
       "--escaped accepts arguments in this form."
     },

@@ -26,13 +26,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "lock",
     description = {
-      "Run a command while holding a lock, so that it runs only once at a time in the whole cluster.",
-      "Ends with the command's exit code. If the lock is lost, because no node could be reached for"
-          + " too long, the command is ended and the exit code is 1."
+      "Run a command while holding a distributed lock.",
+      "Exits with the command's exit code. If the lock is lost because the cluster was"
+          + " unreachable for too long, the command is terminated and the exit code is 1."
     },
     footer = {
       "  cairn lock jobs/nightly -- ./nightly.sh",
-      "  cairn lock jobs/nightly --wait 0 -- ./nightly.sh   ends at once if somebody else has it",
+      "  cairn lock jobs/nightly --wait 0 -- ./nightly.sh   fail immediately if the lock is held",
       "  cairn lock db -- sh -c 'migrate --token $CAIRN_LOCK_TOKEN'"
     })
 public final class LockCommand extends ClientCommand {
@@ -47,7 +47,10 @@ public final class LockCommand extends ClientCommand {
 
   private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "A key that has no other use.")
+  @Parameters(
+      index = "0",
+      paramLabel = "NAME",
+      description = "The lock's name: a key that is used for nothing else.")
   String name;
 
   @Parameters(
@@ -55,7 +58,8 @@ public final class LockCommand extends ClientCommand {
       arity = "1..*",
       paramLabel = "COMMAND",
       description =
-          "Gets a number in $CAIRN_LOCK_TOKEN that is larger than that of all holders before.")
+          "The command to run. $CAIRN_LOCK_TOKEN holds its fencing token, which is larger"
+              + " than that of any earlier holder.")
   List<String> command;
 
   @Option(
@@ -64,7 +68,7 @@ public final class LockCommand extends ClientCommand {
       paramLabel = "TIME",
       defaultValue = "10s",
       converter = DurationConverter.class,
-      description = "If this command dies, the lock is free after this time. Default: 10s.")
+      description = "If this process dies, the lock expires after this time. Default: 10s.")
   Duration ttl;
 
   @Option(
@@ -72,7 +76,7 @@ public final class LockCommand extends ClientCommand {
       order = 2,
       paramLabel = "TIME",
       converter = DurationConverter.OrZero.class,
-      description = "Wait no longer than this for the lock. Default: as long as it takes.")
+      description = "Maximum time to wait for the lock. Default: no limit.")
   @Nullable Duration wait;
 
   @Override

@@ -11,8 +11,8 @@ final class MomentOption {
       names = "--one-moment",
       order = 83,
       description =
-          "Read all keys as they were at one moment, with whole transactions. Fails if a node that it"
-              + " needs is lost.")
+          "Read a consistent snapshot across shards, with no partial transactions. Fails if"
+              + " a node that holds the snapshot is lost.")
   boolean isWanted;
 
   ScanOptions addTo(ScanOptions options) {

@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
     name = "put",
     description = {
       "Set a key to a value. After exit code 0, the value is on disk.",
-      "Prints the key's new version. With a condition that does not hold, nothing is written and the exit code is 1."
+      "Prints the key's new version. If a condition fails, nothing is written and the"
+          + " exit code is 1."
     },
     footer = {
       "  cairn put greeting hello",
@@ -26,7 +27,7 @@ import picocli.CommandLine.Parameters;
       "  cairn put photo - < photo.jpg             the value from stdin, byte for byte",
       "  cairn put temperature -- -5               after --, nothing is an option",
       "  cairn put --hex 00ff cafe                 bytes that are not text",
-      "  cairn put owner me --if-absent            only if nobody was faster",
+      "  cairn put owner me --if-absent            only if the key does not exist",
       "  cairn put session/7 ann --ttl 30m         it expires after half an hour",
       "  cairn put --consistency eventual greeting hello"
     })

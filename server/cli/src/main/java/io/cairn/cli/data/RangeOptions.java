@@ -20,17 +20,21 @@ public final class RangeOptions {
       names = "--prefix",
       order = 1,
       paramLabel = "KEY",
-      description = "Only keys that begin with it.")
+      description = "Only keys with this prefix.")
   @Nullable String prefix;
 
   @Option(
       names = "--from",
       order = 2,
       paramLabel = "KEY",
-      description = "Only this key and later ones.")
+      description = "Start of the key range, inclusive.")
   @Nullable String from;
 
-  @Option(names = "--to", order = 3, paramLabel = "KEY", description = "Only keys before this one.")
+  @Option(
+      names = "--to",
+      order = 3,
+      paramLabel = "KEY",
+      description = "End of the key range, exclusive.")
   @Nullable String to;
 
   public boolean isEverything() {

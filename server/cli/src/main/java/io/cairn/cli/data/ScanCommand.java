@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
       "  cairn scan --prefix user/ --limit 10",
       "  cairn scan --from a --to n                from a, up to but not including n",
       "  cairn scan --reverse --limit 1            the last key",
-      "  cairn scan -o json                        with versions, an object a line"
+      "  cairn scan -o json                        with versions, one object per line"
     })
 public final class ScanCommand extends ClientCommand {
 

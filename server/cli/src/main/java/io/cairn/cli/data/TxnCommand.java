@@ -30,15 +30,15 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "txn",
     description = {
-      "Do several writes together or not at all. Reads them from stdin, one in a line:",
+      "Run an atomic transaction, read from stdin with one statement per line.",
       "  if KEY absent | present | version N | value VALUE",
       "  clear PREFIX | clear-all",
       "  put KEY VALUE",
       "  delete KEY",
       "  increment KEY [N]",
       "  get KEY",
-      "If one of the lines with `if` does not hold, nothing is written, and the exit code is 1. The"
-          + " values of `get` are from before the writes.",
+      "If any `if` condition fails, nothing is written and the exit code is 1. A `get`"
+          + " returns the value from before the writes.",
       "Keys and values are as `keys` and `scan` print them; a space in a key is \\x20."
     },
     footer = {

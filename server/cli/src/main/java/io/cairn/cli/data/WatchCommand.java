@@ -37,16 +37,17 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "watch",
     description = {
-      "Print each change as soon as it is committed: what happened, tab, key, tab, value.",
-      "What happened is put, delete, expired, clear (first key and end of the range), or with",
-      "--snapshot entry. Keys and values are printed as by `cairn scan`. Ends with Ctrl-C."
+      "Print each change as soon as it is committed: event, tab, key, tab, value.",
+      "The event is put, delete, expired, clear (with the range's start and end), or"
+          + " entry (with --snapshot).",
+      "Keys and values are printed as by `cairn scan`. Stop with Ctrl-C."
     },
     footer = {
       "  cairn watch                               every key, from now on",
       "  cairn watch greeting                      one key",
-      "  cairn watch --prefix user/ -o json        with versions, an object a line",
-      "  cairn watch --snapshot                    first all that there is, then the changes",
-      "  cairn watch --cursor-file place           continue where the last watch with it ended"
+      "  cairn watch --prefix user/ -o json        with versions, one object per line",
+      "  cairn watch --snapshot                    the existing keys first, then the changes",
+      "  cairn watch --cursor-file place           resume where the previous watch stopped"
     })
 public final class WatchCommand extends ClientCommand {
   /** How long a signal waits until the last batch is printed and its cursor is saved. */
@@ -63,7 +64,7 @@ public final class WatchCommand extends ClientCommand {
   @Option(
       names = "--snapshot",
       order = 4,
-      description = "Begin with all keys as they are now, then print the changes since.")
+      description = "Print the existing keys first, then the changes.")
   boolean snapshot;
 
   @Option(
@@ -71,8 +72,8 @@ public final class WatchCommand extends ClientCommand {
       order = 5,
       paramLabel = "FILE",
       description =
-          "Keep the place in this file, and continue there if it exists. What was printed last"
-              + " before a crash may be printed again.")
+          "Save the cursor in this file, and resume from it if it exists. After a crash,"
+              + " the last changes may be printed again.")
   @Nullable Path cursorFile;
 
   @Option(
@@ -80,18 +81,18 @@ public final class WatchCommand extends ClientCommand {
       order = 6,
       paramLabel = "KEY",
       description =
-          "Keep the place in this key of the store instead, so that any machine can continue."
-              + " Its own puts are not printed.")
+          "Save the cursor in this key instead, so that any machine can resume. Puts of"
+              + " this key are not printed.")
   @Nullable String cursorKey;
 
-  @Option(names = "--deletes", order = 7, description = "Print only what deletes keys.")
+  @Option(names = "--deletes", order = 7, description = "Print only events that delete keys.")
   boolean deletes;
 
   @Option(
       names = "--limit",
       order = 8,
       paramLabel = "N",
-      description = "End after N changes; 0 for never.")
+      description = "Exit after N changes; 0 for no limit.")
   long limit;
 
   @Mixin DataFormat format;

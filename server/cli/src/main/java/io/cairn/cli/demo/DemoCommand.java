@@ -31,14 +31,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "demo",
     description = {
-      "Show a failover: start three nodes on this machine, write to them all the time, kill the leader with -9,"
-          + " start it again, and check that no confirmed write was lost.",
+      "Demonstrate a failover: start three local nodes under load, kill -9 the leader,"
+          + " restart it, and verify that no acknowledged write was lost.",
       "The data is in a temporary folder, which is deleted at the end or after Ctrl-C, unless --keep or --data-dir"
           + " is given."
     },
     footer = {
       "  cairn demo",
-      "  cairn demo --grow                         two nodes join, shards are divided and move, a node is replaced",
+      "  cairn demo --grow                         two nodes join, shards split and move, a node is replaced",
       "  cairn demo --duration 60s                 write for a minute, and watch it in a browser",
       "  cairn demo --keep                         leave the nodes running, to try commands on them"
     })
@@ -69,7 +69,7 @@ public final class DemoCommand extends BaseCommand {
       order = 2,
       paramLabel = "N",
       defaultValue = "1000",
-      description = "Writes of each level in a second. Default: 1000.")
+      description = "Writes per second at each consistency level. Default: 1000.")
   int rate;
 
   @Option(

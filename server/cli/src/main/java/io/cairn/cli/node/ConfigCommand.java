@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /** {@code cairn config}: the group of its subcommands. */
 @Command(
     name = "config",
-    description = "The configuration of a node.",
+    description = "Inspect a node's configuration.",
     subcommands = ConfigShowCommand.class,
     footer = "  cairn config show --config cairn.yaml")
 public final class ConfigCommand extends BaseCommand {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
     modelTransformer = NodeSettings.class,
     description = {
       "Show each setting, its value, and where the value comes from: flag, environment, file or default.",
-      "Takes and checks the flags of `cairn start`, but starts nothing."
+      "Accepts and validates the flags of `cairn start`, but starts no node."
     },
     footer = {
       "  cairn config show",
@@ -41,7 +41,7 @@ final class ConfigShowCommand extends BaseCommand {
       order = 80,
       paramLabel = "table|json",
       defaultValue = "table",
-      description = "table (default), or json: an object a setting, one a line.")
+      description = "table (default), or json: one object per setting and line.")
   Form form;
 
   @Override

@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
     name = "start",
     modelTransformer = NodeSettings.class,
     description = {
-      "Run a node until SIGTERM or Ctrl-C. It then finishes the calls under way, writes everything to"
-          + " disk, and exits with 0.",
+      "Run a node. On SIGTERM or Ctrl-C it finishes the calls in flight, flushes its"
+          + " data, and exits with 0.",
       "A flag overrides its environment variable (CAIRN_DATA_DIR for --data-dir), which overrides"
           + " the file. The first lines go to stdout, the log goes to stderr (CAIRN_LOG=debug for"
           + " more)."

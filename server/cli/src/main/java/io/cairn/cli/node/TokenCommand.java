@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /** {@code cairn token}: the group of its subcommands. */
 @Command(
     name = "token",
-    description = "The tokens of users.",
+    description = "Create authentication tokens for users.",
     subcommands = TokenNewCommand.class,
     footer = "  cairn token new billing.token")
 public final class TokenCommand extends BaseCommand {

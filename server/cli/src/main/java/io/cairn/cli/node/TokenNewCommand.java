@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 /** {@code cairn token new}: makes a token. It asks no node. */
 @Command(
     name = "new",
-    description = "Make a token for a user, and print its hash for the access file.",
+    description = "Create a token for a user, and print its hash for the access file.",
     footer = {
       "  cairn token new billing.token      write the token to a file, print its hash",
       "  cairn token new                    print the token, then its hash"
@@ -52,7 +52,8 @@ final class TokenNewCommand extends BaseCommand {
     } catch (FileAlreadyExistsException e) {
       throw CliException.failed(file + " exists already: choose another name.", e);
     } catch (IOException e) {
-      throw CliException.failed(file + " cannot be written: check its folder and your rights.", e);
+      throw CliException.failed(
+          file + " cannot be written: check its directory and your permissions.", e);
     }
   }
 

@@ -25,7 +25,7 @@ public abstract class ClientCommand extends BaseCommand {
       order = 90,
       paramLabel = "HOST:PORT[,...]",
       description =
-          "The nodes to ask; the first that answers is used. Default: $CAIRN_ENDPOINTS, else "
+          "Nodes to connect to; the first that responds is used. Default: $CAIRN_ENDPOINTS, else "
               + DEFAULT_ENDPOINTS
               + ".")
   @Nullable String endpoints;
@@ -34,8 +34,8 @@ public abstract class ClientCommand extends BaseCommand {
       names = "--only-endpoints",
       order = 90,
       description =
-          "Calls no other address, for a load balancer or a forwarded port. Default: true if"
-              + " $CAIRN_CLIENT_ONLY_ENDPOINTS is true.")
+          "Connect only to --endpoints, for use behind a load balancer or a forwarded port."
+              + " Default: true if $CAIRN_CLIENT_ONLY_ENDPOINTS is true.")
   boolean onlyEndpoints;
 
   @Option(
@@ -166,8 +166,7 @@ public abstract class ClientCommand extends BaseCommand {
     }
     return e.reason() == Failure.UNREACHABLE || e.reason() == Failure.DEADLINE_EXCEEDED
         ? sentence
-            + " Is a node running there? `cairn start` runs one; --endpoints or CAIRN_ENDPOINTS"
-            + " names another; a node with TLS needs --tls-ca."
+            + " Is a node running there? Start a node with `cairn start`, or set the address with --endpoints or CAIRN_ENDPOINTS; a node with TLS needs --tls-ca."
         : sentence;
   }
 }

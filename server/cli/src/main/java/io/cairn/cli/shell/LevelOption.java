@@ -13,9 +13,9 @@ public final class LevelOption {
       defaultValue = "strong",
       completionCandidates = Candidates.class,
       description =
-          "strong (default): a write is committed, and on the disk of every in-sync replica; a read sees"
-              + " every confirmed write. eventual: a write is on the leader's disk; a read returns what the"
-              + " asked node has.")
+          "strong (default): a write is fsynced on every in-sync replica, and a read is"
+              + " linearizable. eventual: a write is fsynced on the leader and may be lost in a"
+              + " failover, and a read may be stale.")
   public ConsistencyLevel level;
 
   /** The levels in lower case, for completion. */

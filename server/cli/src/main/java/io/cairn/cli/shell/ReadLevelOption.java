@@ -14,8 +14,8 @@ public final class ReadLevelOption {
       paramLabel = "strong|eventual",
       completionCandidates = LevelOption.Candidates.class,
       description =
-          "strong (default): the read sees every confirmed write. eventual: it returns what the asked"
-              + " node has.")
+          "strong (default): the read is linearizable. eventual: it returns the contacted"
+              + " replica's data, which may be stale.")
   @Nullable ConsistencyLevel level;
 
   @Option(
@@ -24,8 +24,8 @@ public final class ReadLevelOption {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "Any replica may answer if its data is at most this old, such as 2s. Then leave out"
-              + " --consistency.")
+          "Read from any replica whose data is at most this old, such as 2s. Cannot be"
+              + " combined with --consistency.")
   @Nullable Duration maxStaleness;
 
   /** Refuses options that contradict each other, before any node is asked. */

@@ -21,7 +21,7 @@ final class TlsOptions {
       order = 92,
       paramLabel = "FILE",
       description =
-          "Use TLS, and trust nodes whose certificate is signed by one in this file, PEM. Default:"
+          "Use TLS, and trust the certificate authorities in this PEM file. Default:"
               + " $CAIRN_CLIENT_TLS_CA, else no TLS.")
   @Nullable String ca;
 
@@ -30,14 +30,15 @@ final class TlsOptions {
       order = 93,
       paramLabel = "FILE",
       description =
-          "The certificate to show to the node, PEM. Default: $CAIRN_CLIENT_TLS_CERTIFICATE, else none.")
+          "Client certificate for mTLS, PEM. Default: $CAIRN_CLIENT_TLS_CERTIFICATE, else none.")
   @Nullable String certificate;
 
   @Option(
       names = "--tls-key",
       order = 94,
       paramLabel = "FILE",
-      description = "Its private key, PEM. Default: $CAIRN_CLIENT_TLS_KEY, else none.")
+      description =
+          "Private key of the client certificate, PEM. Default: $CAIRN_CLIENT_TLS_KEY, else none.")
   @Nullable String key;
 
   @Option(
@@ -45,7 +46,7 @@ final class TlsOptions {
       order = 95,
       paramLabel = "FILE",
       description =
-          "The file with the token of a user, for nodes with an access file. Default:"
+          "File with a user's token, for nodes with an access file. Default:"
               + " $CAIRN_CLIENT_TOKEN_FILE, else none.")
   @Nullable String tokenFile;
 

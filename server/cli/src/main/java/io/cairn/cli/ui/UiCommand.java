@@ -12,9 +12,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "ui",
     description = {
-      "Show a cluster in a browser: its problems, nodes, shards, load and keys.",
-      "Prints the address of the page, and serves it to this machine until Ctrl-C. The page changes nothing."
-          + " Whoever has its address can read all that you can."
+      "Serve a web UI with a cluster's problems, nodes, shards, load and keys.",
+      "Prints a URL, and serves it on this machine only, until Ctrl-C. The UI is"
+          + " read-only. Anyone who can open the URL can read everything that you can."
     },
     footer = {
       "  cairn ui",
@@ -27,7 +27,7 @@ public final class UiCommand extends ClientCommand {
       names = "--port",
       order = 1,
       paramLabel = "PORT",
-      description = "The port of the page on 127.0.0.1. Default: any free one.")
+      description = "Port of the web UI on 127.0.0.1. Default: any free port.")
   int port;
 
   @Override

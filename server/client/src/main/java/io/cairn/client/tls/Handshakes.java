@@ -30,7 +30,7 @@ public final class Handshakes {
           new Reason("CertificateNotYetValid", "its certificate is not valid yet"),
           new Reason(
               "No subject alternative|No name matching",
-              "its certificate lacks the host by which it was called"),
+              "its certificate lacks the host name or IP address used to connect to it"),
           new Reason("key ?usage does not", "the key usage of its certificate forbids this role"),
           new Reason(
               "path building failed|signature check failed|does not chain",
@@ -39,10 +39,11 @@ public final class Handshakes {
               "DID_NOT_RETURN_A_CERTIFICATE|Empty client certificate",
               "it showed no certificate of a trusted authority"),
           new Reason(
-              "CERTIFICATE_REQUIRED", "it requires a certificate of an authority that it trusts"),
+              "CERTIFICATE_REQUIRED",
+              "it requires a certificate signed by a CA that it trusts (mTLS)"),
           new Reason(
               "alert.*CERTIFICATE_EXPIRED",
-              "it refused our certificate, which has ended by its clock"),
+              "it refused our certificate, which has expired by its clock"),
           new Reason(
               "alert.*(CERTIFICATE|UNKNOWN_CA)",
               "it refused our certificate; check the authority, hosts, usage and dates"),

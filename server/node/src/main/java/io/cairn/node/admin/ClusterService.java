@@ -75,7 +75,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     cutPauses =
         metrics.timer(
             "cairn.cut.pause",
-            "Time for which the cut of a backup has asked this node to hold writes back");
+            "Duration of the write pauses that backups request for restore points");
     this.metrics = metrics;
     digests = new Digests(shards, node);
     statusThread =

@@ -197,7 +197,7 @@ public final class NodeConfigLoader {
                 + key
                 + where
                 + (nearest == null
-                    ? "; docs/reference/configuration.md lists what there is."
+                    ? "; docs/reference/configuration.md lists all settings."
                     : "; did you mean " + nearest + "?"));
       }
     }

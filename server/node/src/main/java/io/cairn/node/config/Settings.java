@@ -19,23 +19,22 @@ public final class Settings {
           "data-dir",
           Kind.PATH,
           "cairn-data",
-          "Where the node keeps everything. Created if absent.");
+          "Directory for all of the node's data. Created if it does not exist.");
   public static final Setting NODE_ID =
       number(
           "node-id",
           0,
           0,
           65_535,
-          "The node's number in its cluster, fixed when the data directory is created. 0: as it"
-              + " was created; 1 for a new one.");
+          "The node's number in its cluster. It cannot change once the data directory"
+              + " exists. 0: use the directory's number, or 1 for a new directory.");
   public static final Setting SPLIT_KEYS =
       text(
           "split-keys",
           Kind.TEXT,
           "",
-          "Keys at which a new cluster divides its data into shards, separated by commas. Matters"
-              + " only when the cluster is founded. Empty: one shard, which is the fastest on most"
-              + " machines.");
+          "Comma-separated keys at which a new cluster is split into shards. Used only when"
+              + " the cluster is created. Empty: one shard, which is fastest on most machines.");
   public static final Setting SHARDS =
       number(
           "shards",
@@ -45,28 +44,32 @@ public final class Settings {
           "Deprecated, and has no effect: shards split as they grow. For several shards from the"
               + " start, use split-keys.");
   public static final Setting LISTEN =
-      text("listen", Kind.ADDRESS, "127.0.0.1:7400", "Where clients call. Port 0: any free one.");
+      text(
+          "listen",
+          Kind.ADDRESS,
+          "127.0.0.1:7400",
+          "Address for client connections. Port 0 picks a free port.");
   public static final Setting ADVERTISE =
       text(
           "advertise",
           Kind.TEXT,
           "",
-          "host:port that clients get as this node's address. Empty: the address of listen; if that"
-              + " is 0.0.0.0, the host by which other nodes call it.");
+          "The host:port that clients are told to connect to. Empty: the listen address,"
+              + " with 0.0.0.0 replaced by the host that other nodes use for this node.");
   public static final Setting METRICS_LISTEN =
       text(
           "metrics-listen",
           Kind.ADDRESS,
           "127.0.0.1:7480",
-          "HTTP address of /metrics, /livez, /servez and /readyz. It has no TLS, so use it only in"
-              + " networks that you trust. The word off: none.");
+          "HTTP address of /metrics, /livez, /servez and /readyz, or off to disable them."
+              + " It has no TLS, so expose it only to trusted networks.");
   public static final Setting INSECURE =
       text(
           "insecure",
           Kind.SWITCH,
           "false",
-          "Allows an address without TLS that other machines can reach. Anyone who reaches it"
-              + " may read and change everything.");
+          "Allows listening without TLS on an address that other machines can reach. Anyone"
+              + " who can connect may then read and change all data.");
   public static final Setting TLS_CERTIFICATE =
       text("tls.certificate", Kind.PATH, "", "The node's certificate chain, PEM. Empty: no TLS.");
   public static final Setting TLS_KEY =
@@ -77,69 +80,70 @@ public final class Settings {
           "tls.client-ca",
           Kind.PATH,
           "",
-          "Clients must show a certificate signed by one of these, PEM. Empty: any client may"
-              + " call.");
+          "Certificate authorities for client certificates, PEM. Setting this requires mTLS"
+              + " from clients. Empty: clients need no certificate.");
 
   public static final Setting TLS_CLIENT_OPTIONAL =
       text(
           "tls.client-certificate-optional",
           Kind.SWITCH,
           "false",
-          "With tls.client-ca, also lets in clients without a certificate, such as users with a"
-              + " token. Needs access.file.");
+          "With tls.client-ca, also admits clients without a certificate, such as users"
+              + " with a token. Requires access.file.");
 
   public static final Setting TLS_PEER_CA =
       text(
           "tls.peer-ca",
           Kind.PATH,
           "",
-          "Nodes of a cluster show each other their tls.certificate. One of these must have"
-              + " signed it, PEM. Needed with cluster.members and TLS.");
+          "Certificate authorities for mTLS between nodes, PEM. Each node's tls.certificate"
+              + " must be signed by one of them. Required in a cluster with TLS.");
 
   public static final Setting TLS_PEER_NAMES =
       text(
           "tls.peer-names",
           Kind.TEXT,
           "",
-          "A node's certificate must have one of these as its common or alternative name,"
-              + " with commas between them. *.example.org stands for each host there. Empty: any name.");
+          "Comma-separated names, one of which a node's certificate must have as its common"
+              + " name or subject alternative name. Accepts wildcards such as *.example.org."
+              + " Empty: any name.");
 
   public static final Setting ACCESS_FILE =
       text(
           "access.file",
           Kind.PATH,
           "",
-          "The file of users and their rights, the same on all nodes. Empty: every caller may do"
-              + " everything.");
+          "File that defines users and their permissions. Must be the same on all nodes."
+              + " Empty: every client has full access.");
 
   public static final Setting CLUSTER_NAME =
       text(
           "cluster.name",
           Kind.TEXT,
           "",
-          "Name of the cluster, the same on all of its nodes and on no others.");
+          "The cluster's name. Must be the same on all its nodes, and unique among your clusters.");
   public static final Setting CLUSTER_MEMBERS =
       text(
           "cluster.members",
           Kind.TEXT,
           "",
-          "The 1, 3 or 5 nodes that agree on the cluster's metadata and hold its shards at"
-              + " first: node-id=host:peer-port/metadata-port, separated by commas. The same on all"
-              + " nodes. Empty: a standalone node.");
+          "The 1, 3 or 5 nodes that form the metadata quorum and hold the initial shards,"
+              + " as comma-separated node-id=host:peer-port/metadata-port. Must be the same on"
+              + " all nodes. Empty: a standalone node.");
   public static final Setting PEER_LISTEN =
       text(
           "peer-listen",
           Kind.TEXT,
           "",
-          "host:port where other nodes call this one. Empty: as in cluster.members. One of"
-              + " cluster.members may listen on 0.0.0.0.");
+          "The host:port for connections from other nodes. Empty: this node's address in"
+              + " cluster.members. Only nodes listed there may use 0.0.0.0.");
   public static final Setting ZONE =
       text(
           "cluster.zone",
           Kind.TEXT,
           "",
-          "The node's failure domain, such as its rack or data centre. The replicas of"
-              + " a shard are in different zones if there are enough. Empty: no zone.");
+          "The node's failure domain, such as its rack or data centre. A shard's replicas"
+              + " are placed in different zones where possible. Empty: no zone.");
   public static final Setting DISTANT =
       text(
           "cluster.distant",
@@ -154,75 +158,76 @@ public final class Settings {
           1_000,
           200,
           600_000,
-          "After this time without a word from a node, it is taken to have failed: others take"
-              + " over what it leads."
-              + " Up to 8 times as long for nodes with hundreds of shards.");
+          "How long a node may be silent before it is considered failed and its shards fail"
+              + " over. Extended up to 8 times for nodes with hundreds of shards.");
   public static final Setting LAG_TIMEOUT =
       duration(
           "replication.lag-timeout",
           1_000,
           100,
           600_000,
-          "A replica whose disk is behind the leader's log for longer than this is no longer in"
-              + " sync: STRONG writes stop waiting for it.");
+          "How long a follower may lag before it leaves the in-sync replicas, so that"
+              + " STRONG writes stop waiting for it.");
   public static final Setting REPLICATION_IN_FLIGHT =
       size(
           "replication.max-in-flight",
           16 * MIB,
           MIB,
           GIB,
-          "Bytes of the log that are sent to one replica before it acknowledges any of them,"
-              + " divided among the shards of the node.");
+          "Maximum unacknowledged log data in flight to one follower, divided among the"
+              + " node's shards.");
   public static final Setting SNAPSHOT_RATE =
       size(
           "replication.snapshot-rate",
           64 * MIB,
           MIB,
           TIB,
-          "Most bytes a second that a snapshot for another node may take.");
+          "Rate limit for sending a snapshot to another node, in bytes per second.");
 
-  public static final Setting MAX_KEY = size("limits.max-key", 64 * KIB, 1, MIB, "Largest key.");
+  public static final Setting MAX_KEY =
+      size("limits.max-key", 64 * KIB, 1, MIB, "Maximum key size.");
   public static final Setting MAX_VALUE =
-      size("limits.max-value", MIB, 1, 16 * MIB, "Largest value.");
+      size("limits.max-value", MIB, 1, 16 * MIB, "Maximum value size.");
   public static final Setting MAX_KEYS =
       number(
           "limits.max-keys",
           1_000,
           1,
           100_000,
-          "Keys that one MultiGet or one transaction may name.");
+          "Maximum number of keys in one MultiGet or transaction.");
   public static final Setting MAX_MESSAGE =
       size(
           "limits.max-message",
           4 * MIB,
           4 * KIB,
           64 * MIB,
-          "Largest request, and largest answer of a MultiGet. Must hold one key and one value.");
+          "Maximum size of a request or a MultiGet response. Must fit one key and one value.");
   public static final Setting MAX_IN_FLIGHT =
       size(
           "limits.max-in-flight",
           64 * MIB,
           MIB,
           16 * GIB,
-          "Bytes of requests being served and of answers being sent, over all clients. Beyond"
-              + " it, requests are refused as OVERLOADED. A small heap lowers it.");
+          "Memory for the requests and responses in flight, across all clients. Further"
+              + " requests are rejected with OVERLOADED. A small heap lowers this limit.");
   public static final Setting MAX_UNAPPLIED =
       size(
           "limits.max-unapplied",
           64 * MIB,
           MIB,
           16 * GIB,
-          "Memory for writes that are accepted and not yet applied to a store, for all shards"
-              + " together. Beyond it, writes are refused as OVERLOADED. A small heap lowers it.");
+          "Memory for writes that are accepted but not yet applied to a store, across all"
+              + " shards. Further writes are rejected with OVERLOADED. A small heap lowers this"
+              + " limit.");
   public static final Setting MAX_WAITING_READS =
       number(
           "limits.max-waiting-reads",
           100_000,
           1,
           10_000_000,
-          "STRONG reads of a shard that may wait for a write to be committed.");
+          "Maximum number of STRONG reads per shard that are waiting for a commit.");
   public static final Setting MAX_SCANS =
-      number("limits.max-scans", 64, 1, 10_000, "Scans that may be open at the same time.");
+      number("limits.max-scans", 64, 1, 10_000, "Maximum number of open scans.");
   public static final Setting SCAN_CHUNK =
       size("limits.scan-chunk", 64 * KIB, KIB, 4 * MIB, "Approximate size of a scan's messages.");
   public static final Setting MAX_CALLS =
@@ -231,77 +236,72 @@ public final class Settings {
           4_096,
           1,
           1_000_000,
-          "Calls under way on one connection. The client's library holds back the others.");
+          "Maximum number of concurrent calls per connection. Further calls queue in the client.");
   public static final Setting MAX_PIPELINED =
       size(
           "limits.max-pipelined",
           8 * MIB,
           64 * KIB,
           GIB,
-          "Bytes of operations that may be unanswered on one pipelined stream. Beyond it, they"
-              + " are refused as OVERLOADED.");
+          "Maximum size of the operations in flight on one pipelined stream. Further"
+              + " operations are rejected with OVERLOADED.");
   public static final Setting MAX_SHARD_HISTOGRAMS =
       number(
           "limits.max-shard-histograms",
           32,
           0,
           100_000,
-          "Shards whose metrics include histograms of their own, about 110 series each. Further"
-              + " shards share those with the label shard=other.");
+          "Number of shards that get their own histograms, about 110 time series each. The"
+              + " remaining shards share one set, labelled shard=other.");
 
   public static final Setting MAX_SUBSCRIPTIONS =
-      number(
-          "feed.max-subscriptions",
-          10_000,
-          1,
-          1_000_000,
-          "Change feeds that may be open at the same time.");
+      number("feed.max-subscriptions", 10_000, 1, 1_000_000, "Maximum number of open watches.");
   public static final Setting MAX_RANGES =
       number(
-          "feed.max-ranges", 1_000, 1, 100_000, "Keys and ranges that one change feed may name.");
+          "feed.max-ranges", 1_000, 1, 100_000, "Maximum number of keys and ranges in one watch.");
   public static final Setting MAX_UNSENT =
       size(
           "feed.max-unsent",
           64 * MIB,
           MIB,
           16 * GIB,
-          "Bytes of messages that clients of change feeds have not taken yet. Beyond it, the"
-              + " feed that was not read for the longest time is ended; its client continues where"
-              + " it was.");
+          "Memory for watch events that clients have not read yet. At the limit, the watch"
+              + " that has gone unread the longest is reset, and its client can resume from its"
+              + " cursor.");
   public static final Setting SEGMENT_SIZE =
-      size("log.segment-size", 64 * MIB, MIB, GIB, "Size of a log file, filled ahead of use.");
+      size("log.segment-size", 64 * MIB, MIB, GIB, "Size of a preallocated write-ahead log file.");
   public static final Setting MAX_RECORD =
       size(
           "log.max-record",
           4 * MIB,
           4 * KIB,
           LogRecord.MAX_BYTES,
-          "Largest group of writes that is made durable as one. Must hold one key and one value.");
+          "Maximum size of a log record, which is a batch of writes. Must fit one key and"
+              + " one value.");
   public static final Setting RETENTION =
       size(
           "log.retention",
           GIB,
           0,
           TIB,
-          "Bytes of the logs of all shards that are kept for change feeds, so that they can"
-              + " continue at an older place. Given back when the disk has less than twice"
-              + " log.disk-reserve free.");
+          "Amount of log retained so that watches can resume, across all shards. Released"
+              + " when free disk space falls below twice log.disk-reserve.");
   public static final Setting DISK_RESERVE =
       size(
           "log.disk-reserve",
           256 * MIB,
           0,
           TIB,
-          "With less free space than this, puts are refused as DISK_FULL."
-              + " Deletes are accepted until a quarter of it is left.");
+          "Free disk space below which puts are rejected with DISK_FULL. Deletes are"
+              + " accepted until a quarter of the reserve is left.");
   public static final Setting MAX_UNSYNCED =
       number(
           "log.max-unsynced-records",
           8,
           1,
           1_024,
-          "Groups of writes that the log has taken and that are not on disk yet. Beyond it,"
-              + " writes gather for the next group.");
+          "Maximum number of log records that are waiting for an fsync. Further writes are"
+              + " batched into the next record (group commit).");
   public static final Setting SYNC_TOGETHER =
       number(
           "log.sync-together",
@@ -315,15 +315,17 @@ public final class Settings {
           5_000,
           10,
           600_000,
-          "A sync to disk that takes longer is reported as a problem while it lasts.");
+          "An fsync that takes longer is reported as a problem while it lasts. Raising this"
+              + " also delays the failover from a slow disk, which begins after 3/5 of this time,"
+              + " but no sooner than 3s.");
   public static final Setting RETRY_WINDOW =
       number(
           "retry-window",
           100_000,
           1,
           10_000_000,
-          "Writes with an id that are remembered, to recognise one that is sent again. Divided"
-              + " among the shards of the node, and at least 10,000 for each if the heap allows.");
+          "Number of write ids remembered to make retries idempotent. Divided among the"
+              + " node's shards, with at least 10,000 per shard if the heap allows.");
 
   public static final Setting RETRY_WINDOW_BYTES =
       size(
@@ -331,8 +333,8 @@ public final class Settings {
           64 * MIB,
           MIB,
           TIB,
-          "Bytes of a shard's log that are kept only for the retry window, so that it survives"
-              + " a restart. All shards together keep at most this or log.retention.");
+          "Amount of log retained per shard to rebuild the retry window after a restart."
+              + " The total for all shards is limited to the larger of this and log.retention.");
 
   public static final Setting BLOCK_CACHE =
       size(
@@ -340,42 +342,47 @@ public final class Settings {
           0,
           0,
           TIB,
-          "Memory for data read from files, for all shards. 0: a quarter of the memory of the"
-              + " machine or container, less if that does not fit, and at most four times a Java"
-              + " heap below 768MiB.");
+          "Size of the read cache that all shards share. 0: up to a quarter of the memory"
+              + " of the machine or container. With a Java heap below 768MiB, that default is"
+              + " capped at four times the heap.");
   public static final Setting WRITE_BUFFER =
       size(
           "storage.write-buffer",
           32 * MIB,
           64 * KIB,
           GIB,
-          "Memory of one shard for data that is not in files yet. When it is full, it is"
-              + " written to a file.");
+          "Size of a shard's memtable. A full memtable is flushed to a table file.");
   public static final Setting WRITE_MEMORY =
       size(
           "storage.write-memory",
           0,
           0,
           TIB,
-          "Memory of all shards for data that is not in files yet. Beyond it, files are written"
-              + " early. 0: an eighth of the memory of the machine or container, at most 256MiB;"
-              + " a sixteenth below 768MiB.");
+          "Memory for the memtables of all shards, which are flushed early to stay within"
+              + " it. 0: an eighth of the memory of the machine or container, at most 256MiB, or"
+              + " a sixteenth if that memory is below 768MiB.");
   public static final Setting FLUSH_AFTER =
       size(
           "storage.flush-after",
           128 * MIB,
           MIB,
           TIB,
-          "Flush the store after this much log. A restart after a crash replays about as much.");
+          "Amount of log after which a store is flushed. Crash recovery replays about this much.");
   public static final Setting SCRUB_EVERY =
       duration(
           "storage.scrub-every",
           7 * 86_400_000L,
           0,
           366 * 86_400_000L,
-          "Read all files of each shard this often, to find damage. 0s: never.");
+          "Interval of the scrub, which reads all files of each shard to find corruption."
+              + " 0s: never.");
   public static final Setting SCRUB_RATE =
-      size("storage.scrub-rate", 16 * MIB, 1 << 10, TIB, "Bytes a second that the scrub reads.");
+      size(
+          "storage.scrub-rate",
+          16 * MIB,
+          1 << 10,
+          TIB,
+          "Rate limit of the scrub, in bytes per second.");
   public static final Setting READ_THREADS =
       number("storage.read-threads", 4, 1, 256, "Threads for reads that must go to the disk.");
 
@@ -385,15 +392,15 @@ public final class Settings {
           1_000,
           0,
           3_600_000,
-          "Log calls that take this long, at most one a second. 0s: none.");
+          "Calls that take at least this long are logged, at most one per second. 0s: disabled.");
   public static final Setting DRAIN_TIMEOUT =
       duration(
           "drain-timeout",
           5_000,
           0,
           600_000,
-          "Longest time that a stop waits for new leaders, running calls and the stores."
-              + " Then the node cuts off the rest and ends.");
+          "Time allowed for a graceful shutdown: handing over leaderships, finishing calls"
+              + " and closing the stores. After that, the node exits anyway.");
 
   /** All settings, in the order of the documentation. */
   public static final List<Setting> ALL = Collections.unmodifiableList(LIST);

@@ -90,19 +90,18 @@ final class Feeds implements AutoCloseable {
             NodeThread.factory("cairn-feed-%d", failStop),
             new ThreadPoolExecutor.DiscardPolicy()); // close() has ended all subscriptions by then
     threads.allowCoreThreadTimeOut(true); // most nodes have no feeds
-    changes =
-        metrics.counter("cairn.feeds.changes", "Changes that were sent to clients of change feeds");
-    metrics.gauge("cairn.feeds.open", "", "Change feeds that are open", open, Set::size);
+    changes = metrics.counter("cairn.feeds.changes", "Changes sent to watches");
+    metrics.gauge("cairn.feeds.open", "", "Open watches", open, Set::size);
     metrics.gauge(
         "cairn.feeds.unsent",
         "bytes",
-        "Bytes of change feed messages that clients have not read yet",
+        "Bytes of watch events that clients have not read yet",
         unsentBytes,
         AtomicLong::get);
     metrics.gauge(
         "cairn.feeds.lag.operations",
         "",
-        "Operations of a shard that the change feed furthest behind has yet to read",
+        "Operations of a shard that the slowest watch has yet to read",
         open,
         all -> all.stream().mapToLong(OpenFeed::lag).max().orElse(0));
   }

@@ -63,9 +63,7 @@ public final class Forwarder implements AutoCloseable {
     this.around = around;
     this.self = self;
     this.failStop = failStop;
-    forwarded =
-        metrics.counter(
-            "cairn.calls.forwarded", "Calls that this node has passed on for its clients");
+    forwarded = metrics.counter("cairn.calls.forwarded", "Calls forwarded to other nodes");
     threads = Executors.newCachedThreadPool(NodeThread.factory("cairn-forward-%d", failStop));
     hashingClients = new HashingClients(around);
   }

@@ -104,7 +104,7 @@ public final class NodeMetrics implements AutoCloseable {
       calls.put(
           call,
           Timer.builder("cairn.call")
-              .description("Time from a request's arrival to its answer, for successful requests")
+              .description("Latency of successful requests, from arrival to response")
               .tag("call", call.name().toLowerCase(Locale.ROOT))
               .serviceLevelObjectives(LATENCIES)
               .register(registry));

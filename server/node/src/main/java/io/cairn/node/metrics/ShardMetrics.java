@@ -68,12 +68,12 @@ public final class ShardMetrics {
         counter(
             registry,
             "cairn.cut.off.operations",
-            "Operations cut from this log because a new leader did not have them",
+            "Operations truncated from this log because a new leader did not have them",
             number);
     offersPlaced = offered(registry, number, "placed");
     offersSuperseded = offered(registry, number, "superseded");
     offersOutOfReach = offered(registry, number, "out-of-reach");
-    elections = counter(registry, "cairn.elections", "Times that this node began to lead", number);
+    elections = counter(registry, "cairn.elections", "Times that this node became leader", number);
     isrProposals =
         counter(
             registry,
@@ -81,13 +81,12 @@ public final class ShardMetrics {
             "Changes of the in-sync replicas that this node proposed as leader",
             number);
     snapshotsSent =
-        counter(
-            registry, "cairn.snapshots.sent", "Copies of the store sent to other nodes", number);
+        counter(registry, "cairn.snapshots.sent", "Snapshots sent to other nodes", number);
     snapshotsReceived =
         counter(
             registry,
             "cairn.snapshots.received",
-            "Times that the store was replaced by a copy of another node's",
+            "Snapshots from other nodes that replaced the store",
             number);
     expired = counter(registry, "cairn.expired.keys", "Keys that have expired", number);
     Gauge.builder("cairn.expiry.lag", () -> expiryLagMillis.get() / 1000.0)
@@ -97,20 +96,20 @@ public final class ShardMetrics {
         .register(registry);
     groupOperations =
         DistributionSummary.builder("cairn.group.operations")
-            .description("Operations made durable by one sync")
+            .description("Operations made durable by one fsync")
             .tag("shard", histograms)
             .serviceLevelObjectives(1, 4, 16, 64, 256, 1024, 4096)
             .register(registry);
     groupBytes =
         DistributionSummary.builder("cairn.group.bytes")
-            .description("Bytes made durable by one sync")
+            .description("Bytes made durable by one fsync")
             .tag("shard", histograms)
             .baseUnit("bytes")
             .serviceLevelObjectives(1 << 10, 1 << 13, 1 << 16, 1 << 19, 1 << 22)
             .register(registry);
     groupRecords =
         DistributionSummary.builder("cairn.group.records")
-            .description("Log records made durable by one sync")
+            .description("Log records made durable by one fsync")
             .tag("shard", histograms)
             .serviceLevelObjectives(1, 2, 4, 8)
             .register(registry);
@@ -127,8 +126,7 @@ public final class ShardMetrics {
 
   private static Counter offered(MeterRegistry registry, String shard, String outcome) {
     return Counter.builder("cairn.cut.off.offered")
-        .description(
-            "Writes cut from this log and offered to the leader to write again, by outcome")
+        .description("Writes truncated from this log and resubmitted to the new leader, by outcome")
         .tag("shard", shard)
         .tag("outcome", outcome)
         .register(registry);

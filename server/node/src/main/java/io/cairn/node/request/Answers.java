@@ -162,15 +162,12 @@ public final class Answers {
                   + "), fewer than a STRONG write needs: start the other nodes, or write"
                   + " EVENTUAL.");
       case OVERLOADED ->
-          FailureStatus.ofRead(
-              Failure.OVERLOADED, which + " is as busy as its limits allow: try again later.");
+          FailureStatus.ofRead(Failure.OVERLOADED, which + " is overloaded: try again later.");
       case DISK_FULL -> diskFull(shard);
       case LOCKED ->
           FailureStatus.ofRead(
               Failure.TRANSACTION_PENDING,
-              which
-                  + " has a transaction over several shards that has locked a key and is not decided"
-                  + " yet: try again.");
+              which + " has a key locked by a pending cross-shard transaction: try again.");
       case PAUSED ->
           FailureStatus.ofRead(
               Failure.NOT_SERVING,
@@ -180,8 +177,7 @@ public final class Answers {
           FailureStatus.ofRead(
               Failure.NOT_LEADER,
               which
-                  + " was divided, and the key belongs to another shard now: ask for the shards"
-                  + " again.");
+                  + " was split, and the key belongs to another shard now: ask for the shards again.");
       case SEEN_OFFSET_TOO_OLD ->
           FailureStatus.ofRead(
               Failure.SEEN_OFFSET_TOO_OLD,
@@ -268,15 +264,14 @@ public final class Answers {
       case OUTSIDE_RETRY_WINDOW ->
           FailureStatus.ofRead(
               Failure.OUTSIDE_RETRY_WINDOW,
-              "The write was sent again too late to tell whether an earlier attempt was applied:"
-                  + " read the key.");
+              "The retry arrived too late to tell whether an earlier attempt was applied: read the key.");
       case STOPPED ->
           FailureStatus.ofRead(
-              Failure.STOPPED, "The node stopped before it could confirm the write.");
+              Failure.STOPPED, "The node stopped before it could acknowledge the write.");
       case LEADERSHIP_LOST ->
           FailureStatus.ofRead(
               Failure.LEADERSHIP_LOST,
-              "Another node leads the shard now; this one had not confirmed the write yet.");
+              "Another node leads the shard now; this node had not acknowledged the write yet.");
     };
   }
 

@@ -326,11 +326,11 @@ public final class Checks {
         ? null
         : FailureStatus.ofRead(
                 Failure.INVALID_RANGE,
-                "The change feed has "
+                "The watch has "
                     + ranges
                     + " keys and ranges; the limit of this node is "
                     + limit
-                    + ": watch a common prefix, or open several feeds.")
+                    + ": watch a common prefix, or open several watches.")
             .withMetadata(
                 Map.of("size", Integer.toString(ranges), "limit", Integer.toString(limit)));
   }
@@ -470,8 +470,8 @@ public final class Checks {
     return consistency == Consistency.CONSISTENCY_EVENTUAL
         ? FailureStatus.ofRead(
             Failure.INVALID_CONSISTENCY,
-            "A write with a condition, or that returns what it found, must be STRONG: a failover"
-                + " may cut off what an EVENTUAL one would rest on.")
+            "A write with a condition, or that returns what it found, must be STRONG: an"
+                + " EVENTUAL write could depend on data that a failover discards.")
         : null;
   }
 

@@ -50,24 +50,29 @@ class ConfigurationDocsTest {
             """
             # Configuration
 
-            A node takes each setting from the first of these that gives it:
+            A node runs without any configuration. To change a setting, put it in a YAML file, with nested or dotted names:
 
-            1. a flag of `cairn start`: `--limits.max-value 2MiB`;
-            2. an environment variable: `CAIRN_LIMITS_MAX_VALUE=2MiB`;
-            3. the YAML file named by `--config`, nested or dotted: `limits.max-value: 2MiB`;
-            4. the default.
+            ```yaml
+            data-dir: /var/lib/cairn/data
+            limits:
+              max-value: 2MiB
+            log.retention: 4GiB
+            ```
 
-            `cairn config show` prints every value and where it came from. Sizes have a unit (B, KiB, MiB, GiB), and so have
-            durations (ms, s, m, h, d).
+            Then check the file, and start the node with it:
 
-            In the file, names, paths and keys are taken as they are spelt, also `no` or `010`. `cluster.members` and
-            `split-keys` may be lists. Of a setting that is given twice the last counts, with a warning. The variables that
-            Kubernetes sets for Services, such as `CAIRN_CLUSTER_PORT`, are ignored.
+                cairn config show --config node.yaml     # prints each effective value and its source
+                cairn start --config node.yaml
 
-            The node checks all settings before it touches any data, and reports every mistake at once. For an unknown name it
-            suggests the nearest one that exists.
+            Each setting is also a flag (`--limits.max-value 2MiB`) and an environment variable (`CAIRN_LIMITS_MAX_VALUE=2MiB`).
+            Flags override the environment, which overrides the file. Sizes take the units B, KiB, MiB and GiB, and durations take
+            ms, s, m, h and d.
 
-            This page is compared with the code by `ConfigurationDocsTest`, which can also regenerate it.
+            The node validates its settings before it touches any data, and reports all errors together. To change a setting in a
+            running cluster, do a [rolling restart](../run/upgrade.md#change-settings). Cluster-wide settings, such as the
+            replication factor, are not in this file: change them with [`cairn cluster set`](../run/cluster.md).
+
+            ## All settings
 
             | Setting | Type | Default | Range | Environment | Meaning |
             |---|---|---|---|---|---|
@@ -85,32 +90,36 @@ class ConfigurationDocsTest {
 
         ## Settings that depend on each other
 
-        **Sizes**
+        If you raise one size limit, you may have to raise others, so that the largest request still fits through every stage:
 
-        - `limits.max-message` and `log.max-record` must hold one key and one value, or the two keys of a Clear, with what
-          is around them. `limits.max-message` must also hold the three keys of a Scan that is continued.
-        - `limits.max-in-flight` must hold two such requests, and 3 x `limits.scan-chunk`.
-        - `limits.max-unapplied` >= `log.max-record`.
-        - `log.segment-size` >= 4 x `log.max-record`, and >= `limits.max-unapplied`. One segment is prepared ahead. When
-          space runs out, it takes the writes that were accepted before.
-        - `log.disk-reserve` >= 4 x `limits.max-unapplied`. A quarter of the reserve takes the writes
-          that were accepted before space ran out. The rest is for deletes and the store.
-        - `storage.write-memory` >= `storage.write-buffer`, unless it is 0.
+        - `limits.max-message` and `log.max-record` must fit the largest key and value, or the two bounds of a clear, plus
+          framing. `limits.max-message` must also fit the three keys of a resumed scan.
+        - `limits.max-in-flight` must fit two such requests, and be at least three times `limits.scan-chunk`.
+        - `limits.max-unapplied` must be at least `log.max-record`.
+        - `log.segment-size` must be at least four times `log.max-record`, and at least `limits.max-unapplied`. When the disk
+          fills up, one preallocated segment has to hold all writes that were already accepted.
+        - `log.disk-reserve` must be at least four times `limits.max-unapplied`. A quarter of the reserve is for those accepted
+          writes, and the rest is for deletes and the store.
+        - `storage.write-memory` must be 0, or at least `storage.write-buffer`.
 
-        **Addresses**
+        For a node that other machines can reach:
 
-        - `listen` on an address that other machines can reach needs `tls.certificate` and `tls.key`, or `insecure: true`.
-          So does `peer-listen`.
-        - Clients are told `advertise`, else where the node listens. A node of a cluster does not start if nobody else
-          could call it by that address.
+        - `listen` and `peer-listen` require either TLS (`tls.certificate` and `tls.key`) or `insecure: true`.
+        - Clients are directed to `advertise`, or to the listen address if that is empty. A cluster node refuses to start if
+          other machines could not connect to this address.
+        - `cluster.members` requires `cluster.name` and `node-id`, and with TLS also `tls.peer-ca`. A node that is not listed in
+          `cluster.members` needs `peer-listen` as well.
 
-        **Clusters**
+        The nodes of a cluster may have different limits, for example during a rolling restart.
 
-        - `cluster.members` needs `cluster.name` and `node-id`, and with TLS `tls.peer-ca`. A node that is not one of the
-          members also needs `peer-listen`.
-        - Nodes of a cluster may have different limits, for example while you
-          [change them](../run/upgrade.md#change-settings) node by node.
-        - `node-id` is fixed when the data directory is created. Later another one is refused.
+        ## Parsing rules
+
+        - Names, paths and keys are read literally: `no` does not become a boolean, nor `010` a number.
+        - `cluster.members` and `split-keys` accept a YAML list as well as comma-separated text.
+        - If the file contains a setting twice, the last value wins and the node prints a warning.
+        - Variables that Kubernetes injects for Services, such as `CAIRN_CLUSTER_PORT`, are ignored.
+
+        <!-- Generated by ConfigurationDocsTest from Settings.java. Run it with -Dcairn.docs.rewrite=true. -->
         """);
     return text.toString();
   }
@@ -123,8 +132,8 @@ class ConfigurationDocsTest {
     StringBuilder text =
         new StringBuilder(
             """
-            # Configuration of a Cairn node: every setting with its default. Remove the # before one to change it.
-            # Start with: cairn start --config <this file>. Flags and CAIRN_... variables go before it.
+            # Configuration of a Cairn node: every setting with its default. Uncomment a setting to change it.
+            # Start with: cairn start --config <this file>. Flags and CAIRN_... variables override this file.
             """);
     for (Setting setting : Settings.ALL) {
       text.append("\n# ").append(setting.meaning()).append('\n');

@@ -39,12 +39,11 @@ public final class MomentService extends MomentsGrpc.MomentsImplBase {
             new PauseTurns(System::nanoTime),
             pool.heldCursors(),
             metrics.timer(
-                "cairn.moment.pause",
-                "Time for which a scan of one moment has asked this node to hold writes back"));
+                "cairn.moment.pause", "Duration of the write pauses that snapshot reads request"));
     metrics.gauge(
         "cairn.moment.cursors",
         "",
-        "Snapshots of shards that wait for a scan of one moment",
+        "Shard snapshots held for snapshot reads",
         pool.heldCursors(),
         HeldCursors::count);
     forwarder.around().shards().onTick(shared.turns()::advance);
