@@ -80,7 +80,7 @@ public enum ClusterSetting {
     public String sentence(int value) {
       return "A shard with more than "
           + (value == 0 ? "8 GiB of data, or a sixteenth of its disk," : value + " MiB of data")
-          + " is divided.";
+          + " is split.";
     }
   },
 
