@@ -1,4 +1,5 @@
-// Counts a visit, and sees the change in a watch. See other-languages.md.
+// Counts a visit, and sees the change in a watch. See other-languages.md. Run it next to a copy of proto/, with protoc,
+// protoc-gen-go and protoc-gen-go-grpc on the PATH:
 //
 //	go mod init example.com/app
 //	protoc -I proto --go_out=. --go_opt=paths=source_relative --go-grpc_out=. --go-grpc_opt=paths=source_relative proto/cairn/v1/*.proto
