@@ -11,8 +11,13 @@
     <file><source>src/main/dist/conf/cairn.service</source><outputDirectory>conf</outputDirectory></file>
     <file><source>src/main/dist/conf/cairn-backup.service</source><outputDirectory>conf</outputDirectory></file>
     <file><source>../../LICENSE</source></file>
+    <file><source>${project.build.directory}/notices/THIRD-PARTY-NOTICES.txt</source></file>
   </files>
   <fileSets>
+    <fileSet>
+      <directory>src/main/dist/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
     <!-- Only a release has it. -->
     <fileSet>
       <directory>${project.build.directory}</directory>
