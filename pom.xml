@@ -443,6 +443,7 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       <id>quick</id>
       <properties>
         <assembly.skipAssembly>true</assembly.skipAssembly>
+        <maven.antrun.skip>true</maven.antrun.skip>
         <license.skipAddThirdParty>true</license.skipAddThirdParty>
       </properties>
     </profile>

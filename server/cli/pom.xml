@@ -40,6 +40,8 @@
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <!-- Adds nothing to the class path. It makes Maven build the starter first, whose jar goes into maven/. -->
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-spring-boot-starter</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -105,6 +107,50 @@
                 <licenseMerge>Apache-2.0|Apache 2.0|Apache License 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
                 <licenseMerge>MIT|MIT License|MIT license</licenseMerge>
               </licenseMerges>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <!-- The published modules as a file-based Maven repository. BomTest checks the list. -->
+          <execution>
+            <id>maven-repository</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <property name="repository" location="${project.build.directory}/maven"/>
+                <macrodef name="publish">
+                  <attribute name="module"/>
+                  <attribute name="artifact"/>
+                  <sequential>
+                    <copy file="../../@{module}/pom.xml" tofile="${repository}/io/cairn/@{artifact}/${project.version}/@{artifact}-${project.version}.pom"/>
+                    <copy todir="${repository}/io/cairn/@{artifact}/${project.version}" flatten="true">
+                      <fileset dir="../../@{module}" includes="target/@{artifact}-${project.version}.jar"/>
+                    </copy>
+                  </sequential>
+                </macrodef>
+                <delete dir="${repository}"/>
+                <publish module="." artifact="cairn-parent"/>
+                <publish module="replication" artifact="cairn-replication"/>
+                <publish module="replication/core" artifact="cairn-replication-core"/>
+                <publish module="replication/files" artifact="cairn-files"/>
+                <publish module="replication/journal" artifact="cairn-replication-journal"/>
+                <publish module="replication/metadata" artifact="cairn-replication-metadata"/>
+                <publish module="server" artifact="cairn-server"/>
+                <publish module="server/api" artifact="cairn-server-api"/>
+                <publish module="server/bom" artifact="cairn-bom"/>
+                <publish module="server/client" artifact="cairn-server-client"/>
+                <publish module="server/node" artifact="cairn-server-node"/>
+                <publish module="server/rig" artifact="cairn-server-rig"/>
+                <publish module="server/spring-boot-starter" artifact="cairn-spring-boot-starter"/>
+                <publish module="server/test" artifact="cairn-test"/>
+                <publish module="storage-engine" artifact="cairn-storage-engine"/>
+                <checksum algorithm="SHA-1" fileext=".sha1"><fileset dir="${repository}"/></checksum>
+              </target>
             </configuration>
           </execution>
         </executions>
@@ -181,7 +227,6 @@
           </plugin>
           <plugin>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.2.0</version>
             <executions>
               <execution>
                 <id>java-runtime</id>

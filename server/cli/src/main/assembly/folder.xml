@@ -12,8 +12,18 @@
     <file><source>src/main/dist/conf/cairn-backup.service</source><outputDirectory>conf</outputDirectory></file>
     <file><source>../../LICENSE</source></file>
     <file><source>${project.build.directory}/notices/THIRD-PARTY-NOTICES.txt</source></file>
+    <file><source>../../CHANGELOG.md</source></file>
   </files>
   <fileSets>
+    <fileSet>
+      <directory>../../docs</directory>
+      <outputDirectory>docs</outputDirectory>
+      <excludes><exclude>**/target/**</exclude><exclude>**/cairn-data/**</exclude></excludes>
+    </fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/maven</directory>
+      <outputDirectory>maven</outputDirectory>
+    </fileSet>
     <fileSet>
       <directory>src/main/dist/licenses</directory>
       <outputDirectory>licenses</outputDirectory>

@@ -29,6 +29,20 @@ class BomTest {
     }
   }
 
+  @Test
+  void theMavenRepositoryOfTheArchiveHasThePublishedJarsAndTheirParents() throws Exception {
+    Path cli = ROOT.resolve("server/cli");
+    List<String> shipped = select(cli, "build//publish/@artifact");
+    List<String> modules = select(cli, "build//publish/@module");
+
+    assertThat(shipped).containsAll(publishedJars(ROOT)).contains("cairn-bom");
+    for (int i = 0; i < modules.size(); i++) {
+      Path module = ROOT.resolve(modules.get(i));
+      assertThat(select(module, "artifactId")).containsExactly(shipped.get(i));
+      assertThat(select(module, "parent/artifactId")).isSubsetOf(shipped);
+    }
+  }
+
   private static List<String> publishedJars(Path module) throws Exception {
     List<String> jars = new ArrayList<>();
     if (select(module, "packaging").isEmpty()
