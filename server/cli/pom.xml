@@ -208,7 +208,7 @@
 
   <profiles>
     <profile>
-      <!-- cairn-VERSION-linux-x64.tar.gz: the application with a Java runtime of its own. -->
+      <!-- cairn-VERSION-linux-x64.tar.gz: the application with a Java runtime, and only this platform's native libraries. -->
       <id>release</id>
       <properties>
         <runtime.platform>linux-x64</runtime.platform>
@@ -245,6 +245,20 @@
                   </target>
                 </configuration>
               </execution>
+              <!-- In a later phase than the application folder, which it copies. -->
+              <execution>
+                <id>platform-libraries</id>
+                <phase>verify</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <property name="lib" location="${project.build.directory}/platform-lib"/>
+                    <delete dir="${lib}"/>
+                    <copy todir="${lib}"><fileset dir="${project.build.directory}/cairn/lib" excludes="cds/**"/></copy>
+                    <exec executable="sh" failonerror="true"><arg file="${lib}/trim-natives"/><arg value="x86_64"/></exec>
+                  </target>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
           <plugin>
@@ -252,7 +266,7 @@
             <executions>
               <execution>
                 <id>application-archive-with-java</id>
-                <phase>package</phase>
+                <phase>verify</phase>
                 <goals><goal>single</goal></goals>
                 <configuration>
                   <finalName>cairn-${project.version}-${runtime.platform}</finalName>

@@ -5,9 +5,12 @@
 ARG BASE=debian:12-slim
 
 FROM ${BASE} AS application
+RUN apt-get update && apt-get install -y --no-install-recommends zip unzip
 COPY . /opt/cairn
-# Class data belongs to the Java that made it. These native libraries are for other systems.
-RUN cd /opt/cairn/lib && rm -rf cds native/*-musl.so native/*.jnilib && chmod -R a+rX /opt/cairn
+# Class data belongs to the Java that made it. Other architectures keep all native libraries.
+RUN cd /opt/cairn/lib && rm -rf cds \
+ && case $(dpkg --print-architecture) in amd64) sh trim-natives x86_64 ;; arm64) sh trim-natives aarch64 ;; esac \
+ && chmod -R a+rX /opt/cairn
 
 FROM ${BASE}
 # Java's package needs the folder of manual pages, which slim images lack.

@@ -1,11 +1,10 @@
 <component xmlns="http://maven.apache.org/ASSEMBLY-COMPONENT/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/ASSEMBLY-COMPONENT/2.2.0 https://maven.apache.org/xsd/assembly-component-2.2.0.xsd">
-  <!-- The application folder, for archives. -->
+  <!-- The application folder, for archives. Each archive adds its own lib/. -->
   <fileSets>
     <fileSet>
       <directory>${project.build.directory}/cairn</directory>
       <outputDirectory>.</outputDirectory>
-      <!-- Class data archives belong to one machine's Java. -->
-      <excludes><exclude>bin/**</exclude><exclude>lib/cds/**</exclude></excludes>
+      <excludes><exclude>bin/**</exclude><exclude>lib/**</exclude></excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

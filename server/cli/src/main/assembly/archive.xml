@@ -4,4 +4,14 @@
   <formats><format>tar.gz</format></formats>
   <baseDirectory>cairn-${project.version}</baseDirectory>
   <componentDescriptors><componentDescriptor>src/main/assembly/application.xml</componentDescriptor></componentDescriptors>
+  <fileSets>
+    <fileSet>
+      <directory>${project.build.directory}/cairn/lib</directory>
+      <outputDirectory>lib</outputDirectory>
+      <!-- Class data archives belong to one machine's Java. -->
+      <excludes><exclude>cds/**</exclude></excludes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
 </assembly>

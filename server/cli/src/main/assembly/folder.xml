@@ -7,6 +7,7 @@
     <file><source>src/main/dist/bin/cairn</source><outputDirectory>bin</outputDirectory><filtered>true</filtered><fileMode>0755</fileMode></file>
     <file><source>src/main/dist/bin/cairn.cmd</source><outputDirectory>bin</outputDirectory></file>
     <file><source>src/main/dist/windows.flags</source><outputDirectory>lib</outputDirectory><filtered>true</filtered></file>
+    <file><source>src/main/dist/trim-natives</source><outputDirectory>lib</outputDirectory></file>
     <file><source>src/main/dist/README.txt</source><filtered>true</filtered></file>
     <file><source>src/main/dist/conf/cairn.service</source><outputDirectory>conf</outputDirectory></file>
     <file><source>src/main/dist/conf/cairn-backup.service</source><outputDirectory>conf</outputDirectory></file>
