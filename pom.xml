@@ -45,7 +45,7 @@
          older one than Cairn, but none that is older than gRPC's own generated classes, whose version this is. -->
     <protoc.version>3.25.9</protoc.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
     <snakeyaml.version>2.6</snakeyaml.version>
