@@ -40,7 +40,7 @@
     <ratis.version>3.3.0</ratis.version>
     <grpc.version>1.85.1</grpc.version>
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated classes run with their own protobuf-java and newer ones, never with an older one. A program may have an
          older one than Cairn, but none that is older than gRPC's own generated classes, whose version this is. -->
     <protoc.version>3.25.9</protoc.version>
