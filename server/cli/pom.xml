@@ -99,7 +99,7 @@
               <thirdPartyFilename>THIRD-PARTY-NOTICES.txt</thirdPartyFilename>
               <force>true</force>
               <includedScopes>compile,runtime</includedScopes>
-              <excludedGroups>^io\.cairn$</excludedGroups>
+              <excludedGroups>io\.cairn</excludedGroups>
               <failOnMissing>true</failOnMissing>
               <failOnBlacklist>true</failOnBlacklist>
               <includedLicenses>Apache-2.0|BSD-2-Clause|BSD-3-Clause|EPL-2.0|MIT|MIT-0</includedLicenses>
