@@ -38,7 +38,7 @@
     <!-- From 5.12 on, a thread of JNA keeps a closed program loaded (PackedProgramTest). -->
     <jna.version>5.11.0</jna.version>
     <ratis.version>3.3.0</ratis.version>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated classes run with their own protobuf-java and newer ones, never with an older one. A program may have an
