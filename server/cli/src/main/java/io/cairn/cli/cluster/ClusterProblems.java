@@ -249,7 +249,11 @@ final class ClusterProblems {
 
   private void lookAtController() {
     List<Integer> members = agreed.getMetadataMembersList();
-    if (!hasController) {
+    if (!hasController && members.isEmpty()) {
+      report(
+          suspect(members),
+          "There is no controller yet. A majority of cluster.members must run and reach each other.");
+    } else if (!hasController) {
       report(
           suspect(members),
           "There is no controller, so nobody replaces a leader that fails. A majority of the nodes %s must run and reach each other. If they are lost for good, `cairn backup salvage` reads the others."
