@@ -103,7 +103,10 @@ public final class JsonLinesCodec {
     if (json.peek() != JsonToken.STRING) {
       throw new BadRowException("\"" + name + "\" is not a string; write it in quotes");
     }
+    // A strict reader gives up the whole input at half a surrogate pair, which is only a bad row.
+    json.setStrictness(Strictness.LEGACY_STRICT);
     String text = json.nextString();
+    json.setStrictness(Strictness.STRICT);
     if (name.endsWith("_base64")) {
       try {
         return Base64.getDecoder().decode(text);
