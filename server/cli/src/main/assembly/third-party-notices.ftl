@@ -6,7 +6,7 @@ A Java runtime in runtime/ has its notices in runtime/legal.
 
 The licence texts are in licenses/. Many jars carry further notices in their META-INF folder, including those for the
 code that they bundle. Where a library offers a choice, Cairn takes Apache-2.0, EPL-2.0 or BSD, never the GPL or LGPL.
-The source code of each library is available from its project, and as a sources jar under the Maven coordinates below.
+The source code of each library is available from its project.
 
 The jars are unmodified, except that the Linux archive and the container image omit other platforms' native libraries.
 
