@@ -72,7 +72,8 @@ class LauncherTest {
   private String run(String command, Map<String, String> environment) throws Exception {
     Path out = folder.resolve("out");
     ProcessBuilder builder =
-        new ProcessBuilder(folder.resolve("cairn/bin/cairn").toString(), command)
+        new ProcessBuilder("cairn/bin/cairn", command)
+            .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(out.toFile());
     builder
@@ -86,6 +87,11 @@ class LauncherTest {
     assertThat(process.waitFor(20, TimeUnit.SECONDS)).isTrue();
     assertThat(process.exitValue()).isZero();
     return Files.readString(out);
+  }
+
+  @Test
+  void findsItsFolderDespiteCdpath() throws Exception {
+    assertThat(run("version", Map.of("CDPATH", ".", "CAIRN_CDS", "off"))).contains("LC_ALL=");
   }
 
   /**
