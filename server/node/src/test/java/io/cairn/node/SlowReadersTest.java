@@ -66,6 +66,10 @@ class SlowReadersTest {
       put((char) ('b' + i % 4) + "/" + i, 128 << 10);
     }
     put("a", 1);
+    // Waits for the stores. Otherwise the other shards could be copied before this key shows.
+    KvGrpc.newBlockingStub(channel)
+        .scan(ScanRequest.getDefaultInstance())
+        .forEachRemaining(chunk -> {});
     Iterator<WatchResponse> feed =
         ChangeFeedGrpc.newBlockingStub(channel)
             .watch(
