@@ -11,10 +11,11 @@ import java.util.concurrent.TimeUnit;
  * node syncs and acknowledges each part, so one leader is faster until it runs out of processor
  * time. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
  *
- * <p>This is the memory that {@link Placement} lacks. It reads no clock. One thread.
+ * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. One
+ * thread.
  */
 public final class LeaderGathering {
-  /** What placement does with the leaders. */
+  /** Whether placement balances the leaders, leaves them, or moves them to one node. */
   public enum Aim {
     SPREAD,
     KEEP,
