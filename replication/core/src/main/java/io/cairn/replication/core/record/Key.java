@@ -79,7 +79,8 @@ public final class Key implements Comparable<Key>, Operation.ByteSource {
     for (; i < end; i++) {
       hash = (hash ^ bytes[i]) * MULTIPLIER;
     }
-    return (int) (hash >>> 32);
+    // A product carries bits only upwards, and numbered keys differ in the topmost ones.
+    return (int) (((hash ^ (hash >>> 32)) * MULTIPLIER) >>> 32);
   }
 
   @Override
