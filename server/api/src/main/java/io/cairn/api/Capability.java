@@ -15,6 +15,7 @@ import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.OpenMomentRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
+import io.cairn.v1.SetExpiryRequest;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WatchRequest;
 import java.util.Arrays;
@@ -46,7 +47,8 @@ public enum Capability {
   /** No request needs it, because a node that does not forward answers NOT_LEADER. */
   FORWARDING("Forwarding"),
   BACKUP_NOTES("A note of a backup or a restore"),
-  ONE_MOMENT("A scan of one moment");
+  ONE_MOMENT("A scan of one moment"),
+  SET_EXPIRY("Setting or removing an expiry");
 
   /** Release 01994544 names no capabilities. It has these, and release 149962e has none. */
   private static final Set<Capability> UNANNOUNCED =
@@ -100,6 +102,8 @@ public enum Capability {
       return ofReadOrNull(keys.getConsistency());
     } else if (request instanceof IncrementRequest) {
       return INCREMENTS;
+    } else if (request instanceof SetExpiryRequest) {
+      return SET_EXPIRY;
     } else if (request instanceof TxnRequest txn) {
       return keepsExpiry(txn) ? KEPT_EXPIRY : TRANSACTIONS;
     } else if (request instanceof WatchRequest) {

@@ -8,6 +8,7 @@ import io.cairn.cli.cluster.StatusCommand;
 import io.cairn.cli.data.ClearCommand;
 import io.cairn.cli.data.DeleteCommand;
 import io.cairn.cli.data.ExistsCommand;
+import io.cairn.cli.data.ExpireCommand;
 import io.cairn.cli.data.ExportCommand;
 import io.cairn.cli.data.GetCommand;
 import io.cairn.cli.data.ImportCommand;
@@ -66,6 +67,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("get", GetCommand.class);
     COMMANDS.put("delete", DeleteCommand.class);
     COMMANDS.put("increment", IncrementCommand.class);
+    COMMANDS.put("expire", ExpireCommand.class);
     COMMANDS.put("txn", TxnCommand.class);
     COMMANDS.put("exists", ExistsCommand.class);
     COMMANDS.put("keys", KeysCommand.class);

@@ -133,6 +133,20 @@ class CommandsOnNodeTest {
   }
 
   @Test
+  void expireSetsAndRemovesTheTimeToLive() {
+    run("put", "session", "ann");
+    assertThat(run("expire", "session", "30d").out()).startsWith("ok, version ");
+    assertThat(run("get", "session", "--json").out()).contains("ann", "ttl_millis");
+    assertThat(run("expire", "session", "--never").exitCode()).isZero();
+    assertThat(run("get", "session", "--json").out()).contains("ann").doesNotContain("ttl_millis");
+
+    assertThat(run("expire", "none", "1h").exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(run("expire", "session").exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(run("expire", "session", "0s").exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(run("expire", "session", "1h", "--never").exitCode()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
   void aTransactionWritesEverythingOrNothing() {
     run("put", "stock", "3");
     run("put", "old/1", "x");

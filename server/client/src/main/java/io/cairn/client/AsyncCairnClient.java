@@ -15,10 +15,13 @@ import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WriteId;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -284,6 +287,59 @@ public final class AsyncCairnClient {
                 .setWriteId(id)
                 .setTtlMillis(ttlMillis)
                 .build());
+  }
+
+  /**
+   * Makes a key expire after this time from now, whether that is sooner or later than before. The
+   * key keeps its value and gets a new version. Always STRONG.
+   *
+   * @param ttl at least a millisecond; at most 10 years
+   * @return false if the key does not exist
+   */
+  public CompletableFuture<Boolean> setExpiry(byte[] key, Duration ttl) {
+    return writeExpiry(key, expiryAfter(ttl), answer -> !answer.getNotMet());
+  }
+
+  /** Makes a key permanent. Otherwise like {@link #setExpiry}. */
+  public CompletableFuture<Boolean> removeExpiry(byte[] key) {
+    return writeExpiry(key, SetExpiryRequest.newBuilder(), answer -> !answer.getNotMet());
+  }
+
+  /**
+   * Sets or removes the expiry of a key if it exists and a condition holds. The result has the new
+   * version, but never what was found.
+   *
+   * @param ttl null to remove the expiry
+   */
+  public CompletableFuture<Written> setExpiryIf(
+      byte[] key, @Nullable Duration ttl, Condition condition) {
+    SetExpiryRequest.Builder request =
+        ttl == null ? SetExpiryRequest.newBuilder() : expiryAfter(ttl);
+    return writeExpiry(
+        key,
+        request.setCondition(condition.toWire()),
+        answer -> new Written(!answer.getNotMet(), answer.getVersion(), null));
+  }
+
+  /** Returns false if the key does not exist, or if a retry cannot tell why nothing was written. */
+  CompletableFuture<Boolean> tryExtendExpiry(byte[] key, Duration ttl) {
+    return writeExpiry(
+        key,
+        expiryAfter(ttl).setOnlyExtend(true),
+        answer -> !answer.getNotMet() || answer.getLivesLonger());
+  }
+
+  private static SetExpiryRequest.Builder expiryAfter(Duration ttl) {
+    return SetExpiryRequest.newBuilder()
+        .setTtlMillis(WriteOptions.ofStrong(WriteOption.expireAfter(ttl)).ttlMillis());
+  }
+
+  private <R> CompletableFuture<R> writeExpiry(
+      byte[] key, SetExpiryRequest.Builder change, Function<SetExpiryResponse, R> result) {
+    byte[] own = key.clone();
+    SetExpiryRequest request = change.setKey(UnsafeByteOperations.unsafeWrap(own)).build();
+    return write(
+        Rpc.SET_EXPIRY.returning(result), own, 0, id -> request.toBuilder().setWriteId(id).build());
   }
 
   /** Applies several writes atomically. Always STRONG. */

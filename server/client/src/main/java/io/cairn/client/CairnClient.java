@@ -182,12 +182,52 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
+   * Makes a key expire after this time from now, whether that is sooner or later than before. The
+   * key keeps its value and gets a new version. Always STRONG.
+   *
+   * @param ttl at least a millisecond; at most 10 years
+   * @return false if the key does not exist
+   */
+  public boolean setExpiry(byte[] key, Duration ttl) {
+    return await(awaited.setExpiry(key, ttl), true);
+  }
+
+  /** Makes a key permanent. Otherwise like {@link #setExpiry}. */
+  public boolean removeExpiry(byte[] key) {
+    return await(awaited.removeExpiry(key), true);
+  }
+
+  /**
+   * Sets or removes the expiry of a key if it exists and a condition holds. The result has the new
+   * version, but never what was found.
+   *
+   * @param ttl null to remove the expiry
+   */
+  public Written setExpiryIf(byte[] key, @Nullable Duration ttl, Condition condition) {
+    return await(awaited.setExpiryIf(key, ttl, condition), true);
+  }
+
+  /**
    * Lets a key live for at least this time from now. It keeps its value. A key that would live
    * longer, or for ever, is left alone. Always STRONG.
    *
    * @return false if the key does not exist
    */
   public boolean extendExpiry(byte[] key, Duration ttl) {
+    try {
+      if (await(awaited.tryExtendExpiry(key, ttl), true)) {
+        return true;
+      }
+    } catch (CairnException failed) {
+      if (failed.reason() != Failure.UNIMPLEMENTED) {
+        throw failed;
+      }
+    }
+    return extendInTransaction(key, ttl);
+  }
+
+  /** Works at older nodes too. If there is nothing to extend, it is a single read. */
+  private boolean extendInTransaction(byte[] key, Duration ttl) {
     WriteOption expiry = WriteOption.expireAfter(ttl);
     return transact(
         transaction -> {

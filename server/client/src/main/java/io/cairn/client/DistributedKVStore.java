@@ -236,6 +236,22 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
+   * Makes a key expire after this time from now, whether that is sooner or later than before. The
+   * key keeps its value and gets a new version. Always STRONG.
+   *
+   * @param ttl at least a millisecond; at most 10 years
+   * @return false if the key does not exist
+   */
+  public boolean setExpiry(String key, Duration ttl) {
+    return client.setExpiry(Text.encode("key", key), ttl);
+  }
+
+  /** Makes a key permanent. Otherwise like {@link #setExpiry}. */
+  public boolean removeExpiry(String key) {
+    return client.removeExpiry(Text.encode("key", key));
+  }
+
+  /**
    * Lets a key live for at least this time from now. Returns false if it does not exist.
    *
    * @see CairnClient#extendExpiry

@@ -27,6 +27,8 @@ import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.cairn.v1.Seen;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.cairn.v1.WatchRequest;
@@ -201,6 +203,16 @@ public final class Relay implements AutoCloseable {
   public CompletableFuture<IncrementResponse> increment(IncrementRequest request, long nanos) {
     return write(
         INCREMENT,
+        request.getKey(),
+        new Write(client, request.getWriteId()),
+        /* returnsFound= */ false,
+        id -> request.toBuilder().setWriteId(id).build(),
+        nanos);
+  }
+
+  public CompletableFuture<SetExpiryResponse> setExpiry(SetExpiryRequest request, long nanos) {
+    return write(
+        Rpc.SET_EXPIRY,
         request.getKey(),
         new Write(client, request.getWriteId()),
         /* returnsFound= */ false,

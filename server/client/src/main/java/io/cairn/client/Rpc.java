@@ -28,6 +28,8 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
 import io.cairn.v1.TxnRequest;
@@ -158,6 +160,16 @@ record Rpc<Q, A, R extends @Nullable Object>(
               PipelineOperation.Builder::setIncrement,
               answer -> answer.hasIncrement() ? answer.getIncrement() : null));
 
+  static final Rpc<SetExpiryRequest, SetExpiryResponse, SetExpiryResponse> SET_EXPIRY =
+      new Rpc<>(
+          KvGrpc.getSetExpiryMethod(),
+          RetryRule.WRITE_WITH_ID,
+          SetExpiryResponse::getHeader,
+          Function.identity(),
+          new Piped<>(
+              PipelineOperation.Builder::setSetExpiry,
+              answer -> answer.hasSetExpiry() ? answer.getSetExpiry() : null));
+
   static final Rpc<TxnRequest, TxnResponse, TxnResult> TXN =
       new Rpc<>(
           KvGrpc.getTxnMethod(),
@@ -222,7 +234,12 @@ record Rpc<Q, A, R extends @Nullable Object>(
 
   /** Returns this method with the node's whole answer as its result. */
   Rpc<Q, A, A> whole() {
-    return new Rpc<>(method, retryRule, header, Function.identity(), pipedOrNull);
+    return returning(Function.identity());
+  }
+
+  /** Returns this method with another result. */
+  <T> Rpc<Q, A, T> returning(Function<A, T> other) {
+    return new Rpc<>(method, retryRule, header, other, pipedOrNull, name);
   }
 
   /** Returns how far an answer has seen its keys; null if it is of a kind that has one key. */

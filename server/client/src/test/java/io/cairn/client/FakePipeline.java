@@ -53,6 +53,9 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
       case INCREMENT ->
           node.increment(
               operation.getIncrement(), new Caller<>(id, PipelineAnswer.Builder::setIncrement));
+      case SET_EXPIRY ->
+          node.setExpiry(
+              operation.getSetExpiry(), new Caller<>(id, PipelineAnswer.Builder::setSetExpiry));
       case CLEAR ->
           node.clear(operation.getClear(), new Caller<>(id, PipelineAnswer.Builder::setClear));
       case TXN -> node.txn(operation.getTxn(), new Caller<>(id, PipelineAnswer.Builder::setTxn));

@@ -71,6 +71,9 @@ class OlderNodeTest {
     assertRefused(() -> client.lock(KEY, TTL));
     assertRefused(() -> client.keep(KEY, KEY, TTL));
     assertRefused(() -> client.increment(KEY, 1));
+    assertRefused(() -> client.setExpiry(KEY, TTL));
+    assertRefused(() -> client.removeExpiry(KEY));
+    assertThat(client.extendExpiry(KEY, TTL)).as("falls back to a transaction").isTrue();
     assertRefused(() -> client.txn(new Txn().put(KEY, KEY)));
     assertRefused(() -> client.get(KEY, SESSION));
     assertRefused(() -> client.exists(KEY, SESSION));

@@ -203,6 +203,7 @@ final class CallLog {
       case DELETE -> operation.getDelete();
       case CLEAR -> operation.getClear();
       case INCREMENT -> operation.getIncrement();
+      case SET_EXPIRY -> operation.getSetExpiry();
       case TXN -> operation.getTxn();
       case REQUEST_NOT_SET -> operation;
     };

@@ -110,6 +110,7 @@ final class KeyRights {
       case DELETE -> write(user, operation.getDelete().getKey());
       case CLEAR -> write(user, operation.getClear().getRange());
       case INCREMENT -> write(user, operation.getIncrement().getKey());
+      case SET_EXPIRY -> write(user, operation.getSetExpiry().getKey());
       case TXN -> txn(user, operation.getTxn());
       case REQUEST_NOT_SET -> null; // the node refuses it as invalid
     };

@@ -35,6 +35,7 @@ final class Rules {
     keys(KvGrpc.getPutMethod(), (user, request) -> write(user, request.getKey()));
     keys(KvGrpc.getDeleteMethod(), (user, request) -> write(user, request.getKey()));
     keys(KvGrpc.getIncrementMethod(), (user, request) -> write(user, request.getKey()));
+    keys(KvGrpc.getSetExpiryMethod(), (user, request) -> write(user, request.getKey()));
     keys(KvGrpc.getClearMethod(), (user, request) -> write(user, request.getRange()));
     keys(KvGrpc.getTxnMethod(), KeyRights::txn);
     keys(ChangeFeedGrpc.getWatchMethod(), KeyRights::watch);

@@ -31,6 +31,8 @@ import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import java.util.List;
@@ -106,6 +108,18 @@ public final class Forwards {
         new Passage.Ids<>(
             IncrementRequest::getKey,
             IncrementRequest::getWriteId,
+            (it, id) -> it.toBuilder().setWriteId(id).build(),
+            it -> true));
+  }
+
+  public PipelinedCall<SetExpiryRequest, SetExpiryResponse> setExpiry(
+      PipelinedCall<SetExpiryRequest, SetExpiryResponse> own) {
+    return write(
+        own,
+        Relay::setExpiry,
+        new Passage.Ids<>(
+            SetExpiryRequest::getKey,
+            SetExpiryRequest::getWriteId,
             (it, id) -> it.toBuilder().setWriteId(id).build(),
             it -> true));
   }

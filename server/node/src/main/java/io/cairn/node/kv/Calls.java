@@ -41,6 +41,8 @@ import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import java.util.List;
@@ -63,6 +65,7 @@ final class Calls implements PipelinePath.Table {
   final PipelinedCall<PutRequest, PutResponse> put;
   final PipelinedCall<DeleteRequest, DeleteResponse> delete;
   final PipelinedCall<IncrementRequest, IncrementResponse> increment;
+  final PipelinedCall<SetExpiryRequest, SetExpiryResponse> setExpiry;
   final PipelinedCall<TxnRequest, TxnResponse> txn;
   final PipelinedCall<ClearRequest, ClearResponse> clear;
   final Call<ScanQuery, ScanSink<?>> scan;
@@ -165,6 +168,16 @@ final class Calls implements PipelinePath.Table {
                 commands::increment),
             PipelineOperation::getIncrement,
             PipelineAnswer.Builder::setIncrement);
+    setExpiry =
+        new PipelinedCall<>(
+            new Call<>(
+                metrics.call(NodeMetrics.Call.SET_EXPIRY),
+                Access.WRITE,
+                checks::setExpiry,
+                request -> bytes(request.getKey()) + request.getCondition().getValue().size(),
+                commands::setExpiry),
+            PipelineOperation::getSetExpiry,
+            PipelineAnswer.Builder::setSetExpiry);
     txn =
         new PipelinedCall<>(
             new Call<>(
@@ -219,6 +232,7 @@ final class Calls implements PipelinePath.Table {
     put = via.put(own.put);
     delete = via.delete(own.delete);
     increment = via.increment(own.increment);
+    setExpiry = via.setExpiry(own.setExpiry);
     txn = via.txn(own.txn);
     clear =
         via.clear(
@@ -257,6 +271,7 @@ final class Calls implements PipelinePath.Table {
       case DELETE -> delete;
       case CLEAR -> clear;
       case INCREMENT -> increment;
+      case SET_EXPIRY -> setExpiry;
       case TXN -> txn;
       case REQUEST_NOT_SET -> null;
     };

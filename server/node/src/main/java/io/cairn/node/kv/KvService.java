@@ -39,6 +39,8 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.grpc.BindableService;
@@ -118,6 +120,11 @@ public final class KvService extends KvGrpc.KvImplBase {
   }
 
   @Override
+  public void setExpiry(SetExpiryRequest request, StreamObserver<SetExpiryResponse> observer) {
+    enter(calls.setExpiry, request, observer);
+  }
+
+  @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
     enter(calls.txn, request, observer);
   }
@@ -167,6 +174,7 @@ public final class KvService extends KvGrpc.KvImplBase {
             KvGrpc.getPutMethod(), calls.put,
             KvGrpc.getDeleteMethod(), calls.delete,
             KvGrpc.getIncrementMethod(), calls.increment,
+            KvGrpc.getSetExpiryMethod(), calls.setExpiry,
             KvGrpc.getTxnMethod(), calls.txn,
             KvGrpc.getClearMethod(), calls.clear));
   }

@@ -46,6 +46,7 @@ public final class NodeMetrics implements AutoCloseable {
     PUT,
     DELETE,
     INCREMENT,
+    SET_EXPIRY,
     TXN,
     CLEAR,
     SCAN,
@@ -148,7 +149,8 @@ public final class NodeMetrics implements AutoCloseable {
     return CallCounts.newBuilder()
         .addAllBucketMicros(Arrays.stream(LATENCIES).map(TimeUnit.MICROSECONDS::convert).toList())
         .addAllReads(buckets(Call.GET, Call.MULTI_GET, Call.EXISTS))
-        .addAllWrites(buckets(Call.PUT, Call.DELETE, Call.INCREMENT, Call.TXN, Call.CLEAR))
+        .addAllWrites(
+            buckets(Call.PUT, Call.DELETE, Call.INCREMENT, Call.SET_EXPIRY, Call.TXN, Call.CLEAR))
         .setRefused((long) refused.values().stream().mapToDouble(Counter::count).sum())
         .build();
   }

@@ -24,6 +24,7 @@ import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.OpenMomentRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.Seen;
+import io.cairn.v1.SetExpiryRequest;
 import io.cairn.v1.TxnCheck;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnWrite;
@@ -115,6 +116,14 @@ public final class Checks {
       problem = strong(request.getConsistency());
     }
     return problem;
+  }
+
+  public @Nullable FailureStatus setExpiry(SetExpiryRequest request) {
+    return first(
+        key(request.getKey()),
+        request.hasWriteId() ? writeId(request.getWriteId()) : null,
+        ttl(request.getTtlMillis()),
+        request.hasCondition() ? condition(request.getCondition()) : null);
   }
 
   public @Nullable FailureStatus increment(IncrementRequest request) {

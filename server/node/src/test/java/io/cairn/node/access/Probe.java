@@ -37,6 +37,7 @@ record Probe(MethodDescriptor<?, ?> method, List<FieldDescriptor> path, boolean 
           Map.entry("PutRequest.key", true),
           Map.entry("DeleteRequest.key", true),
           Map.entry("IncrementRequest.key", true),
+          Map.entry("SetExpiryRequest.key", true),
           Map.entry("ClearRequest.range", true),
           Map.entry("UnfinishedRestore.keys", true),
           Map.entry("BackupsRequest.end_restore", true),

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public record Command(
     List<Check> checks, List<Key> gets, List<Write> writes, List<Range> scanned, Frontier read) {
 
+  /** The failed check of an {@link Write.Kind#EXTEND_EXPIRY} that has left its key alone. */
+  public static final int LIVES_LONGER = 2;
+
   /** A command that has scanned nothing. */
   public Command(List<Check> checks, List<Key> gets, List<Write> writes) {
     this(checks, gets, writes, List.of(), Frontier.EMPTY);
@@ -94,7 +97,11 @@ public record Command(
       PUT,
       DELETE,
       INCREMENT,
-      CLEAR
+      CLEAR,
+      /** Puts the key's value again, with another expiry. Only in {@link Command#ofExpiry}. */
+      SET_EXPIRY,
+      /** Like {@link #SET_EXPIRY}, unless the key would live that long anyway. */
+      EXTEND_EXPIRY
     }
 
     public static Write put(Key key, ByteSource value, long ttlMillis) {
@@ -125,6 +132,25 @@ public record Command(
     boolean clears(Key other) {
       return kind == Kind.CLEAR && keys().contains(other);
     }
+  }
+
+  /**
+   * Returns a command that changes the expiry of the check's key, if the key exists and the check
+   * holds.
+   *
+   * @param ttlMillis 0 for no expiry
+   */
+  public static Command ofExpiry(Check check, long ttlMillis, boolean onlyExtends) {
+    Write.Kind kind = onlyExtends ? Write.Kind.EXTEND_EXPIRY : Write.Kind.SET_EXPIRY;
+    Write write = new Write(kind, check.key, Key.EMPTY, Key.EMPTY, 0, ttlMillis, false);
+    return new Command(List.of(check), List.of(), List.of(write));
+  }
+
+  /** True for a command of {@link #ofExpiry}. It looks up one key, and logs that key's value. */
+  boolean keepsValue() {
+    return writes.size() == 1
+        && (writes.get(0).kind == Write.Kind.SET_EXPIRY
+            || writes.get(0).kind == Write.Kind.EXTEND_EXPIRY);
   }
 
   /** Returns the key whose shard decides the command. Clients send the command to that shard. */
@@ -178,7 +204,7 @@ public record Command(
   /** True if the command needs the value of a {@link #lookedUp} key, not just its version. */
   boolean needsValue(int index) {
     if (index < checks.size()) {
-      return checks.get(index).is == Check.Is.VALUE;
+      return checks.get(index).is == Check.Is.VALUE || keepsValue();
     }
     int write = index - checks.size() - gets.size();
     return write < 0

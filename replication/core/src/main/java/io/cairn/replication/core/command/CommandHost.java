@@ -51,4 +51,12 @@ public interface CommandHost {
    * @param then gets null if the barrier is passed
    */
   void whenCommitted(long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then);
+
+  /**
+   * Reserves memory for the values that a command has read, until its reply. Replaces an earlier
+   * reservation. Returns false if the node lacks the memory.
+   */
+  default boolean tryHold(long valueBytes) {
+    return true;
+  }
 }

@@ -40,6 +40,9 @@ public final class CommandRun {
   /** The thread that begins the run looks up at most this number of keys itself. */
   private static final int FEW_KEYS = 16;
 
+  /** A value that is logged again may grow by so much after the lookup, as a busy counter does. */
+  private static final int SPARE_BYTES = 64;
+
   /**
    * @param answerBytes the most bytes of values that a command may read
    * @param loggedBytes the most bytes that it may log in one shard; they must fit a record
@@ -53,6 +56,9 @@ public final class CommandRun {
   private final Consumer<Reply> caller;
   private int looks;
   private boolean hasResult;
+
+  /** The room that the proposal has for the value, if the command keeps it. */
+  private int keptValueBytes;
 
   /**
    * @param command has only keys of the host's shard
@@ -115,6 +121,7 @@ public final class CommandRun {
   private final class Attempt implements Guard.Judge, WriteResult.Handler {
     private final boolean ledAlone;
     private final Look look;
+    private final long lookedMillis;
     private int lookedUp;
     private long storedBytes;
     private boolean lacksValues;
@@ -131,6 +138,7 @@ public final class CommandRun {
 
     Attempt(ReplicaStatus status) {
       ledAlone = status.leadsAlone();
+      lookedMillis = command.keepsValue() ? host.clock().at(host.nowNanos()) : 0;
       look = Look.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
     }
 
@@ -194,8 +202,15 @@ public final class CommandRun {
         refuse(Refusal.NOT_LEADER);
         return;
       }
+      if (command.keepsValue()) {
+        keptValueBytes = roomForValue();
+      }
+      if (!host.tryHold(Math.min(storedBytes, limits.answerBytes) + 2L * keptValueBytes)) {
+        refuse(Refusal.OVERLOADED);
+        return;
+      }
       boolean isWhole = stage instanceof Stage.Whole;
-      planned = Judgement.plan(command, isWhole ? stage.writeId() : WriteId.NONE);
+      planned = Judgement.plan(command, isWhole ? stage.writeId() : WriteId.NONE, keptValueBytes);
       operations = stage.operations(command, planned);
       int bytes = Guard.bytes(operations);
       if (bytes > limits.loggedBytes) {
@@ -220,12 +235,36 @@ public final class CommandRun {
           });
     }
 
+    /** Leaves the value room to grow, but never so much that the room alone exceeds a record. */
+    private int roomForValue() {
+      int needed = valueBytes(look);
+      int most = limits.loggedBytes - Guard.bytes(Judgement.plan(command, stage.writeId(), 0));
+      return Math.max(needed, Math.min(most, Math.max(keptValueBytes, needed + SPARE_BYTES)));
+    }
+
+    private static int valueBytes(Look ofOneKey) {
+      Entry found = ofOneKey.found(0);
+      return found == null ? 0 : found.value().length();
+    }
+
+    @Override
+    public boolean hasRoomFor(Look newest) {
+      if (!command.keepsValue() || valueBytes(newest) <= keptValueBytes) {
+        return true;
+      }
+      keptValueBytes = 2 * valueBytes(newest); // so that a growing value is soon overtaken
+      return false;
+    }
+
+    private Judgement judge(Look newest) {
+      return command.keepsValue()
+          ? Judgement.ofExpiry(command, planned.get(0), newest.found(0), lookedMillis)
+          : Judgement.of(command, planned, newest, limits.answerBytes);
+    }
+
     @Override
     public @Nullable List<byte[]> operationsOrNull(Look newest) {
-      Judgement judged =
-          lacksNeededValue
-              ? Judgement.tooLarge()
-              : Judgement.of(command, planned, newest, limits.answerBytes);
+      Judgement judged = lacksNeededValue ? Judgement.tooLarge() : judge(newest);
       judgement = judged;
       judgedHighWatermark = host.status().highWatermark();
       if (!judged.holds() || !stage.mayWrite() || operations.isEmpty()) {

@@ -25,8 +25,10 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
    * their result can have.
    *
    * @param id for the first operation
+   * @param keptValueBytes the room for the value, if the command {@linkplain Command#keepsValue
+   *     keeps it}
    */
-  static List<byte[]> plan(Command command, WriteId id) {
+  static List<byte[]> plan(Command command, WriteId id, int keptValueBytes) {
     List<byte[]> operations = new ArrayList<>(command.writes().size());
     for (Write write : command.writes()) {
       WriteId own = operations.isEmpty() ? id : WriteId.NONE;
@@ -45,6 +47,9 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
             case DELETE -> Operation.delete(key, client, sequence);
             case INCREMENT ->
                 Operation.put(key, StoredNumber.LONGEST, Long.MAX_VALUE, client, sequence);
+            case SET_EXPIRY, EXTEND_EXPIRY ->
+                Operation.put(
+                    key, Key.of(new byte[keptValueBytes]), -write.ttlMillis(), client, sequence);
             case CLEAR -> Operation.deleteRange(key, write.end(), client, sequence);
           });
     }
@@ -88,6 +93,34 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
       }
     }
     return new Judgement(0, null, writes);
+  }
+
+  /**
+   * Judges a command that {@linkplain Command#keepsValue keeps the value}.
+   *
+   * @param lookedMillis the shard's clock before the proposal. The new time to live begins later,
+   *     so an extension never shortens it.
+   */
+  static Judgement ofExpiry(
+      Command command, byte[] planned, @Nullable Entry found, long lookedMillis) {
+    if (found == null || !command.checks().get(0).holds(found)) {
+      return new Judgement(1, null, List.of());
+    }
+    Write write = command.writes().get(0);
+    boolean livesLonger =
+        found.expiryMillis() == 0
+            || (write.ttlMillis() != 0 && found.expiryMillis() > lookedMillis + write.ttlMillis());
+    if (livesLonger && write.kind() == Write.Kind.EXTEND_EXPIRY) {
+      return new Judgement(Command.LIVES_LONGER, null, List.of());
+    }
+    byte[] put =
+        Operation.put(
+            write.key(),
+            found.value(),
+            -write.ttlMillis(),
+            Operation.clientId(planned),
+            Operation.sequence(planned));
+    return new Judgement(0, null, List.of(put));
   }
 
   private static boolean isCleared(Command command, Key key) {

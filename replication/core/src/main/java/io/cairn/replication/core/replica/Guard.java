@@ -28,6 +28,11 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
      * @param newest the newest state of the keys
      */
     @Nullable List<byte[]> operationsOrNull(Look newest);
+
+    /** False if the operations would now be larger than proposed, so the write must look again. */
+    default boolean hasRoomFor(Look newest) {
+      return true;
+    }
   }
 
   public static int bytes(List<byte[]> operations) {

@@ -288,6 +288,10 @@ final class LeaderWrites {
       return;
     }
     long decidedAt = bringUpToDate(look);
+    if (!guard.judge().hasRoomFor(look)) {
+      effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.LookAgain()));
+      return;
+    }
     List<byte[]> operations = guard.judge().operationsOrNull(look);
     if (operations == null) {
       boolean onlyAttempt = proposal.clientId() == Operation.NO_CLIENT || proposal.firstAttempt();

@@ -70,7 +70,10 @@ class CommandProperties {
       Range range = anyRange();
       scans.add(new Scan(range, node.scan(range), changes.size()));
       List<Scan> used = scans.subList(Math.max(0, scans.size() - random.nextInt(4)), scans.size());
-      Command command = anyCommand(used);
+      Command command =
+          used.isEmpty() && random.nextBoolean()
+              ? Command.ofExpiry(anyCheck(), anyOf(List.of(0L, 60_000L)), false)
+              : anyCommand(used);
       Reply reply = node.run(command, new WriteId(7, sequence, 0, true));
 
       int failedCheck = failedCheck(command, used);
@@ -168,7 +171,7 @@ class CommandProperties {
               case VERSION -> stored != null && stored.version == check.version();
               case VALUE -> stored != null && stored.value.equals(check.value().toString());
             };
-        if (!holds) {
+        if (!holds || (stored == null && command.keepsValue())) {
           return i + 1;
         }
       }
@@ -192,6 +195,8 @@ class CommandProperties {
                 write.key(),
                 new Stored(write.value().toString(), 0, before == null ? expires : before.expires));
           }
+          case SET_EXPIRY, EXTEND_EXPIRY ->
+              next.computeIfPresent(write.key(), (key, old) -> new Stored(old.value, 0, expires));
           case INCREMENT -> {
             Stored before = next.getOrDefault(write.key(), new Stored("0", 0, expires));
             if (!before.value.matches("-?[0-9]+")) {

@@ -8,8 +8,10 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.write.KeySource;
+import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
+import io.cairn.node.request.Share;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.command.Command;
@@ -34,6 +36,8 @@ import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.SetExpiryRequest;
+import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.cairn.v1.Value;
@@ -42,7 +46,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that are a {@link Command}: conditional writes, increments and transactions. */
+/**
+ * The calls that are a {@link Command}: conditional writes, increments, changes of an expiry and
+ * transactions.
+ */
 public final class CommandCalls {
   private final Surroundings around;
   private final DiskReads diskReads;
@@ -165,6 +172,26 @@ public final class CommandCalls {
         Failure.OUTSIDE_RETRY_WINDOW, "An earlier attempt was applied, but " + what);
   }
 
+  public void setExpiry(SetExpiryRequest request, long bytes, Caller<SetExpiryResponse> caller) {
+    Key key = key(request.getKey());
+    Command.Check check =
+        request.hasCondition()
+            ? CommandCodec.check(key, request.getCondition())
+            : Command.Check.present(key);
+    Command command = Command.ofExpiry(check, request.getTtlMillis(), request.getOnlyExtend());
+    new Call<>(command, bytes, caller, CommandCalls::respondToSetExpiry).run(request.getWriteId());
+  }
+
+  private static void respondToSetExpiry(Call<SetExpiryResponse> call, Answer answer) {
+    call.answer(
+        SetExpiryResponse.newBuilder()
+            .setHeader(call.header())
+            .setVersion(version(answer))
+            .setNotMet(!answer.done())
+            .setLivesLonger(answer.failedCheck() == Command.LIVES_LONGER)
+            .build());
+  }
+
   public void txn(TxnRequest request, long bytes, Caller<TxnResponse> caller) {
     Layout layout = commits.layout();
     Command command = CommandCodec.command(request, layout);
@@ -213,14 +240,15 @@ public final class CommandCalls {
   /** One call. It holds its share of the node's memory budget until it is answered. */
   private final class Call<R> extends ShardHost implements WriteResult.Handler, Reply.Handler {
     private final Command command;
-    private final long bytes;
+    private final Share share;
     private final Caller<R> caller;
     private final BiConsumer<Call<R>, Answer> respond;
+    private long heldValueBytes;
 
     Call(Command command, long bytes, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
       super(decidingShard(command), around.shards(), diskReads, around.lanes().current());
       this.command = command;
-      this.bytes = bytes;
+      share = new Share(around.admission(), bytes);
       this.caller = caller;
       this.respond = respond;
     }
@@ -238,6 +266,16 @@ public final class CommandCalls {
         run(id);
       }
       flush();
+    }
+
+    @Override
+    public boolean tryHold(long valueBytes) {
+      long more = valueBytes - heldValueBytes;
+      if (more <= Admission.CALL_BYTES) {
+        return true; // too little to count
+      }
+      heldValueBytes = valueBytes;
+      return share.tryGrowByValue(more);
     }
 
     void onReply(Reply reply) {
@@ -292,7 +330,7 @@ public final class CommandCalls {
       try {
         caller.answer(response);
       } finally {
-        around.admission().leave(bytes);
+        share.end();
       }
     }
 
@@ -300,7 +338,7 @@ public final class CommandCalls {
       try {
         around.answers().refuseWrite(caller, status);
       } finally {
-        around.admission().leave(bytes);
+        share.end();
       }
     }
 

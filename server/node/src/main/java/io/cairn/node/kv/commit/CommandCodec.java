@@ -169,6 +169,8 @@ final class CommandCodec {
                   .setDelta(write.delta())
                   .setTtlMillis(write.ttlMillis()));
       case CLEAR -> wire.setClear(toWire(write.keys()));
+      case SET_EXPIRY, EXTEND_EXPIRY ->
+          throw new IllegalArgumentException("a command of one key has no parts");
     };
   }
 
