@@ -350,8 +350,22 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Returns the entries whose keys start with a prefix, in key order, as a map in memory. */
   public Map<String, String> scan(String prefix) {
+    return scan(prefix, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Returns the first entries whose keys start with a prefix, in key order.
+   *
+   * @param limit at least 1
+   */
+  public Map<String, String> scan(String prefix, int limit) {
+    ScanOptions.requirePositive(limit);
+    ScanOptions first =
+        ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix)))
+            .at(ConsistencyLevel.STRONG)
+            .limit(limit);
     Map<String, String> found = new LinkedHashMap<>();
-    try (Stream<Map.Entry<String, String>> entries = entryStream(prefix, ConsistencyLevel.STRONG)) {
+    try (Stream<Map.Entry<String, String>> entries = entryStream(first)) {
       entries.forEachOrdered(entry -> found.put(entry.getKey(), entry.getValue()));
     }
     return found;

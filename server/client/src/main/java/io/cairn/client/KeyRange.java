@@ -58,6 +58,15 @@ public final class KeyRange {
         && (end.length == 0 || Arrays.compareUnsigned(key, end) < 0);
   }
 
+  /** Returns the keys up to and including one of them. Nodes refuse an end longer than a key. */
+  KeyRange through(byte[] last, int maxKeyBytes) {
+    return between(
+        start(),
+        last.length < maxKeyBytes
+            ? Arrays.copyOf(last, last.length + 1)
+            : KeyRanges.endOfPrefix(last));
+  }
+
   boolean isReversed() {
     return end().length > 0 && Arrays.compareUnsigned(start(), end()) > 0;
   }

@@ -89,4 +89,11 @@ public record ScanOptions(
   public ScanOptions after(byte[] lastKey) {
     return new ScanOptions(range, reverse, limit, level, lastKey, oneMoment);
   }
+
+  /** Checks a limit for which 0 does not mean all. */
+  static void requirePositive(int limit) {
+    if (limit < 1) {
+      throw new IllegalArgumentException("limit must be 1 or more, not " + limit);
+    }
+  }
 }

@@ -30,7 +30,7 @@ final class ScannedRanges {
   private boolean keysMayHaveMoved;
 
   /**
-   * Adds a scan that has come to its end.
+   * Adds a scan that has read all of this range.
    *
    * @param before the map from before the scan began
    * @param seen see {@link ResumingScan#read}
@@ -40,7 +40,7 @@ final class ScannedRanges {
     KeySelection scanned =
         KeySelection.of(List.of(new Range(Key.of(range.start()), Key.of(range.end()))));
     keys = keys.or(scanned);
-    read = seen.with(read); // a key must be unchanged since its first scan
+    read = seen.within(scanned).with(read); // a key must be unchanged since its first scan
     isReadComplete &= seen.keys().containsAll(scanned);
     readOffsets.forEach((shard, offset) -> offsets.merge(shard, offset, Math::min));
     ShardMap first = firstMap == null ? before : firstMap;

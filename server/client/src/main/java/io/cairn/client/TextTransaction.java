@@ -39,9 +39,20 @@ public final class TextTransaction {
    * @throws InvalidRequestException if a key or value is not text
    */
   public Map<String, String> scan(String prefix) {
+    return scan(prefix, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Returns the first entries whose keys start with a prefix, in key order. The transaction depends
+   * only on the keys up to the last one returned, so a write after that key is no conflict. With
+   * fewer entries than the limit, it depends on all keys of the prefix.
+   *
+   * @param limit at least 1
+   */
+  public Map<String, String> scan(String prefix, int limit) {
     Map<String, String> entries = new LinkedHashMap<>();
     transaction
-        .scan(KeyRange.prefix(Text.encode("prefix", prefix)))
+        .scan(KeyRange.prefix(Text.encode("prefix", prefix)), limit)
         .forEach((key, value) -> entries.put(Text.decode("key", key), Text.decode("value", value)));
     return entries;
   }

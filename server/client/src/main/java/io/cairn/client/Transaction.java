@@ -109,32 +109,54 @@ public final class Transaction {
 
   /** Returns the entries of a range, in key order. They are held in memory. */
   public SortedMap<byte[], byte[]> scan(KeyRange range) {
+    return scan(range, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Returns the first entries of a range, in key order. The transaction depends only on the keys up
+   * to the last one returned, so a write after that key is no conflict. With fewer entries than the
+   * limit, it depends on all keys of the range.
+   *
+   * @param limit at least 1
+   */
+  public SortedMap<byte[], byte[]> scan(KeyRange range, int limit) {
     requireOpen();
-    SortedMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
-    ScanOptions all = ScanOptions.in(range).at(ConsistencyLevel.STRONG);
-    try (ResumingScan<?, ?, KeyValue> scan = client.openScan(all)) {
+    ScanOptions.requirePositive(limit);
+    // Each own write may hide one stored entry, and a clear any number.
+    long fetched = cleared.isEmpty() ? (long) limit + writes.size() : 0;
+    ScanOptions first = ScanOptions.in(range).at(ConsistencyLevel.STRONG).limit(fetched);
+    NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
+    try (ResumingScan<?, ?, KeyValue> scan = client.openScan(first)) {
       ShardMap before = scan.map();
-      scan.forEachRemaining(
-          entry -> {
-            if (!isCleared(entry.key())) {
-              entries.put(entry.key(), entry.value().value());
-            }
-          });
-      scanned.add(range, before, scan.read(), scan.readOffsets());
+      while (entries.size() < limit && scan.hasNext()) {
+        KeyValue entry = scan.next();
+        if (!isCleared(entry.key()) && !(writes.get(entry.key()) instanceof Set)) {
+          entries.put(entry.key(), entry.value().value());
+        }
+      }
+      writes.keySet().stream().filter(range::contains).forEach(key -> overlay(key, entries));
+      while (entries.size() > limit) {
+        entries.pollLastEntry();
+      }
+      KeyRange seen =
+          entries.size() < limit
+              ? range
+              : range.through(entries.lastKey(), before.limits().getMaxKeyBytes());
+      scanned.add(seen, before, scan.read(), scan.readOffsets());
     }
-    writes.forEach(
-        (key, own) -> {
-          if (range.contains(key)) {
-            byte[] value =
-                own instanceof Add add ? sum(entries.get(key), add.delta) : ((Set) own).value;
-            if (value == null) {
-              entries.remove(key);
-            } else {
-              entries.put(key.clone(), value.clone());
-            }
-          }
-        });
+    // Last, because a sum may throw, and that counts only if the scan was consistent.
+    entries.replaceAll(
+        (key, value) -> writes.get(key) instanceof Add add ? sum(value, add.delta) : value);
     return entries;
+  }
+
+  /** Adds the key of an own put, or of an own increment with the number that it starts from. */
+  private void overlay(byte[] key, SortedMap<byte[], byte[]> entries) {
+    if (!(writes.get(key) instanceof Set set)) {
+      entries.putIfAbsent(key.clone(), sum(null, 0));
+    } else if (set.value != null) {
+      entries.put(key.clone(), set.value.clone());
+    }
   }
 
   /**
