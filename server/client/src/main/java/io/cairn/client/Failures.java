@@ -24,6 +24,29 @@ final class Failures {
     if (status.getCause() instanceof LinkageError mismatch) {
       return FailureStatus.ofRead(Failure.UNRECOGNISED, LibraryVersions.explain(mismatch));
     }
+    FailureStatus failure = classify(status, trailers, node);
+    for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+      if (cause instanceof OutOfMemoryError full) {
+        return failure.withMessage(outOfMemory(full, node));
+      }
+    }
+    return failure;
+  }
+
+  private static String outOfMemory(OutOfMemoryError full, String node) {
+    boolean isDirect =
+        String.valueOf(full.getMessage()).toLowerCase(Locale.ROOT).contains("direct");
+    return "The client ran out of "
+        + (isDirect ? "direct memory" : "memory")
+        + " in a call to "
+        + node
+        + " ("
+        + full.getMessage()
+        + "): keep fewer large calls in flight, or raise "
+        + (isDirect ? "-XX:MaxDirectMemorySize." : "-Xmx.");
+  }
+
+  private static FailureStatus classify(Status status, @Nullable Metadata trailers, String node) {
     FailureStatus failure = FailureStatus.read(status, trailers);
     return switch (failure.failure()) {
       case UNREACHABLE -> unreachable(node, status);

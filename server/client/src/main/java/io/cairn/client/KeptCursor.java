@@ -47,6 +47,23 @@ final class KeptCursor {
     return key == null ? null : new KeptCursor(state, options, key);
   }
 
+  /** Names the key of a cursor that is of no use. While it exists, no watch takes a snapshot. */
+  static FailureStatus withAdvice(FailureStatus failure, WatchOptions options) {
+    byte[] key = options.cursorKeyOrNull();
+    Failure reason = failure.failure();
+    boolean isOfCursor =
+        reason == Failure.FEED_TRIMMED
+            || reason == Failure.FEED_DIVERGED
+            || reason == Failure.INVALID_CURSOR;
+    return key == null || !isOfCursor
+        ? failure
+        : failure.withMessage(
+            failure.message()
+                + " To begin again, first delete the key '"
+                + new String(key, UTF_8)
+                + "', which holds the saved cursor.");
+  }
+
   /** Reads the stored cursor. Returns the watch's options, with that cursor if there is one. */
   CompletableFuture<WatchOptions> read() {
     return client

@@ -264,6 +264,20 @@ public final class Transaction {
     return writesNothing && locks.isEmpty() && scanned.isEmpty() && read.size() <= 1;
   }
 
+  /** Returns the sentence that tells how a transaction like this one can avoid its conflicts. */
+  String adviceOnConflicts() {
+    boolean onlyReads = writes.isEmpty() && cleared.isEmpty();
+    if (scanned.isEmpty()) {
+      return onlyReads
+          ? "To read keys at one moment without conflicts, get them in one txn()."
+          : "Read fewer keys, or take a lock first.";
+    }
+    return onlyReads
+        ? "To read a range without conflicts, scan it with ScanOptions.atOneMoment() or"
+            + " entryStreamAtOneMoment(), outside of a transaction."
+        : "Give the scan a limit, or take a lock first.";
+  }
+
   int locks() {
     return locks.size();
   }

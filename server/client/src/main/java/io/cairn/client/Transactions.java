@@ -95,7 +95,7 @@ final class Transactions {
       // After a pause those values would be out of date, and the run would be lost from its start.
       boolean pauses = conflicts % 2 == 1;
       known = pauses ? new TreeMap<>(Arrays::compareUnsigned) : transaction.learned(ended);
-      pause(pauses ? pauseNanos(conflicts / 2, runNanos) : 0, conflicts, beganNanos);
+      pause(pauses ? pauseNanos(conflicts / 2, runNanos) : 0, conflicts, beganNanos, transaction);
     }
   }
 
@@ -113,7 +113,7 @@ final class Transactions {
   }
 
   /** Pauses before the next run, or throws if the deadline would pass. */
-  private void pause(long pauseNanos, int conflicts, long beganNanos) {
+  private void pause(long pauseNanos, int conflicts, long beganNanos, Transaction last) {
     long spentNanos = state.timer().nanoTime() - beganNanos;
     long deadlineNanos = state.options().deadline().toNanos();
     if (spentNanos + pauseNanos >= deadlineNanos) {
@@ -124,7 +124,8 @@ final class Transactions {
                   + (conflicts + 1)
                   + " times in "
                   + TimeUnit.NANOSECONDS.toMillis(spentNanos)
-                  + " ms: nothing was written. Read fewer keys, or take a lock first."),
+                  + " ms: nothing was written. "
+                  + last.adviceOnConflicts()),
           null);
     }
     try {

@@ -313,7 +313,8 @@ final class WatchStreams implements AutoCloseable {
    * client's deadline; otherwise null.
    */
   synchronized @Nullable FailureStatus lostOrNull() {
-    return route.lostOrNull();
+    FailureStatus lost = route.lostOrNull();
+    return lost == null ? null : KeptCursor.withAdvice(lost, options);
   }
 
   synchronized boolean isClosed() {
@@ -342,7 +343,7 @@ final class WatchStreams implements AutoCloseable {
   }
 
   private CairnException fail(FailureStatus failure) {
-    CairnException exception = CairnException.of(failure, null);
+    CairnException exception = CairnException.of(KeptCursor.withAdvice(failure, options), null);
     failed = exception;
     close();
     return exception;

@@ -6,7 +6,9 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class FailuresTest {
@@ -34,5 +36,28 @@ class FailuresTest {
 
     assertThat(failure.failure()).isEqualTo(Failure.UNRECOGNISED);
     assertThat(failure.message()).isEqualTo("a:7400 answered UNKNOWN: hm");
+  }
+
+  @Test
+  void aLackOfMemoryIsBlamedOnTheClient() {
+    Throwable direct = new OutOfMemoryError("Cannot reserve 2097152 bytes of direct buffer memory");
+    Throwable heap = new IllegalStateException(new OutOfMemoryError("Java heap space"));
+
+    assertThat(Failures.read(Status.UNKNOWN.withCause(direct), null, "a:7400").message())
+        .contains("The client ran out of direct memory", "-XX:MaxDirectMemorySize");
+    assertThat(
+            Failures.ofStream(Status.CANCELLED.withCause(heap), new Metadata(), "a:7400").message())
+        .contains("The client ran out of memory", "-Xmx");
+  }
+
+  @Test
+  void aTransactionThatOnlyScansIsSentToASnapshotRead() throws IOException {
+    try (ClientFixture fixture = ClientFixture.of(1, true)) {
+      Transaction transaction = new Transaction(fixture.client, new TreeMap<>());
+      transaction.scan(KeyRange.all());
+      assertThat(transaction.adviceOnConflicts()).contains("atOneMoment()").doesNotContain("lock");
+      transaction.delete(new byte[1]);
+      assertThat(transaction.adviceOnConflicts()).contains("a limit");
+    }
   }
 }

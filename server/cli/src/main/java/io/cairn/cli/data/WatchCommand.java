@@ -152,11 +152,13 @@ public final class WatchCommand extends ClientCommand {
     try (Changes changes = client.watch(options)) {
       return printUntilSignal(changes);
     } catch (CairnException e) {
-      String place = cursorKey == null ? String.valueOf(cursorFile) : "the key " + cursorKey;
-      if ((cursorKey != null || cursorFile != null)
-          && (e.reason() == Failure.FEED_TRIMMED || e.reason() == Failure.FEED_DIVERGED)) {
+      boolean isOfCursor =
+          e.reason() == Failure.FEED_TRIMMED
+              || e.reason() == Failure.FEED_DIVERGED
+              || e.reason() == Failure.INVALID_CURSOR;
+      if (isOfCursor && cursorFile != null) { // the client names the key of a cursor itself
         throw CliException.failed(
-            e.getMessage() + " Delete " + place + ", and begin again with --snapshot.", e);
+            e.getMessage() + " Delete " + cursorFile + ", and begin again with --snapshot.", e);
       }
       throw e;
     }
