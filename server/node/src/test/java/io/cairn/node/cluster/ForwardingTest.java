@@ -42,6 +42,7 @@ import io.cairn.v1.PutResponse;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.cairn.v1.Seen;
+import io.cairn.v1.SetExpiryRequest;
 import io.cairn.v1.SplitShard;
 import io.cairn.v1.TransferLeadership;
 import io.cairn.v1.TxnRequest;
@@ -150,6 +151,8 @@ class ForwardingTest {
       for (String key : KEYS) {
         long version = kv.put(put(key, "1").build()).getVersion();
         assertThat(kv.increment(increment(key)).getValue()).isEqualTo(2);
+        SetExpiryRequest permanent = SetExpiryRequest.newBuilder().setKey(bytes(key)).build();
+        assertThat(kv.setExpiry(permanent).getVersion()).isGreaterThan(version);
         PutResponse stale =
             kv.put(put(key, "3").setCondition(Condition.newBuilder().setVersion(version)).build());
         assertThat(stale.getNotMet()).isTrue();
