@@ -15,6 +15,7 @@ import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.SetExpiryRequest;
 import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.StatusRequest;
@@ -148,6 +149,17 @@ public final class AsyncCairnClient {
                     .setMaxStalenessMillis(client.options().maxStalenessMillis())
                     .build())
         : call(Rpc.EXISTS, route, request);
+  }
+
+  /** Returns the epoch and the high watermark of a key's shard, by a STRONG read. */
+  CompletableFuture<ResponseHeader> headerOfLeader(byte[] key) {
+    ExistsRequest request =
+        ExistsRequest.newBuilder()
+            .setKey(ByteString.copyFrom(key))
+            .setConsistency(Consistency.CONSISTENCY_STRONG)
+            .build();
+    return call(
+        Rpc.EXISTS.returning(Rpc.EXISTS.header()), Route.toShardOf(client, key, true), request);
   }
 
   /** Sets a key to a value, which may be empty. Returns the key's new version. */

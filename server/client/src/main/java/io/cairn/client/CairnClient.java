@@ -286,6 +286,10 @@ public final class CairnClient implements AutoCloseable {
     return transactions.runOn(key, work);
   }
 
+  <K, V> Mirror<K, V> mirror(byte[] prefix, Codec<K> keys, Codec<V> values, long maxBytes) {
+    return new Mirror<>(client, prefix, keys, values, maxBytes);
+  }
+
   PutWindow putWindow() {
     return new PutWindow(awaited);
   }

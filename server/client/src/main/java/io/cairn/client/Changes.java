@@ -98,6 +98,11 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     return nextOrNull(nanosOf(timeout));
   }
 
+  /** Returns the place after the last batch that was read. */
+  byte[] cursor() {
+    return streams.cursor();
+  }
+
   /** Converts a wait. A negative one counts as zero, and one of centuries as the longest. */
   static long nanosOf(Duration wait) {
     return Math.max(0, TimeUnit.NANOSECONDS.convert(wait));

@@ -443,6 +443,35 @@ public final class DistributedKVStore implements AutoCloseable {
     return new PrefixMap<>(client, notEmpty(prefix), keys, values, options);
   }
 
+  /**
+   * Returns a local, read-only copy of the keys with a prefix, which keeps itself current and may
+   * take 64 MiB:
+   *
+   * <pre>{@code
+   * Mirror<String, String> settings = store.mirror("settings/", Codec.TEXT, Codec.TEXT);
+   * String theme = settings.get("theme"); // the key settings/theme
+   * }</pre>
+   *
+   * <p>Waits until the copy has every write that was committed before the call.
+   *
+   * @param prefix not empty; as in a {@link #map}, it is not part of the mirror's keys
+   * @throws IllegalStateException if the entries exceed the limit
+   */
+  public <K, V> Mirror<K, V> mirror(String prefix, Codec<K> keys, Codec<V> values) {
+    return mirror(prefix, keys, values, Mirror.DEFAULT_MAX_BYTES);
+  }
+
+  /**
+   * Like {@link #mirror(String, Codec, Codec)}, with another limit. A mirror that outgrows its
+   * limit is not updated until the entries fit again.
+   *
+   * @param maxBytes for the keys, the values and 80 bytes for each entry. A reload holds two
+   *     copies.
+   */
+  public <K, V> Mirror<K, V> mirror(String prefix, Codec<K> keys, Codec<V> values, long maxBytes) {
+    return client.mirror(notEmpty(prefix), keys, values, maxBytes);
+  }
+
   private static ScanOptions allStrong() {
     return ScanOptions.all().at(ConsistencyLevel.STRONG);
   }
@@ -503,12 +532,8 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Reports changes of the keys that the options name. To keep a copy of them in memory:
-   *
-   * <pre>{@code
-   * Map<String, String> carts = new ConcurrentHashMap<>();
-   * store.watch(WatchOptions.prefix("cart/").snapshotFirst(), change -> change.applyTo(carts));
-   * }</pre>
+   * Reports changes of the keys that the options name. To keep a copy of them in memory, use a
+   * {@link #mirror}.
    */
   public Watch watch(WatchOptions options, Consumer<TextChange> listener) {
     return client.watch(

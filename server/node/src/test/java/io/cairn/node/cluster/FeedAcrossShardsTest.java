@@ -11,7 +11,10 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.Changes;
+import io.cairn.client.Codec;
+import io.cairn.client.DistributedKVStore;
 import io.cairn.client.KeyRange;
+import io.cairn.client.Mirror;
 import io.cairn.client.WatchOptions;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
@@ -123,6 +126,25 @@ class FeedAcrossShardsTest {
         try (CairnClient later = connect(cluster, 1)) {
           assertTrimmed(later, keys.from(saved));
         }
+      }
+    }
+  }
+
+  @Test
+  void aMirrorIsAsCurrentAsItsAgeSays() {
+    try (TestCluster cluster = start(1);
+        CairnClient client = connect(cluster, 1)) {
+      DistributedKVStore store = DistributedKVStore.over(client);
+      Mirror<String, String> mirror = store.mirror("z", Codec.TEXT, Codec.TEXT);
+      List<Runnable> steps =
+          List.of(() -> split(cluster, 1, "z5"), () -> merge(cluster, client, 2, 1, "z1"));
+      for (Runnable step : steps) {
+        step.run();
+        String low = Long.toString(store.increment("z1", 1));
+        String high = Long.toString(store.increment("z9", 1));
+        long writtenNanos = System.nanoTime();
+        await().until(() -> System.nanoTime() - writtenNanos > mirror.age().toNanos());
+        assertThat(mirror).isEqualTo(Map.of("1", low, "9", high));
       }
     }
   }

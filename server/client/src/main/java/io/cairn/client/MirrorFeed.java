@@ -1,0 +1,240 @@
+package io.cairn.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.cairn.api.Failure;
+import io.cairn.api.Printable;
+import java.time.Duration;
+import java.util.NavigableMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the entries of a {@link Mirror} current, on a thread of its own. A copy is published when
+ * its watch has passed a {@link WatchBarrier}, and each further barrier renews its age. After any
+ * failure, a new copy is loaded.
+ */
+final class MirrorFeed {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Mirror.class);
+
+  private static final long BARRIER_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A watch that stays behind the leaders for so long reconnects: its node may be cut off. */
+  private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The longest pause between loads that the cluster serves in vain, such as those too large. */
+  private static final long LONGEST_PAUSE_SECONDS = 30;
+
+  /** A merge of shards can break a snapshot, so even the first load is repeated. */
+  private static final int FIRST_LOAD_RETRIES = 3;
+
+  private static final Duration LOADING_POLL = Duration.ofMillis(10);
+  private static final Duration POLL = Duration.ofMillis(250);
+
+  private final ClientState client;
+  private final WatchOptions options;
+  private final String name;
+  private final long maxBytes;
+  private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
+  private final FutureTask<Boolean> task = new FutureTask<>(this::run, true);
+  private final Dependents.Dependent dependent =
+      () -> {
+        close();
+        return Dependents.DONE;
+      };
+
+  private volatile MirrorEntries published = new MirrorEntries();
+  private volatile long currentAtNanos;
+  private volatile @Nullable RuntimeException failure;
+
+  /** The failures since the mirror was last current. Only for the feed's thread. */
+  private int failures;
+
+  private MirrorFeed(ClientState client, byte[] prefix, long maxBytes) {
+    this.client = client;
+    this.maxBytes = maxBytes;
+    options = WatchOptions.prefix(prefix).at(ConsistencyLevel.STRONG);
+    name = "The mirror of '" + Printable.line(new String(prefix, UTF_8)) + "'";
+  }
+
+  /** Returns when the first copy is published, or throws why it could not be loaded. */
+  static MirrorFeed open(ClientState client, byte[] prefix, long maxBytes) {
+    client.callbacks().requireMayBlock();
+    MirrorFeed feed = new MirrorFeed(client, prefix, maxBytes);
+    client.dependents().add(feed.dependent);
+    client.callbacks().execute(feed.task);
+    try {
+      if (!CairnClient.await(feed.loaded, false)) {
+        throw requireNonNull(feed.failure);
+      }
+      return feed;
+    } catch (RuntimeException failed) {
+      feed.close();
+      throw failed;
+    }
+  }
+
+  NavigableMap<byte[], byte[]> entries() {
+    return published.map();
+  }
+
+  Duration age() {
+    long sinceNanos = currentAtNanos; // before the clock, so that the age is never negative
+    return Duration.ofNanos(client.timer().nanoTime() - sinceNanos);
+  }
+
+  @Nullable RuntimeException failureOrNull() {
+    return failure;
+  }
+
+  void close() {
+    task.cancel(true);
+    loaded.completeExceptionally(CairnException.of(Failures.closedMeanwhile(), null));
+    client.dependents().remove(dependent);
+  }
+
+  private void run() {
+    while (!task.isCancelled()) {
+      try {
+        new Copy().follow();
+      } catch (RuntimeException failed) {
+        onFailure(failed);
+      } catch (Error failed) {
+        onFailure(new IllegalStateException(name + " has failed: " + failed, failed));
+      }
+    }
+  }
+
+  private void onFailure(RuntimeException failed) {
+    Failure reason = failed instanceof CairnException cairn ? cairn.reason() : Failure.INTERNAL;
+    if (task.isCancelled() || reason == Failure.CLIENT_CLOSED) {
+      close();
+      return;
+    }
+    note(failed);
+    if (!loaded.isDone() && (reason != Failure.FEED_TRIMMED || failures >= FIRST_LOAD_RETRIES)) {
+      loaded.complete(false);
+      close();
+      return;
+    }
+    long askedSeconds =
+        reason.isRetryable() ? 0 : Math.min((long) failures * failures, LONGEST_PAUSE_SECONDS);
+    try {
+      TimeUnit.NANOSECONDS.sleep(
+          Backoff.delayNanos(failures++, TimeUnit.SECONDS.toNanos(askedSeconds), client.random()));
+    } catch (InterruptedException closed) {
+      close();
+    }
+  }
+
+  private void note(RuntimeException failed) {
+    if (failure == null && loaded.isDone() && !task.isCancelled()) {
+      LOG.warn(
+          "{} may be stale, and keeps trying to catch up. Cause: {}", name, failed.getMessage());
+    }
+    failure = failed;
+  }
+
+  private void publish(MirrorEntries entries, long atNanos) {
+    published = entries; // before the age, which must never be that of a newer copy
+    currentAtNanos = atNanos;
+    if (failure != null) {
+      LOG.info("{} is current again.", name);
+    }
+    failure = null;
+    failures = 0;
+    loaded.complete(true);
+  }
+
+  /** A snapshot, and the changes that follow it without a gap. */
+  private final class Copy {
+    private final MirrorEntries entries = new MirrorEntries();
+    private Changes changes = Changes.open(client, options.snapshotFirst(), null);
+    private boolean isCopying = true;
+    private boolean isPublished;
+    private @Nullable WatchBarrier barrier;
+    private long nextBarrierNanos = client.timer().nanoTime();
+    private long reconnectNanos = nextBarrierNanos + BEHIND_NANOS;
+
+    /** True if a batch came after the barrier began. An older cursor may be of a replaced disk. */
+    private boolean hasHeard;
+
+    /** Returns only when the mirror is closed. */
+    void follow() {
+      try {
+        while (!task.isCancelled()) {
+          long nowNanos = client.timer().nanoTime();
+          if (barrier == null && nowNanos - nextBarrierNanos >= 0) {
+            barrier = new WatchBarrier(client, options, changes.cursor());
+            nextBarrierNanos = nowNanos + BARRIER_PERIOD_NANOS;
+            hasHeard = false;
+          }
+          ChangeBatch batch = changes.next(isPublished ? POLL : LOADING_POLL);
+          if (batch != null) {
+            apply(batch);
+          }
+          if (barrier != null && hasHeard && !isCopying) {
+            compareWith(barrier);
+          }
+        }
+      } finally {
+        changes.close();
+      }
+    }
+
+    private void apply(ChangeBatch batch) {
+      batch.changes().forEach(entries::apply);
+      isCopying = batch.isCopying();
+      hasHeard = true;
+      if (entries.bytes() > maxBytes) {
+        throw new IllegalStateException(
+            name
+                + " needs more than "
+                + maxBytes
+                + " bytes: pass a larger maxBytes, or mirror fewer keys.");
+      }
+    }
+
+    private void compareWith(WatchBarrier awaited) {
+      WatchBarrier.Verdict verdict;
+      try {
+        verdict = awaited.judge(changes.cursor());
+      } catch (UnavailableException noLeader) {
+        if (!loaded.isDone()) {
+          throw noLeader;
+        }
+        note(noLeader); // the other shards still deliver their changes
+        barrier = null;
+        return;
+      }
+      switch (verdict) {
+        case UNANSWERED -> {}
+        case BEHIND -> maybeReconnect();
+        case OTHER_SHARDS -> {
+          barrier = null;
+          maybeReconnect();
+        }
+        case PASSED -> {
+          barrier = null;
+          isPublished = true;
+          reconnectNanos = client.timer().nanoTime() + BEHIND_NANOS;
+          publish(entries, awaited.beganNanos());
+        }
+      }
+    }
+
+    private void maybeReconnect() {
+      if (client.timer().nanoTime() - reconnectNanos >= 0) {
+        changes.close();
+        changes = Changes.open(client, options.from(changes.cursor()), null);
+        reconnectNanos = client.timer().nanoTime() + BEHIND_NANOS;
+      }
+    }
+  }
+}

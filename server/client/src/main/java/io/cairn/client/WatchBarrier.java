@@ -1,0 +1,93 @@
+package io.cairn.client;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.api.FeedCursors;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Cursor;
+import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.v1.ResponseHeader;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The high watermarks of a watch's shards, from one STRONG read in each. A watch that has passed
+ * them has delivered everything that was committed before the barrier began.
+ *
+ * <p>Heartbeats cannot prove that, because a node that is cut off from its cluster sends them too.
+ */
+final class WatchBarrier {
+
+  /** How a cursor relates to the barrier. */
+  enum Verdict {
+    UNANSWERED,
+    BEHIND,
+    /** The cursor has a shard that did not answer, as after a split or a merge. */
+    OTHER_SHARDS,
+    PASSED
+  }
+
+  private final KeySelection watched;
+  private final long beganNanos;
+  private final List<CompletableFuture<ResponseHeader>> reads;
+
+  WatchBarrier(ClientState client, WatchOptions options, byte[] cursor) {
+    watched = FeedCursors.watched(options.request());
+    beganNanos = client.timer().nanoTime();
+    reads =
+        places(cursor).stream()
+            .map(place -> place.keysOf(watched).ranges().get(0).start().toByteArray())
+            .map(client.ownCalls()::headerOfLeader)
+            .toList();
+  }
+
+  long beganNanos() {
+    return beganNanos;
+  }
+
+  /**
+   * Compares a cursor with the barrier, without waiting.
+   *
+   * @throws CairnException if a read has failed
+   */
+  Verdict judge(byte[] cursor) {
+    if (!reads.stream().allMatch(CompletableFuture::isDone)) {
+      return Verdict.UNANSWERED;
+    }
+    Map<Integer, ResponseHeader> byShard = new HashMap<>();
+    for (CompletableFuture<ResponseHeader> read : reads) {
+      ResponseHeader header = CairnClient.await(read, false);
+      byShard.put(header.getShard(), header);
+    }
+    boolean isBehind = false;
+    for (Place place : places(cursor)) {
+      ResponseHeader leader = byShard.get(place.shard());
+      if (leader == null) {
+        return Verdict.OTHER_SHARDS;
+      }
+      Bound own = place.bound();
+      isBehind |=
+          own.epoch() == leader.getEpoch()
+              ? own.offset() < leader.getOffset()
+              : own.epoch() < leader.getEpoch();
+    }
+    return isBehind ? Verdict.BEHIND : Verdict.PASSED;
+  }
+
+  private List<Place> places(byte[] bytes) {
+    Cursor cursor = requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(bytes))).cursor();
+    if (!cursor.namesKeys()) {
+      throw CairnException.of(
+          FailureStatus.ofRead(
+              Failure.UNIMPLEMENTED, "A mirror needs a newer node: upgrade the cluster first."),
+          null);
+    }
+    return cursor.places().stream().filter(place -> !place.keysOf(watched).isEmpty()).toList();
+  }
+}
