@@ -187,7 +187,7 @@ class SavedFilesTest {
     Result json = importing("[{\"key\":[1],\"x\":2},\n" + BROT + ",\n{\"key\"", "jsonl");
 
     assertThat(List.of(csv.exitCode(), json.exitCode())).containsOnly(ExitCode.FAILED);
-    assertThat(csv.err()).contains("quoted cell in line 2", "stopped after: 1 rows");
+    assertThat(csv.err()).contains("quoted cell in line 2", "stopped after: 1 row (");
     assertThat(json.err())
         .contains("object 1: \"key\" is not a string", "not valid JSON at line 3");
     assertThat(scan()).isEqualTo("a\t1\nbrot\t1\n");

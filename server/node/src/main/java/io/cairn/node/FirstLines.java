@@ -3,6 +3,7 @@ package io.cairn.node;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.NodeIdentity;
 import java.util.List;
 
 /** The lines that a node prints after its start. */
@@ -18,7 +19,7 @@ final class FirstLines {
     Address metrics = network.metricsListen();
     return List.of(
         "Cairn " + CairnVersion.version() + ", Java " + System.getProperty("java.version"),
-        "Node        " + node.identity().nodeId() + ", cluster " + node.identity().clusterId(),
+        "Node        " + node.identity().nodeId() + ", cluster " + cluster(node.identity()),
         "Data        " + node.dataDirectory() + " (shards: " + node.shards().size() + ")",
         "Ports       clients "
             + client
@@ -30,5 +31,15 @@ final class FirstLines {
         "Memory      " + MemoryPlan.ofThisProcess(node.config()),
         "Next        cairn put hello world --endpoints "
             + (callable == null ? new Address("localhost", ports.client()) : callable));
+  }
+
+  /** Returns the id that the status shows, or the name while a new member does not know that id. */
+  static String cluster(NodeIdentity identity) {
+    if (!identity.randomId().isEmpty()) {
+      return identity.randomId();
+    }
+    return identity.clusterName().isEmpty()
+        ? identity.clusterId()
+        : "'" + identity.clusterName() + "'";
   }
 }

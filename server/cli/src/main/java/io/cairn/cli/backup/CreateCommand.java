@@ -48,8 +48,10 @@ final class CreateCommand extends RecordingCommand {
     shell()
         .err()
         .printf(
-            "backed up: %s keys and changes (%s stored) in %s, as run %s%n",
-            Units.count(backup.changes()),
+            "backed up: %s (%s stored) in %s, as run %s%n",
+            backup.changes() == 1
+                ? "1 key or change"
+                : Units.count(backup.changes()) + " keys and changes",
             Units.bytes(backup.storedBytes()),
             Units.duration(backup.took()),
             backup.run());

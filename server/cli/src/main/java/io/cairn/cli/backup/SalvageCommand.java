@@ -63,7 +63,7 @@ final class SalvageCommand extends BaseCommand {
     }
     try (BackupDirectory backups = directory.open(shell())) {
       SalvagedBackup.Result result = SalvagedBackup.run(backups, from, scratch);
-      say("Salvaged " + Units.count(result.keys()) + " keys into " + backups.place() + ".");
+      say("Salvaged " + Units.count(result.keys(), "key") + " into " + backups.place() + ".");
       return report(result.found());
     }
   }

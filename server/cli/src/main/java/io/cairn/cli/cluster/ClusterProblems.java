@@ -249,7 +249,7 @@ final class ClusterProblems {
 
   private void lookAtController() {
     List<Integer> members = agreed.getMetadataMembersList();
-    if (!hasController && members.isEmpty()) {
+    if (!hasController && (members.isEmpty() || agreed.getShardsCount() == 0)) {
       report(
           suspect(members),
           "There is no controller yet. A majority of cluster.members must run and reach each other.");

@@ -244,8 +244,8 @@ final class ClusterVerifyCommand extends ClientCommand {
       faults.add(difference(shard.getShard(), List.copyOf(byDigest.values())));
     } else if (byDigest.size() == 1) {
       parts.add(
-          Units.count(keys)
-              + " keys, sound and equal on "
+          Units.count(keys, "key")
+              + ", sound and equal on "
               + nodes(byDigest.values().iterator().next()));
     }
     parts.addAll(faults);

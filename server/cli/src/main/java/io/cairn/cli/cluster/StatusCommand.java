@@ -142,11 +142,11 @@ public final class StatusCommand extends ClientCommand {
 
   private static void sumShards(DataOut out, List<ShardStatus> shards) {
     out.println(
-        "  shards   %s, leads %s; about %s keys, logs %s, stores %s; --all lists them"
+        "  shards   %s, leads %s; about %s, logs %s, stores %s; --all lists them"
             .formatted(
                 Units.count(shards.size()),
                 Units.count(shards.stream().filter(one -> one.getRole().equals("LEADER")).count()),
-                Units.count(shards.stream().mapToLong(ShardStatus::getEstimatedKeys).sum()),
+                Units.count(shards.stream().mapToLong(ShardStatus::getEstimatedKeys).sum(), "key"),
                 Units.bytes(shards.stream().mapToLong(ShardStatus::getLogBytes).sum()),
                 Units.bytes(shards.stream().mapToLong(ShardStatus::getStoreBytes).sum())));
   }

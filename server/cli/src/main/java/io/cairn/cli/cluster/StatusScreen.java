@@ -56,7 +56,7 @@ final class StatusScreen {
             agreed.getRandomId().isEmpty()
                 ? agreed.getHeader().getClusterId()
                 : agreed.getRandomId(),
-            count(agreed.getShardsCount(), "shard"),
+            Units.count(agreed.getShardsCount(), "shard"),
             Units.bytes(agreed.getShardsList().stream().mapToLong(view::bytes).sum()),
             agreed.getVersion(),
             agreed.getLevel()));
@@ -82,7 +82,7 @@ final class StatusScreen {
   }
 
   static String verdict(Diagnosis diagnosis, int shards) {
-    String problems = count(diagnosis.problems().size(), "problem") + ".";
+    String problems = Units.count(diagnosis.problems().size(), "problem") + ".";
     return switch (diagnosis.verdict()) {
       case WELL -> "All is well.";
       case DEGRADED ->
@@ -98,11 +98,13 @@ final class StatusScreen {
   private static String share(String label, Set<Integer> some, int shards) {
     return some.isEmpty()
         ? ""
-        : " " + label + ": " + Units.count(some.size()) + " of " + count(shards, "shard") + ".";
-  }
-
-  private static String count(int number, String thing) {
-    return Units.count(number) + " " + thing + (number == 1 ? "" : "s");
+        : " "
+            + label
+            + ": "
+            + Units.count(some.size())
+            + " of "
+            + Units.count(shards, "shard")
+            + ".";
   }
 
   void printProblems(String indent, Diagnosis diagnosis) {

@@ -65,7 +65,7 @@ final class BadRows {
 
   synchronized void tellHowManyMore() {
     if (count > maxMessages) {
-      shell.err().println("... and " + Units.count(count - maxMessages) + " more bad rows.");
+      shell.err().println("... and " + Units.count(count - maxMessages, "more bad row") + ".");
     }
   }
 

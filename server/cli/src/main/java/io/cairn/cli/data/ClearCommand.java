@@ -5,6 +5,7 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.LevelOption;
+import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
 import java.io.IOException;
@@ -82,6 +83,6 @@ public final class ClearCommand extends ClientCommand {
                 "This deletes %s at %s%s.",
                 range.isEverything() ? "every key" : "every key of the range",
                 endpoints(),
-                keys == 0 ? "" : String.format(Locale.ROOT, " (which has about %,d keys)", keys)));
+                keys == 0 ? "" : " (which has about " + Units.count(keys, "key") + ")"));
   }
 }

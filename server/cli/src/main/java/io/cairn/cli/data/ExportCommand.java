@@ -138,8 +138,8 @@ public final class ExportCommand extends ClientCommand {
       shell()
           .err()
           .printf(
-              "exported: %s rows (%s) in %s, %s%n",
-              Units.count(totals.rows),
+              "exported: %s (%s) in %s, %s%n",
+              Units.count(totals.rows, "row"),
               Units.bytes(totals.bytes),
               Units.duration(Duration.ofNanos(progress.nanos())),
               Units.rate(totals.rows, progress.nanos()));
@@ -155,17 +155,17 @@ public final class ExportCommand extends ClientCommand {
         shell()
             .err()
             .printf(
-                "%s rows have a cell that a spreadsheet would run as a formula; --escape-formulas"
+                "%s a cell that a spreadsheet would run as a formula; --escape-formulas"
                     + " keeps it text.%n",
-                Units.count(totals.formulas));
+                totals.formulas == 1 ? "1 row has" : Units.count(totals.formulas) + " rows have");
       }
       if (totals.marked > 0) {
         shell()
             .err()
             .printf(
-                "%s rows are written as in TSV and have 'escaped' in a third column; import reads"
-                    + " them back.%n",
-                Units.count(totals.marked));
+                "%s written as in TSV, with 'escaped' in a third column; import reads"
+                    + " that back.%n",
+                totals.marked == 1 ? "1 row is" : Units.count(totals.marked) + " rows are");
       }
     }
     return ExitCode.OK;

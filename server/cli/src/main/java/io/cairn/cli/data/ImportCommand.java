@@ -250,12 +250,12 @@ public final class ImportCommand extends ClientCommand {
     shell()
         .err()
         .printf(
-            "%s: %s rows (%s) in %s, %s; %s bad rows%n",
+            "%s: %s (%s) in %s, %s; %s%n",
             summary.failure() == null ? "imported" : "stopped after",
-            Units.count(summary.rows()),
+            Units.count(summary.rows(), "row"),
             Units.bytes(summary.bytes()),
             Units.duration(Duration.ofNanos(nanos)),
             Units.rate(summary.rows(), nanos),
-            Units.count(summary.badRows()));
+            Units.count(summary.badRows(), "bad row"));
   }
 }

@@ -58,7 +58,7 @@ public final class MigrateCommand extends BaseCommand {
     try (Steps steps = new Steps()) {
       result = Migration.run(from, Set.copyOf(lost), to, steps);
     }
-    shell().out().println("Migrated and verified " + Units.count(result.keys()) + " keys.");
+    shell().out().println("Migrated and verified " + Units.count(result.keys(), "key") + ".");
     shell()
         .out()
         .println(

@@ -43,7 +43,7 @@ public final class Progress implements AutoCloseable {
   public void update(long rows, long done, long total) {
     if (isDue()) {
       long nanos = lastNanos - startNanos;
-      shell.redraw(line(Units.count(rows) + " rows  " + Units.rate(rows, nanos), done, total));
+      shell.redraw(line(Units.count(rows, "row") + "  " + Units.rate(rows, nanos), done, total));
     }
   }
 

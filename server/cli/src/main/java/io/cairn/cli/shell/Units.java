@@ -16,6 +16,11 @@ public final class Units {
     return String.format(Locale.ROOT, "%,d", number);
   }
 
+  /** Formats a count of things, for example "1 key" or "12,345 keys". */
+  public static String count(long number, String thing) {
+    return count(number) + " " + thing + (number == 1 ? "" : "s");
+  }
+
   /** Formats a size, for example "1.5 MiB". A whole number has no decimals: "2 MiB". */
   public static String bytes(long bytes) {
     double number = bytes;

@@ -63,6 +63,13 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void aClusterThatIsFormingHasNothingToSalvage() {
+    assertThat(problems(nodes(true).setController(0), Map.of()))
+        .anyMatch(it -> it.contains("no controller yet"))
+        .noneMatch(it -> it.contains("salvage"));
+  }
+
+  @Test
   void filesThatDifferAndACertificateThatEndsAreAdvice() {
     StatusResponse.Builder before = WELL.toBuilder();
     before.getSecurityBuilder().getTlsBuilder().addAuthorities("CN=old");
