@@ -171,7 +171,7 @@ final class MirrorFeed {
         while (!task.isCancelled()) {
           long nowNanos = client.timer().nanoTime();
           if (barrier == null && nowNanos - nextBarrierNanos >= 0) {
-            barrier = new WatchBarrier(client, options, changes.cursor());
+            barrier = new WatchBarrier(client.ownCalls(), options, changes.cursor(), nowNanos);
             nextBarrierNanos = nowNanos + BARRIER_PERIOD_NANOS;
             hasHeard = false;
           }

@@ -37,13 +37,13 @@ final class WatchBarrier {
   private final long beganNanos;
   private final List<CompletableFuture<ResponseHeader>> reads;
 
-  WatchBarrier(ClientState client, WatchOptions options, byte[] cursor) {
+  WatchBarrier(AsyncCairnClient client, WatchOptions options, byte[] cursor, long nowNanos) {
     watched = FeedCursors.watched(options.request());
-    beganNanos = client.timer().nanoTime();
+    beganNanos = nowNanos;
     reads =
         places(cursor).stream()
             .map(place -> place.keysOf(watched).ranges().get(0).start().toByteArray())
-            .map(client.ownCalls()::headerOfLeader)
+            .map(client::headerOfLeader)
             .toList();
   }
 
