@@ -96,7 +96,7 @@ class WireCompatibilityTest {
   @Test
   void aRenamedServiceIsFound() throws Exception {
     assertThat(broken(kv -> kv.replaceFirst("name: \"Kv\"", "name: \"KeyValue\"")))
-        .hasSize(11)
+        .hasSize(12)
         .allSatisfy(line -> assertThat(line).startsWith("method cairn.v1.Kv/"));
   }
 
