@@ -61,6 +61,9 @@ final class NativeLibrary {
     if (error.contains("Can't find dependent libraries")) {
       return "install the Microsoft Visual C++ Redistributable for x64";
     }
+    if (error.contains("Illegal native access")) {
+      return "start java with --enable-native-access=ALL-UNNAMED";
+    }
     return "put it on java.library.path, or set java.io.tmpdir to a folder in which files may be"
         + " created and executed";
   }

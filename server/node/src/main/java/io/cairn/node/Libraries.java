@@ -106,6 +106,11 @@ final class Libraries {
     // The missing class or member, such as 'void org.rocksdb.Cache.use(int)'.
     String missing = String.valueOf(mismatch.getMessage()).replace('/', '.');
     String owner = missing.replaceFirst("\\(.*", "").replaceFirst(".*[ ']", "");
+    if (mismatch instanceof NoClassDefFoundError
+        && missing.matches(
+            "(java|jdk|com\\.sun\\.(net|management)|javax\\.(management|naming))\\..*")) {
+      return JvmRequirements.lacksModules(mismatch);
+    }
     String all = missing + " " + first;
     Map<String, String> versions = new TreeMap<>();
     read().forEach((name, version) -> versions.put(name + ".", (String) version));

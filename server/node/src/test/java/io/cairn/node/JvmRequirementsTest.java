@@ -1,0 +1,62 @@
+package io.cairn.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.client.DistributedKVStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An embedded store in a JVM that lacks what it needs. */
+class JvmRequirementsTest {
+
+  @TempDir Path folder;
+
+  @Test
+  void missingModulesAreNamed() throws Exception {
+    assertThat(openWith("--limit-modules=java.se")).contains(JvmRequirements.ADD_MODULES);
+    assertThat(Libraries.explain(new NoClassDefFoundError("java/sql/Time")))
+        .hasMessageContaining(JvmRequirements.ADD_MODULES);
+  }
+
+  @Test
+  @EnabledForJreRange(minVersion = 23)
+  void deniedMemoryAccessIsNamed() throws Exception {
+    assertThat(openWith("--sun-misc-unsafe-memory-access=deny"))
+        .contains("start java with --sun-misc-unsafe-memory-access=allow");
+  }
+
+  private String openWith(String flag) throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Path output = folder.resolve("output");
+    Process process =
+        new ProcessBuilder(
+                java,
+                flag,
+                "-cp",
+                System.getProperty("java.class.path"),
+                Program.class.getName(),
+                folder.resolve("data").toString())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      assertThat(process.waitFor(120, TimeUnit.SECONDS)).isTrue();
+      return Files.readString(output);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  /** Opens a store. */
+  public static final class Program {
+    private Program() {}
+
+    public static void main(String[] args) {
+      DistributedKVStore.open(Path.of(args[0])).close();
+    }
+  }
+}
