@@ -67,6 +67,8 @@ class NativeLibraryTest {
         .contains("apk add libstdc++");
     assertThat(NativeLibrary.cure("librocksdbjni-win64.dll: Can't find dependent libraries"))
         .contains("Visual C++");
+    assertThat(NativeLibrary.cure("Illegal native access from an unnamed module"))
+        .contains("--enable-native-access");
   }
 
   @Test

@@ -136,9 +136,11 @@ class CommandsOnNodeTest {
   void expireSetsAndRemovesTheTimeToLive() {
     run("put", "session", "ann");
     assertThat(run("expire", "session", "30d").out()).startsWith("ok, version ");
-    assertThat(run("get", "session", "--json").out()).contains("ann", "ttl_millis");
+    assertThat(run("get", "session", "-o", "json").out()).contains("ann", "ttl_millis");
     assertThat(run("expire", "session", "--never").exitCode()).isZero();
-    assertThat(run("get", "session", "--json").out()).contains("ann").doesNotContain("ttl_millis");
+    assertThat(run("get", "session", "-o", "json").out())
+        .contains("ann")
+        .doesNotContain("ttl_millis");
 
     assertThat(run("expire", "none", "1h").exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run("expire", "session").exitCode()).isEqualTo(ExitCode.USAGE);

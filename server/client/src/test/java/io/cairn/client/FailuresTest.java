@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.Arrays;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -53,7 +54,8 @@ class FailuresTest {
   @Test
   void aTransactionThatOnlyScansIsSentToASnapshotRead() throws IOException {
     try (ClientFixture fixture = ClientFixture.of(1, true)) {
-      Transaction transaction = new Transaction(fixture.client, new TreeMap<>());
+      Transaction transaction =
+          new Transaction(fixture.client, new TreeMap<>(Arrays::compareUnsigned));
       transaction.scan(KeyRange.all());
       assertThat(transaction.adviceOnConflicts()).contains("atOneMoment()").doesNotContain("lock");
       transaction.delete(new byte[1]);

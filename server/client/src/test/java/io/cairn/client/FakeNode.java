@@ -360,7 +360,7 @@ final class FakeNode implements AutoCloseable {
           caller,
           () ->
               ExistsResponse.newBuilder()
-                  .setHeader(header())
+                  .setHeader(header().toBuilder().setEpoch(1))
                   .setExists(data.containsKey(request.getKey()))
                   .build());
     }

@@ -18,7 +18,7 @@ final class ConditionOptions {
       names = "--if-version",
       paramLabel = "N",
       order = 60,
-      description = "Only if the key still has this version, from get --json or from a write.")
+      description = "Only if the key still has this version, from get -o json or from a write.")
   @Nullable Long version;
 
   @Option(
