@@ -33,7 +33,7 @@ final class Failures {
     return failure;
   }
 
-  private static String outOfMemory(OutOfMemoryError full, String node) {
+  static String outOfMemory(OutOfMemoryError full, String node) {
     boolean isDirect =
         String.valueOf(full.getMessage()).toLowerCase(Locale.ROOT).contains("direct");
     return "The client ran out of "

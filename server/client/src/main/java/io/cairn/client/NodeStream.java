@@ -89,6 +89,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private final Runnable sendPlanned = this::sendPlanned;
   private boolean isSendPlanned; // only used on the loop
   private boolean halfClosed; // only used in write
+  private @Nullable OutOfMemoryError lackOfMemory; // only used in write
 
   private record End(FailureStatus failure, @Nullable Throwable cause, boolean unknownMethod) {}
 
@@ -303,15 +304,30 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private void write() {
     End over = end;
     if (over != null) {
-      endAll(over);
+      endAll(
+          lackOfMemory == null
+              ? over
+              : new End(
+                  over.failure().withMessage(Failures.outOfMemory(lackOfMemory, node.name())),
+                  lackOfMemory,
+                  false));
       return;
+    }
+    if (lackOfMemory != null) {
+      return; // the stream is about to end
     }
     boolean more = started;
     while (more && call.isReady()) {
       PipelineRequest message = nextMessageOrNull();
       more = message != null;
       if (message != null) {
-        call.sendMessage(message);
+        try {
+          call.sendMessage(message);
+        } catch (OutOfMemoryError full) { // this thread may be sending for other callers
+          lackOfMemory = full;
+          call.cancel("The client is out of memory.", full);
+          return;
+        }
       }
     }
     if (retired && started && !halfClosed && outgoing.peekOrNull() == null) {

@@ -69,6 +69,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private final ClientCall<Q, A> call;
   private @Nullable A answer;
   private volatile boolean late;
+  private volatile @Nullable OutOfMemoryError lackOfMemory;
 
   private boolean sent; // guarded by this
   private @Nullable String cancelledWhy; // guarded by this
@@ -132,8 +133,13 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   void send() {
     call.start(this, node.headers(caller.principal()));
     call.request(2); // the second is for the end of the stream
-    call.sendMessage(request);
-    call.halfClose();
+    try {
+      call.sendMessage(request);
+      call.halfClose();
+    } catch (OutOfMemoryError full) { // this thread may be sending for another caller
+      lackOfMemory = full;
+      call.cancel("The client is out of memory.", full);
+    }
     node.onStarted(this);
     Status ended;
     String why;
@@ -246,6 +252,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     }
     return late && status.getCode() == Status.Code.CANCELLED
         ? Failures.noAnswer(node.name())
-        : Failures.read(status, trailers, node.name());
+        : Failures.read(
+            lackOfMemory == null ? status : status.withCause(lackOfMemory), trailers, node.name());
   }
 }
