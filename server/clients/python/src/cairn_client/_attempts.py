@@ -1,0 +1,93 @@
+"""The retry policy."""
+
+import random
+from time import monotonic
+
+from ._connection import Connection
+from ._errors import CairnError, client_closed
+from ._nodes import Nodes
+
+_FIRST_ATTEMPT_SECONDS = 2.0
+_TRY_SAME_NODE = {"OVERLOADED", "STORE_BUSY", "TRANSACTION_PENDING", "SEEN_OFFSET_TOO_OLD"}
+_TRY_NEXT_NODE = {
+    "UNREACHABLE",
+    "DEADLINE_EXCEEDED",
+    "NOT_SERVING",
+    "SHUTTING_DOWN",
+    "STOPPED",
+    "NOT_LEADER",
+    "LEADERSHIP_LOST",
+    "NOT_ENOUGH_REPLICAS",
+    "METADATA_UNAVAILABLE",
+}
+# Waiting does not help, but another node or a reloaded token may.
+_TRY_EACH_NODE = {"UNIMPLEMENTED", "OTHER_CLUSTER", "UNAUTHENTICATED"}
+TRANSIENT = _TRY_SAME_NODE | _TRY_NEXT_NODE
+
+
+class Attempts:
+    """The attempts of one call: where each goes, how long it may take, and when to give up."""
+
+    maybe_applied = False
+    _connection: Connection | None = None
+    _cause: CairnError | None = None
+    _failures = 0
+    _refusals = 0
+
+    def __init__(self, nodes: Nodes, timeout: float) -> None:
+        self._nodes = nodes
+        self._deadline = monotonic() + timeout
+        # The time for the next attempt. It starts short, so that a hung node cannot use it all.
+        self.timeout = min(_FIRST_ATTEMPT_SECONDS, timeout / 3)
+
+    def connect(self) -> Connection:
+        self._connection = self._nodes.current(self.timeout)
+        if self._failures:
+            self.timeout = min(self.timeout, self.left())
+        return self._connection
+
+    def left(self) -> float:
+        return max(0.001, self._deadline - monotonic())
+
+    def on_progress(self, timeout: float) -> None:
+        """Restarts the deadline, after a stream has delivered something."""
+        self._deadline = monotonic() + timeout
+        self.timeout = max(self.timeout, min(_FIRST_ATTEMPT_SECONDS, timeout / 3))
+        self._failures = self._refusals = 0
+        self._cause = None
+
+    def on_failure(self, error: CairnError, *, repeatable: bool = True) -> None:
+        """Pauses before the next attempt, or raises the error of the whole call."""
+        if self._nodes.closed.is_set():
+            raise self._final(client_closed()) from None
+        if error.reason not in TRANSIENT and error.reason not in _TRY_EACH_NODE:
+            raise self._final(error) from None
+        if self._connection and error.reason not in _TRY_SAME_NODE:
+            self._nodes.leave(self._connection)
+        self._connection = None
+        self._failures += 1
+        if error.reason in _TRY_EACH_NODE or self._is_wrong_certificate(error):
+            self._refusals += 1
+        if not repeatable or self._refusals > len(self._nodes.endpoints):
+            raise self._final(error) from None
+        if error.reason == "DEADLINE_EXCEEDED":
+            self.timeout *= 2
+        else:
+            self._cause = error
+        pause = min(0.5, 0.01 * 2 ** min(self._failures, 6)) * random.uniform(0.5, 1)
+        if pause >= self.left():
+            raise self._final(self._cause or error) from None
+        self._nodes.closed.wait(pause)
+        self.timeout = min(self.timeout, self.left())
+
+    @staticmethod
+    def _is_wrong_certificate(error: CairnError) -> bool:
+        """gRPC has no status code for this. A failure that is not recognised only takes longer."""
+        return error.reason == "UNREACHABLE" and "certificate" in error.message.lower()
+
+    def _final(self, error: CairnError) -> CairnError:
+        if error.outcome == "APPLIED_BELOW_LEVEL":
+            return error
+        return CairnError(
+            error.reason, error.message, "UNKNOWN" if self.maybe_applied else "NOT_APPLIED"
+        )

@@ -1,0 +1,46 @@
+"""Prints the public interface of the Python client. A new option only adds a line."""
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+PACKAGE = Path(__file__).resolve().parent.parent / "python/src/cairn_client"
+ALIASES = {"ChangeType", "Data", "Duration", "Outcome", "ReadLevel", "ScanLevel", "WriteLevel"}
+PROTOCOLS = {"__enter__", "__exit__", "__iter__", "__next__"}
+
+
+def text(node: ast.AST | None) -> str:
+    return ast.unparse(node) if node else "required"
+
+
+def promises(node: ast.stmt, owner: str = "") -> Iterator[str]:
+    if isinstance(node, ast.ClassDef):
+        for member in node.body:
+            yield from promises(member, f"{node.name}.")
+    elif isinstance(node, ast.AnnAssign) and not text(node.target).startswith("_"):
+        yield f"{owner}{text(node.target)}: {text(node.annotation)}"
+    elif isinstance(node, ast.FunctionDef) and (node.name in PROTOCOLS or node.name[0] != "_"):
+        positional = ast.arguments([], node.args.args, None, [], [], None, node.args.defaults)
+        call = "" if node.decorator_list else f"({text(positional)})"
+        yield f"{owner}{node.name}{call}: {text(node.returns)}"
+        for option, default in zip(node.args.kwonlyargs, node.args.kw_defaults, strict=True):
+            yield f"{owner}{node.name} option {text(option)} = {text(default)}"
+
+
+def main() -> None:
+    index = ast.parse((PACKAGE / "__init__.py").read_text())
+    exported = {node.name for node in ast.walk(index) if isinstance(node, ast.alias)}
+    for file in sorted(PACKAGE.glob("*.py")):
+        for node in ast.parse(file.read_text()).body:
+            if getattr(node, "name", None) in exported:
+                print(*promises(node), sep="\n")
+            elif isinstance(node, ast.Assign) and text(node.targets[0]) in ALIASES:
+                for choice in re.split(
+                    r", | \| ", text(node.value).removeprefix("Literal[").rstrip("]")
+                ):
+                    print(f"{text(node.targets[0])} may be {choice}")
+
+
+if __name__ == "__main__":
+    main()
