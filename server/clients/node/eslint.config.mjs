@@ -1,0 +1,15 @@
+import js from '@eslint/js';
+import typescript from 'typescript-eslint';
+
+const globals = ['Buffer', 'URL', 'console', 'performance', 'process'];
+
+export default typescript.config(
+  { ignores: ['**/dist'] },
+  js.configs.recommended,
+  { languageOptions: { globals: Object.fromEntries(globals.map((name) => [name, 'readonly'])) } },
+  {
+    files: ['**/*.ts'],
+    extends: typescript.configs.recommendedTypeChecked,
+    languageOptions: { parserOptions: { projectService: true } },
+  },
+);

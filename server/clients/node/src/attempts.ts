@@ -1,0 +1,95 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Connection } from './connection';
+import { CairnError, clientClosed } from './errors';
+import type { Nodes } from './nodes';
+
+const FIRST_ATTEMPT_MILLIS = 2000;
+const TRY_SAME_NODE = ['OVERLOADED', 'STORE_BUSY', 'TRANSACTION_PENDING', 'SEEN_OFFSET_TOO_OLD'];
+const TRY_NEXT_NODE = [
+  'UNREACHABLE',
+  'DEADLINE_EXCEEDED',
+  'NOT_SERVING',
+  'SHUTTING_DOWN',
+  'STOPPED',
+  'NOT_LEADER',
+  'LEADERSHIP_LOST',
+  'NOT_ENOUGH_REPLICAS',
+  'METADATA_UNAVAILABLE',
+];
+/** Waiting does not help, but another node or a reloaded token may. */
+const TRY_EACH_NODE = ['UNIMPLEMENTED', 'OTHER_CLUSTER', 'UNAUTHENTICATED'];
+export const TRANSIENT = [...TRY_SAME_NODE, ...TRY_NEXT_NODE];
+
+/** The attempts of one call: where each goes, how long it may take, and when to give up. */
+export class Attempts {
+  maybeApplied = false;
+  readonly #nodes: Nodes;
+  readonly #callMillis: number;
+  #deadline: number;
+  /** Starts short, so that a hung node cannot use all the call's time. */
+  #attemptMillis: number;
+  #connection?: Connection;
+  #cause?: CairnError;
+  #failures = 0;
+  #refusals = 0;
+
+  constructor(nodes: Nodes, timeoutMillis: number) {
+    this.#nodes = nodes;
+    this.#callMillis = timeoutMillis;
+    this.#deadline = performance.now() + timeoutMillis;
+    this.#attemptMillis = Math.min(FIRST_ATTEMPT_MILLIS, timeoutMillis / 3);
+  }
+
+  get leftMillis(): number {
+    return Math.max(0, this.#deadline - performance.now());
+  }
+
+  /** The time for the next attempt. */
+  get timeoutMillis(): number {
+    return Math.min(this.#attemptMillis, this.leftMillis);
+  }
+
+  async connect(): Promise<Connection> {
+    this.#connection = await this.#nodes.current(this.timeoutMillis);
+    return this.#connection;
+  }
+
+  /** Restarts the deadline, after a stream has delivered something. */
+  onProgress(): void {
+    this.#deadline = performance.now() + this.#callMillis;
+    this.#failures = this.#refusals = 0;
+    this.#cause = undefined;
+  }
+
+  /** Pauses before the next attempt, or throws the error of the whole call. */
+  async onFailure(error: CairnError, repeatable = true): Promise<void> {
+    const { reason } = error;
+    if (this.#nodes.closed) throw this.#final(clientClosed());
+    if (!TRANSIENT.includes(reason) && !TRY_EACH_NODE.includes(reason)) throw this.#final(error);
+    if (this.#connection && !TRY_SAME_NODE.includes(reason)) this.#nodes.leave(this.#connection);
+    this.#connection = undefined;
+    this.#failures++;
+    if (TRY_EACH_NODE.includes(reason) || isWrongCertificate(error)) this.#refusals++;
+    if (!repeatable || this.#refusals > this.#nodes.endpoints.length) throw this.#final(error);
+    if (reason === 'DEADLINE_EXCEEDED') this.#attemptMillis *= 2;
+    else this.#cause = error;
+    const pauseMillis = (Math.min(500, 10 * 2 ** this.#failures) * (1 + Math.random())) / 2;
+    if (pauseMillis >= this.leftMillis) throw this.#final(this.#cause ?? error);
+    await sleep(pauseMillis);
+  }
+
+  #final(error: CairnError): CairnError {
+    if (error.outcome === 'APPLIED_BELOW_LEVEL') return error;
+    if (!this.maybeApplied) return new CairnError(error.reason, error.message);
+    return new CairnError(
+      error.reason,
+      `${error.message} (The write may have been applied.)`,
+      'UNKNOWN',
+    );
+  }
+}
+
+/** gRPC has no status code for this. A failure that is not recognised only takes longer. */
+function isWrongCertificate(error: CairnError): boolean {
+  return error.reason === 'UNREACHABLE' && /certificate/i.test(error.message);
+}

@@ -1,0 +1,214 @@
+import { randomBytes } from 'node:crypto';
+import { EVENTUAL, ONE_MOMENT, SESSION, STRONG } from './arguments';
+import { Attempts, TRANSIENT } from './attempts';
+import type { Connection, Method, Request, Response, Stream } from './connection';
+import { CairnError, required, requireFailure } from './errors';
+import { type Long, toLong } from './long';
+import type { Nodes } from './nodes';
+import { EMPTY, Range, successor } from './range';
+import { Window } from './window';
+
+type Write = 'Put' | 'Delete' | 'Increment' | 'SetExpiry';
+type WriteRequest<M extends Write> = Request<M> & { key: Buffer; value?: Buffer };
+
+export interface Scan {
+  range: Range;
+  reverse: boolean;
+  /** May be Infinity. */
+  limit: number;
+  consistency: number;
+}
+
+/** Reads, idempotent writes and resuming scans, in terms of wire messages. */
+export class Calls {
+  readonly #clientId = toLong(randomBytes(8).readBigUInt64BE() | 1n);
+  readonly #window = new Window();
+  #sequence = 0;
+
+  constructor(
+    readonly nodes: Nodes,
+    readonly timeoutMillis: number,
+  ) {}
+
+  async read<M extends 'Get' | 'Exists'>(
+    method: M,
+    key: Buffer,
+    consistency: number,
+  ): Promise<Response<M>> {
+    const { offsets } = this.nodes;
+    const seen = consistency === SESSION ? offsets.forSession(new Range(key, successor(key))) : [];
+    const answer = await this.#repeat(method, { key, consistency, seen } as Request<M>);
+    offsets.onResponse(key, answer.header, consistency === STRONG);
+    return answer;
+  }
+
+  #repeat<M extends Method>(method: M, request: Request<M>): Promise<Response<M>> {
+    return this.#window.run(0, this.timeoutMillis, async (leftMillis) => {
+      for (const attempts = new Attempts(this.nodes, leftMillis); ;) {
+        try {
+          return await (await attempts.connect()).call(method, request, attempts.timeoutMillis);
+        } catch (error) {
+          requireFailure(error);
+          await attempts.onFailure(error);
+        }
+      }
+    });
+  }
+
+  write<M extends Write>(method: M, request: WriteRequest<M>): Promise<Response<M>> {
+    return this.#window.run(request.value?.length ?? 0, this.timeoutMillis, (leftMillis) =>
+      this.writeNow(method, request, leftMillis),
+    );
+  }
+
+  /** Bypasses the queue, so that a busy client keeps its locks. */
+  async writeNow<M extends Write>(
+    method: M,
+    request: WriteRequest<M>,
+    timeoutMillis: number,
+  ): Promise<Response<M>> {
+    const answer = await this.#applyOnce(method, request.key, request, timeoutMillis);
+    this.nodes.offsets.onResponse(request.key, answer.header, true);
+    return answer;
+  }
+
+  async commit(request: Request<'Txn'>): Promise<Response<'Txn'>> {
+    const { writes = [] } = request;
+    const bytes = writes.reduce((sum, write) => sum + (write.put?.value?.length ?? 0), 0);
+    const apply = (millis: number) => this.#applyOnce('Txn', decidingKey(request), request, millis);
+    const answer = await (writes.length > 0
+      ? this.#window.run(bytes, this.timeoutMillis, apply)
+      : this.#repeat('Txn', request));
+    for (const seen of answer.seen) this.nodes.offsets.onRange(seen, seen);
+    return answer;
+  }
+
+  /** Once an attempt may have been applied, the write id's offset must never change. */
+  async #applyOnce<M extends Write | 'Txn'>(
+    method: M,
+    key: Buffer,
+    request: Request<M>,
+    timeoutMillis: number,
+  ): Promise<Response<M>> {
+    const attempts = new Attempts(this.nodes, timeoutMillis);
+    const sequence = toLong(++this.#sequence);
+    // An eventual write must work while strong reads do not.
+    const weak = 'consistency' in request && request.consistency === EVENTUAL;
+    let seenOffset: Long | undefined;
+    let attempt = 1;
+    let offsetRefused = false;
+    for (;;) {
+      let sent = false;
+      try {
+        const connection = await attempts.connect();
+        if (attempts.maybeApplied) {
+          attempt++;
+        } else {
+          const level = weak && !offsetRefused ? EVENTUAL : STRONG;
+          seenOffset = offsetRefused ? undefined : this.nodes.offsets.forWrite(key);
+          seenOffset ??= await this.#fetchOffset(connection, key, level, attempts.timeoutMillis);
+        }
+        request.writeId = { clientId: this.#clientId, sequence, seenOffset, attempt };
+        sent = true;
+        return await connection.call(method, request, attempts.timeoutMillis);
+      } catch (error) {
+        requireFailure(error);
+        attempts.maybeApplied ||= sent && error.outcome !== 'NOT_APPLIED';
+        offsetRefused = error.reason === 'SEEN_OFFSET_TOO_OLD';
+        await attempts.onFailure(error, !(offsetRefused && attempts.maybeApplied));
+      }
+    }
+  }
+
+  async #fetchOffset(
+    connection: Connection,
+    key: Buffer,
+    consistency: number,
+    timeoutMillis: number,
+  ): Promise<Long> {
+    const { header } = await connection.call('Exists', { key, consistency }, timeoutMillis);
+    this.nodes.offsets.onResponse(key, header, consistency === STRONG);
+    return required(header).offset;
+  }
+
+  /** Prefers a transaction, because Clear has no write id. */
+  async clear(range: Range, consistency: number): Promise<void> {
+    if (consistency === STRONG) {
+      try {
+        await this.commit({ writes: [{ clear: range }] });
+        return;
+      } catch (error) {
+        requireFailure(error);
+        const clearMayWork = ['INVALID_TRANSACTION', 'DISK_FULL'].includes(error.reason);
+        if (!clearMayWork || error.outcome !== 'NOT_APPLIED') throw error;
+      }
+    }
+    const answer = await this.#clearWithoutId(range, consistency);
+    for (const seen of answer.seen) this.nodes.offsets.onRange(seen, seen);
+  }
+
+  async #clearWithoutId(range: Range, consistency: number): Promise<Response<'Clear'>> {
+    for (const attempts = new Attempts(this.nodes, this.timeoutMillis); ;) {
+      let sent = false;
+      try {
+        const connection = await attempts.connect();
+        // Finds a dead node before the outcome is in doubt.
+        await this.#fetchOffset(connection, range.start, EVENTUAL, attempts.timeoutMillis);
+        sent = true;
+        return await connection.call('Clear', { range, consistency }, attempts.leftMillis);
+      } catch (error) {
+        requireFailure(error);
+        attempts.maybeApplied = sent && error.outcome !== 'NOT_APPLIED';
+        await attempts.onFailure(error, !attempts.maybeApplied);
+      }
+    }
+  }
+
+  async *scan<M extends 'Scan' | 'Keys'>(
+    method: M,
+    { range, reverse, limit, consistency }: Scan,
+  ): AsyncGenerator<Response<M>> {
+    if (limit === 0 || range.isEmpty()) return;
+    const { offsets } = this.nodes;
+    const seen = consistency === SESSION ? offsets.forSession(range) : [];
+    let after: Buffer | undefined;
+    for (const attempts = new Attempts(this.nodes, this.timeoutMillis); ;) {
+      let stream: Stream<Response<M>> | undefined;
+      try {
+        const left = limit === Infinity ? undefined : toLong(limit);
+        const request: Request<'Scan'> = { range, reverse, consistency, seen, after, limit: left };
+        stream = (await attempts.connect()).stream(method, request as Request<M>);
+        for (let chunk; (chunk = await stream.read(attempts.timeoutMillis));) {
+          if (chunk.read) offsets.onRange(chunk.read, required(chunk.header));
+          yield chunk;
+          const found = keysOf(chunk);
+          if (found.length === 0) continue;
+          after = found.at(-1);
+          limit -= found.length;
+          if (limit === 0 && consistency !== ONE_MOMENT) return;
+          attempts.onProgress();
+        }
+        return;
+      } catch (error) {
+        requireFailure(error);
+        if (consistency === ONE_MOMENT && after && TRANSIENT.includes(error.reason)) {
+          throw new CairnError('MOMENT_LOST', `Scan again. ${error.message}`);
+        }
+        await attempts.onFailure(error);
+      } finally {
+        stream?.close();
+      }
+    }
+  }
+}
+
+function keysOf(chunk: Response<'Scan' | 'Keys'>): Buffer[] {
+  return 'keys' in chunk ? chunk.keys : chunk.entries.map((entry) => entry.key);
+}
+
+/** Returns the key whose shard deduplicates the transaction, as TxnKeys.java defines it. */
+function decidingKey({ checks, writes }: Request<'Txn'>): Buffer {
+  const first = writes?.[0];
+  const written = first?.put?.key ?? first?.delete ?? first?.increment?.key ?? first?.clear?.start;
+  return checks?.[0]?.key ?? written ?? EMPTY;
+}

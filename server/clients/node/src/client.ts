@@ -1,0 +1,258 @@
+import * as check from './arguments';
+import { type Decode, encode } from './arguments';
+import { Calls, type Scan } from './calls';
+import type { Request } from './connection';
+import { CairnError, required } from './errors';
+import { Lock } from './lock';
+import { fromLong, toLong } from './long';
+import { Nodes } from './nodes';
+import type {
+  ClearOptions,
+  Conditions,
+  ConnectOptions,
+  Data,
+  DeleteOptions,
+  IncrementOptions,
+  LockOptions,
+  PutOptions,
+  ReadOptions,
+  ScanOptions,
+  TransactOptions,
+  WatchOptions,
+  WriteOptions,
+} from './options';
+import { EMPTY, Range, RANGE_OPTIONS, successor } from './range';
+import { Credentials, parseEndpoints } from './settings';
+import { Transaction } from './transaction';
+import { Watch } from './watch';
+import type { Value } from './wire';
+
+const CREDENTIALS = ['tlsCa', 'tlsCertificate', 'tlsKey', 'token', 'tokenFile'] as const;
+const CONDITIONS = ['ifVersion', 'ifValue'] as const;
+const DELETE_OPTIONS = [...CONDITIONS, 'ifPresent', 'level'] as const;
+const PUT_OPTIONS = ['ttlMillis', 'keepExpiry', 'ifAbsent', ...DELETE_OPTIONS] as const;
+
+/** Returns a client, which opens its connection with the first call. */
+export function connect(options: ConnectOptions = {}): Client {
+  check.options(options, ['endpoints', 'timeoutMillis', ...CREDENTIALS]);
+  check.atMost(1, arguments.length);
+  const { timeoutMillis = 15_000 } = options;
+  check.integer(timeoutMillis, 'timeoutMillis', 1, check.MAX_TIMER_MILLIS);
+  const nodes = new Nodes(parseEndpoints(options.endpoints), new Credentials(options));
+  return new Client(new Calls(nodes, timeoutMillis), new Set(), check.asText);
+}
+
+/** A stored key. */
+export interface Entry<T = string> {
+  key: T;
+  value: T;
+  version: bigint;
+  /** The approximate time left, or undefined without an expiry. */
+  ttlMillis: number | undefined;
+}
+
+/** A client of one cluster; get it from `connect`. It returns keys and values as `T`. */
+export class Client<T = string> {
+  readonly #calls: Calls;
+  readonly #openLocks: Set<Lock>;
+  readonly #decode: Decode<T>;
+
+  /** @internal */
+  constructor(calls: Calls, openLocks: Set<Lock>, decode: Decode<T>) {
+    this.#calls = calls;
+    this.#openLocks = openLocks;
+    this.#decode = decode;
+  }
+
+  /** A view of this client that returns keys and values as bytes. */
+  get binary(): Client<Buffer> {
+    return new Client(this.#calls, this.#openLocks, check.asBytes);
+  }
+
+  /** Returns the key's value, or undefined if the key does not exist. */
+  async get(key: Data, options: ReadOptions = {}): Promise<T | undefined> {
+    const { value } = await this.#calls.read('Get', encode(key, 'key'), readLevel(options));
+    return value ? this.#decode(value.data) : undefined;
+  }
+
+  /** Like `get`, but with the version and the time to live. */
+  async getEntry(key: Data, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
+    const raw = encode(key, 'key');
+    const { value } = await this.#calls.read('Get', raw, readLevel(options));
+    return value ? this.#entry(raw, value) : undefined;
+  }
+
+  #entry(key: Buffer, value: Value): Entry<T> {
+    return {
+      key: this.#decode(key),
+      value: this.#decode(value.data),
+      version: fromLong(value.version),
+      ttlMillis: Number(fromLong(value.ttlMillis)) || undefined,
+    };
+  }
+
+  async exists(key: Data, options: ReadOptions = {}): Promise<boolean> {
+    return (await this.#calls.read('Exists', encode(key, 'key'), readLevel(options))).exists;
+  }
+
+  /** Returns the key's new version, or undefined if the condition did not hold. */
+  async put(key: Data, value: Data, options: PutOptions = {}): Promise<bigint | undefined> {
+    check.options(options, PUT_OPTIONS);
+    const answer = await this.#calls.write('Put', {
+      key: encode(key, 'key'),
+      value: encode(value, 'value'),
+      consistency: check.consistency(options.level, check.WRITE_LEVELS),
+      condition: check.condition(options),
+      ttlMillis: check.ttl(options.ttlMillis),
+      keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
+    });
+    return answer.notMet ? undefined : fromLong(answer.version);
+  }
+
+  /** Returns false if the condition did not hold. Use `ifPresent` to learn if the key existed. */
+  async delete(key: Data, options: DeleteOptions = {}): Promise<boolean> {
+    check.options(options, DELETE_OPTIONS);
+    const answer = await this.#calls.write('Delete', {
+      key: encode(key, 'key'),
+      consistency: check.consistency(options.level, check.WRITE_LEVELS),
+      condition: check.condition(options),
+    });
+    return !answer.notMet;
+  }
+
+  /** Adds to a counter, and returns the sum. Pass a bigint if the sum can exceed 2^53. */
+  increment(key: Data, delta?: number, options?: IncrementOptions): Promise<number>;
+  increment(key: Data, delta: bigint, options?: IncrementOptions): Promise<bigint>;
+  async increment(
+    key: Data,
+    delta: number | bigint = 1,
+    options: IncrementOptions = {},
+  ): Promise<number | bigint> {
+    check.options(options, ['ttlMillis']);
+    const answer = await this.#calls.write('Increment', {
+      key: encode(key, 'key'),
+      delta: toLong(check.int64(delta, 'delta')),
+      ttlMillis: check.ttl(options.ttlMillis),
+    });
+    const sum = fromLong(answer.value);
+    if (typeof delta === 'bigint') return sum;
+    if (Number.isSafeInteger(Number(sum))) return Number(sum);
+    throw new CairnError(
+      'UNSAFE_INTEGER',
+      `The counter is now ${sum}, which a number cannot hold: pass the delta as a bigint.`,
+      'APPLIED',
+    );
+  }
+
+  /** Lets the key expire after this time. Returns false if it is absent or the condition fails. */
+  async setExpiry(key: Data, ttlMillis: number, options: Conditions = {}): Promise<boolean> {
+    return this.#setExpiry(key, check.integer(ttlMillis, 'ttlMillis', 1), options);
+  }
+
+  /** Makes the key permanent. Returns false if it is absent or the condition fails. */
+  removeExpiry(key: Data, options: Conditions = {}): Promise<boolean> {
+    return this.#setExpiry(key, 0, options);
+  }
+
+  async #setExpiry(key: Data, ttlMillis: number, options: Conditions): Promise<boolean> {
+    check.options(options, CONDITIONS);
+    const answer = await this.#calls.write('SetExpiry', {
+      key: encode(key, 'key'),
+      ttlMillis: toLong(ttlMillis),
+      condition: check.condition(options),
+    });
+    return !answer.notMet;
+  }
+
+  /** Streams the entries of a range in key order. */
+  async *scan(options: ScanOptions = {}): AsyncIterableIterator<Entry<T>> {
+    check.atMost(1, arguments.length);
+    for await (const { entries } of this.#calls.scan('Scan', scanOf(options))) {
+      for (const { key, value } of entries) yield this.#entry(key, required(value));
+    }
+  }
+
+  /** Like `scan`, but transfers only the keys. */
+  async *keys(options: ScanOptions = {}): AsyncIterableIterator<T> {
+    check.atMost(1, arguments.length);
+    for await (const { keys } of this.#calls.scan('Keys', scanOf(options))) {
+      for (const key of keys) yield this.#decode(key);
+    }
+  }
+
+  /** Deletes the keys with a prefix, or from `start` up to but excluding `end`. */
+  async clear(options: ClearOptions): Promise<void> {
+    check.atMost(1, arguments.length);
+    check.options(options, [...RANGE_OPTIONS, 'level']);
+    const range = Range.of(options);
+    const consistency = check.consistency(options.level, check.WRITE_LEVELS);
+    if (!options.prefix?.length && !(options.start?.length && options.end?.length)) {
+      throw new TypeError('clear needs a prefix, or a start and an end; see also clearAll');
+    }
+    if (!range.isEmpty()) await this.#calls.clear(range, consistency);
+  }
+
+  /** Deletes every key of the cluster. */
+  async clearAll(options: WriteOptions = {}): Promise<void> {
+    check.options(options, ['level']);
+    // Starts at the smallest valid key, because a write id needs the offset of a key.
+    const all = new Range(successor(EMPTY), EMPTY);
+    await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS));
+  }
+
+  /** Runs `work` as a transaction, again after each conflict, and returns its result. */
+  async transact<R>(
+    work: (transaction: Transaction<T>) => R | Promise<R>,
+    options: TransactOptions = {},
+  ): Promise<R> {
+    check.options(options, ['lock']);
+    if (options instanceof Lock || ('lock' in options && !(options.lock instanceof Lock))) {
+      throw new TypeError('expected { lock }, with the awaited result of client.lock');
+    }
+    return Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership);
+  }
+
+  /** Waits for a lock. Release it in a `finally` block. */
+  async lock(name: Data, options: LockOptions = {}): Promise<Lock> {
+    check.options(options, ['ttlMillis', 'waitMillis']);
+    check.atMost(2, arguments.length);
+    const { ttlMillis = 10_000, waitMillis = Number.MAX_SAFE_INTEGER } = options;
+    check.integer(ttlMillis, 'ttlMillis', 1, check.MAX_TIMER_MILLIS);
+    const lock = new Lock(this.#calls, this.#openLocks, encode(name, 'name'), ttlMillis);
+    await lock.acquire(check.integer(waitMillis, 'waitMillis', 0));
+    return lock;
+  }
+
+  /** Returns a watch that has begun, so it misses no later change. */
+  async watch(options: WatchOptions = {}): Promise<Watch<T>> {
+    check.atMost(1, arguments.length);
+    check.options(options, [...RANGE_OPTIONS, 'snapshot', 'cursor']);
+    const request: Request<'Watch'> = { ranges: [Range.of(options)] };
+    if (options.cursor !== undefined) request.cursor = encode(options.cursor, 'cursor');
+    else if (check.flag(options.snapshot, 'snapshot')) request.snapshot = true;
+    const watch = new Watch(this.#calls, request, this.#decode);
+    await watch.begin();
+    return watch;
+  }
+
+  /** Releases the locks, ends the watches, and fails the calls in flight. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#openLocks].map((lock) => lock.close()));
+    this.#calls.nodes.close();
+  }
+}
+
+function readLevel(options: ReadOptions): number {
+  check.options(options, ['level']);
+  return check.consistency(options.level, check.READ_LEVELS);
+}
+
+function scanOf(options: ScanOptions): Scan {
+  check.options(options, [...RANGE_OPTIONS, 'limit', 'reverse', 'level']);
+  return {
+    range: Range.of(options),
+    reverse: check.flag(options.reverse, 'reverse'),
+    limit: check.limit(options.limit),
+    consistency: check.consistency(options.level, check.SCAN_LEVELS),
+  };
+}

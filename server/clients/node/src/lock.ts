@@ -1,0 +1,170 @@
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Calls } from './calls';
+import type { Draft, Request, Response } from './connection';
+import { CairnError, clientClosed, requireFailure } from './errors';
+import { fromLong, toLong } from './long';
+import type { Condition } from './wire';
+
+const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
+const WAIT_AT_NODE_MILLIS = 250;
+
+/**
+ * A held lock, which timers renew. It is stored in the same way as the locks of the Java client and
+ * `cairn lock`. Not reentrant.
+ */
+export class Lock {
+  readonly #calls: Calls;
+  readonly #openLocks: Set<Lock>;
+  readonly #key: Buffer;
+  readonly #ttlMillis: number;
+  readonly #owner = Buffer.from(`process ${process.pid} ${randomBytes(8).toString('hex')}`);
+  readonly #lost = new AbortController();
+  #token = 0n;
+  #heldUntil = 0;
+  #renewal?: NodeJS.Timeout;
+  #expiry?: NodeJS.Timeout;
+  #waitEnded?: Promise<unknown>;
+  #released?: Promise<void>;
+
+  /** @internal */
+  constructor(calls: Calls, openLocks: Set<Lock>, key: Buffer, ttlMillis: number) {
+    this.#calls = calls;
+    this.#openLocks = openLocks;
+    this.#key = key;
+    this.#ttlMillis = ttlMillis;
+  }
+
+  /** The fencing token. Every later holder has a larger token. */
+  get token(): bigint {
+    return this.#token;
+  }
+
+  /** True as long as nobody else can have the lock, even right after a blocked event loop. */
+  get held(): boolean {
+    return performance.now() < this.#heldUntil;
+  }
+
+  /** Aborts when the lock is lost or its client is closed, but not on `release`. */
+  get signal(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  /** Releases the lock. If no node answers, the lock expires instead. May be called twice. */
+  async release(): Promise<void> {
+    this.#stop();
+    await (this.#released ??= this.#delete(this.#ttlMillis));
+    this.#openLocks.delete(this);
+  }
+
+  /** @internal */
+  get ownership(): { key: Buffer; condition: Draft<Condition> } {
+    return { key: this.#key, condition: { value: this.#owner } };
+  }
+
+  /** @internal */
+  async acquire(waitMillis: number): Promise<void> {
+    this.#openLocks.add(this);
+    const wait = this.#waitForKey(waitMillis);
+    this.#waitEnded = wait.catch(() => this.#openLocks.delete(this));
+    await wait;
+  }
+
+  /**
+   * Ends the wait, or tells the holder and releases the lock.
+   * @internal
+   */
+  async close(): Promise<void> {
+    const { held } = this;
+    this.#lose();
+    if (held || this.#released) await this.release();
+    // A request that is waiting at the node may still get the lock, which must then be released.
+    else await Promise.race([this.#waitEnded, sleep(1000, undefined, { ref: false })]);
+  }
+
+  async #waitForKey(waitMillis: number): Promise<void> {
+    const { timeoutMillis } = this.#calls;
+    let inTime = performance.now();
+    const deadline = inTime + waitMillis;
+    for (let atNodeMillis = 0; ;) {
+      if (this.signal.aborted) throw clientClosed();
+      const sent = performance.now();
+      if (await this.#take(atNodeMillis)) {
+        const renewable = performance.now() < sent + this.#ttlMillis / 2;
+        if (renewable && !this.signal.aborted) return this.#hold(sent);
+        await this.#delete(timeoutMillis);
+        if (performance.now() < inTime + timeoutMillis) continue;
+        throw new CairnError('DEADLINE_EXCEEDED', "The lock's ttlMillis is too short to renew it.");
+      }
+      inTime = performance.now();
+      if (inTime >= deadline) throw new CairnError('LOCK_BUSY', 'Another holder has the lock.');
+      const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // older nodes answer at once
+      if (atNodeMillis > 0 && pauseMillis > 0) await sleep(pauseMillis);
+      atNodeMillis = Math.min(
+        WAIT_AT_NODE_MILLIS,
+        deadline - inTime,
+        this.#ttlMillis / 8,
+        timeoutMillis / 8,
+      );
+    }
+  }
+
+  async #take(atNodeMillis: number): Promise<boolean> {
+    const request = { condition: { absent: true }, awaitDeleteMillis: Math.floor(atNodeMillis) };
+    try {
+      const { found, version, notMet } = await this.#put(request, this.#calls.timeoutMillis);
+      if (found && fromLong(found.ttlMillis) === 0n) {
+        throw new TypeError('the key has a value that never expires, so it is not a lock');
+      }
+      this.#token = fromLong(version);
+      return !notMet;
+    } catch (error) {
+      if (error instanceof CairnError && error.outcome !== 'NOT_APPLIED') await this.#delete(1000);
+      throw error;
+    }
+  }
+
+  #hold(sent: number): void {
+    this.#stop();
+    this.#heldUntil = sent + this.#ttlMillis * HELD_FRACTION;
+    this.#expiry = at(this.#heldUntil, () => this.#lose());
+    this.#renewal = at(sent + this.#ttlMillis / 3, () => void this.#renew());
+  }
+
+  async #renew(): Promise<void> {
+    const sent = performance.now();
+    if (!this.held) return;
+    const answer = await this.#put(this.ownership, this.#heldUntil - sent).catch(() => undefined);
+    if (!this.held) return;
+    if (!answer) this.#renewal = setTimeout(() => void this.#renew(), this.#ttlMillis / 10);
+    else if (answer.notMet) this.#lose();
+    else this.#hold(sent);
+  }
+
+  #lose(): void {
+    this.#stop();
+    this.#openLocks.delete(this);
+    if (!this.#released) this.#lost.abort(new CairnError('LOCK_LOST', 'The lock is lost.'));
+  }
+
+  #stop(): void {
+    this.#heldUntil = 0;
+    clearTimeout(this.#renewal);
+    clearTimeout(this.#expiry);
+  }
+
+  #put(request: Request<'Put'>, timeoutMillis: number): Promise<Response<'Put'>> {
+    const entry = { key: this.#key, value: this.#owner, ttlMillis: toLong(this.#ttlMillis) };
+    return this.#calls.writeNow('Put', { ...request, ...entry }, timeoutMillis);
+  }
+
+  async #delete(withinMillis: number): Promise<void> {
+    const timeoutMillis = Math.min(withinMillis, this.#calls.timeoutMillis);
+    // After a failure, the key expires by itself.
+    await this.#calls.writeNow('Delete', this.ownership, timeoutMillis).catch(requireFailure);
+  }
+}
+
+function at(time: number, task: () => void): NodeJS.Timeout {
+  return setTimeout(task, Math.max(0, time - performance.now()));
+}

@@ -1,0 +1,88 @@
+import type { Lock } from './lock';
+
+/** A key or value. Text is stored as UTF-8. */
+export type Data = string | Uint8Array;
+
+/** The defaults come from the environment variables of the `cairn` command. */
+export interface ConnectOptions {
+  /** Addresses as host:port, in an array or separated by commas. */
+  endpoints?: string | readonly string[];
+  /** The limit for each call with its retries; 15,000 by default. */
+  timeoutMillis?: number;
+  /** The path of the certificate authority's PEM file. It turns TLS on. */
+  tlsCa?: string;
+  tlsCertificate?: string;
+  tlsKey?: string;
+  token?: string;
+  tokenFile?: string;
+}
+
+export interface ReadOptions {
+  level?: 'strong' | 'eventual' | 'session';
+}
+
+export interface WriteOptions {
+  level?: 'strong' | 'eventual';
+}
+
+/** A write takes at most one condition. An explicit `undefined` throws. */
+export interface Conditions {
+  ifVersion?: bigint;
+  ifValue?: Data;
+}
+
+export interface DeleteOptions extends WriteOptions, Conditions {
+  ifPresent?: boolean;
+}
+
+export interface ExpiryOptions {
+  ttlMillis?: number;
+  /** An existing key keeps its expiry, and `ttlMillis` applies only to a new key. */
+  keepExpiry?: boolean;
+}
+
+export interface PutOptions extends DeleteOptions, ExpiryOptions {
+  ifAbsent?: boolean;
+}
+
+export interface IncrementOptions {
+  /** Applies only if the key is new. */
+  ttlMillis?: number;
+}
+
+/** The keys with a prefix, or from `start` up to but excluding `end`. */
+export interface KeyRange {
+  prefix?: Data;
+  start?: Data;
+  end?: Data;
+}
+
+export interface ClearOptions extends KeyRange, WriteOptions {}
+
+export interface TransactionScanOptions extends KeyRange {
+  limit?: number;
+  reverse?: boolean;
+}
+
+export interface ScanOptions extends TransactionScanOptions {
+  level?: 'strong' | 'eventual' | 'session' | 'one_moment';
+}
+
+export interface TransactOptions {
+  /** The commit fails with LOCK_LOST unless this lock is still held. */
+  lock?: Lock;
+}
+
+export interface LockOptions {
+  /** How long the lock outlives a holder that has died; 10,000 by default. */
+  ttlMillis?: number;
+  /** The call fails with LOCK_BUSY after this time. By default it waits without limit. */
+  waitMillis?: number;
+}
+
+export interface WatchOptions extends KeyRange {
+  /** Returns the existing entries first. */
+  snapshot?: boolean;
+  /** Continues an earlier watch. It takes precedence over `snapshot`. */
+  cursor?: Uint8Array;
+}

@@ -1,0 +1,142 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Decode, encode } from './arguments';
+import { Attempts, TRANSIENT } from './attempts';
+import type { Calls } from './calls';
+import type { Request, Stream } from './connection';
+import { CairnError, required, requireFailure } from './errors';
+import { fromLong } from './long';
+import type { Data } from './options';
+import { EMPTY, Range, successor } from './range';
+import type * as wire from './wire';
+
+const TYPES = [undefined, 'put', 'delete', 'expired', 'range_delete', 'entry'] as const;
+const HEARTBEAT_MILLIS = 500;
+const SILENCE_MILLIS = 3000;
+
+/** A committed change. */
+export interface Change<T = string> {
+  type: 'put' | 'delete' | 'expired' | 'range_delete' | 'entry';
+  key: T;
+  /** Undefined if keys were removed. */
+  value: T | undefined;
+  version: bigint;
+  /** Returns true if this changes the key. A `range_delete` affects many keys. */
+  affects(key: Data): boolean;
+}
+
+/** An async iterator of changes, which resumes after failures. Leaving its loop closes it. */
+export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
+  readonly #calls: Calls;
+  readonly #request: Request<'Watch'>;
+  readonly #decode: Decode<T>;
+  /** A generator, because it queues concurrent calls of `next`. */
+  readonly #changes = this.#read();
+  #attempts: Attempts;
+  #stream?: Stream<wire.WatchResponse>;
+  /** The next change comes last. */
+  #unread: wire.Change[] = [];
+  #previousCursor?: Buffer;
+  #closed = false;
+
+  /** @internal */
+  constructor(calls: Calls, request: Request<'Watch'>, decode: Decode<T>) {
+    this.#calls = calls;
+    this.#request = { ...request, grouped: true, heartbeatMillis: HEARTBEAT_MILLIS };
+    this.#decode = decode;
+    this.#attempts = new Attempts(calls.nodes, calls.timeoutMillis);
+  }
+
+  /** @internal */
+  async begin(): Promise<void> {
+    while (!(await this.#receive())); // the first message fixes the starting point
+  }
+
+  /** A position from which a new watch misses no change that this one has yet to return. */
+  get cursor(): Buffer {
+    return Buffer.from(
+      (this.#unread.length > 0 ? this.#previousCursor : this.#request.cursor) ?? EMPTY,
+    );
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  next(): Promise<IteratorResult<Change<T>, undefined>> {
+    return this.#changes.next();
+  }
+
+  return(): Promise<IteratorResult<Change<T>, undefined>> {
+    this.close();
+    return this.#changes.return(undefined);
+  }
+
+  /** Ends the iteration, also while it waits for a change. */
+  close(): void {
+    this.#closed = true;
+    this.#stream?.close();
+  }
+
+  async *#read(): AsyncGenerator<Change<T>, undefined> {
+    try {
+      while (!this.#closed && !this.#calls.nodes.closed) {
+        const change = this.#unread.pop();
+        if (change) yield this.#convert(change);
+        else await this.#receive().catch((error) => this.#outlast(error));
+      }
+    } finally {
+      this.close();
+    }
+  }
+
+  /** A watch that has begun keeps trying beyond the deadline of a call. */
+  async #outlast(error: unknown): Promise<void> {
+    requireFailure(error);
+    if (error.reason === 'CLIENT_CLOSED') return;
+    if (!TRANSIENT.includes(error.reason)) throw error;
+    await sleep(100);
+    this.#attempts = new Attempts(this.#calls.nodes, this.#calls.timeoutMillis);
+  }
+
+  /** Makes one attempt to read a message. */
+  async #receive(): Promise<boolean> {
+    try {
+      const leastMillis = this.#stream ? SILENCE_MILLIS : 0;
+      this.#stream ??= (await this.#attempts.connect()).stream('Watch', this.#request);
+      const message = await this.#stream.read(Math.max(leastMillis, this.#attempts.timeoutMillis));
+      if (!message) throw new CairnError('UNREACHABLE', 'The node has ended the watch.');
+      this.#attempts.onProgress();
+      this.#previousCursor = this.#request.cursor;
+      this.#unread = [...message.changes].reverse();
+      this.#request.snapshot = undefined;
+      this.#request.cursor = message.cursor;
+      return true;
+    } catch (error) {
+      requireFailure(error);
+      this.#stream?.close();
+      this.#stream = undefined;
+      if (!this.#closed) await this.#attempts.onFailure(error);
+      return false;
+    }
+  }
+
+  #convert(change: wire.Change): Change<T> {
+    const type = TYPES[change.type];
+    if (!type)
+      throw new CairnError(
+        'UNRECOGNISED',
+        'The node sent a new type of change: upgrade the client.',
+      );
+    const isRange = type === 'range_delete'; // its bounds need not be text
+    const keys = new Range(change.key, isRange ? change.end : successor(change.key));
+    const { data, version } = required(change.value);
+    this.#calls.nodes.offsets.onChange(keys, fromLong(version));
+    return {
+      type,
+      key: this.#decode(change.key, isRange),
+      value: type === 'put' || type === 'entry' ? this.#decode(data) : undefined,
+      version: fromLong(version),
+      affects: (key) => keys.has(encode(key, 'key')),
+    };
+  }
+}

@@ -1,0 +1,376 @@
+// The scenarios of server/clients/tests/run.py, in JavaScript. Some leave idle clients open, which
+// must not keep the process alive.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import {
+  ask,
+  connect,
+  countThrough,
+  ENDPOINTS,
+  equal,
+  fails,
+  FILES,
+  names,
+  next,
+  OPS,
+  P,
+  parallel,
+  secured,
+  until,
+} from './support.mjs';
+
+const [A, B, Z] = [P + 'a', P + 'b', P + 'z'];
+const LONG = { ttlMillis: 600_000 };
+const store = connect();
+const stored = (options) => names(store.keys({ prefix: P, ...options }));
+
+async function fill(letters, value = '1') {
+  for (const letter of letters) await store.put(P + letter, value);
+}
+
+const scenarios = {
+  async security() {
+    const ops = secured(OPS);
+    await ops.put(A, 'x'.repeat(5 << 20)); // more than gRPC's default limit
+    equal((await ops.get(A)).length, 5 << 20);
+    await fails('UNAUTHENTICATED', secured().put(A, '1'));
+    const distrustful = secured({ tlsCa: FILES + 'ops.crt', timeoutMillis: 3000 });
+    await fails('UNREACHABLE DEADLINE_EXCEEDED', distrustful.put(A, '1'));
+    const trust = { tlsCa: FILES + 'node.crt', timeoutMillis: 3000 };
+    const other = connect(process.env.UNCERTIFIED_ADDRESS, trust);
+    await fails('UNREACHABLE DEADLINE_EXCEEDED', other.get(A));
+    writeFileSync('token', 'revoked');
+    const rotated = secured({ tokenFile: 'token' });
+    await fails('UNAUTHENTICATED', rotated.get('site/a'));
+    writeFileSync('token', 'secret');
+    equal(await rotated.get('site/a'), undefined);
+    process.env.CAIRN_CLIENT_TLS_CA = FILES + 'node.crt';
+    process.env.CAIRN_CLIENT_TOKEN_FILE = FILES + 'site.token';
+    const site = secured({ tlsCa: undefined });
+    const watch = await site.watch({ prefix: 'site/' + P });
+    equal([await site.increment('site/' + P), (await next(watch)).value], [1, '1']);
+    await site.clear({ prefix: 'site/' + P });
+    await fails('PERMISSION_DENIED', site.put(A, '1'));
+    await fails('PERMISSION_DENIED', site.watch());
+    await site.close();
+  },
+
+  async stale_offset() {
+    // In turns, because the small window could not deduplicate a retry beside the others' writes.
+    await store.lock('turn', LONG);
+    const [idle, busy] = [secured(OPS), secured(OPS)];
+    for (const count of [1, 2, 3]) {
+      equal(await idle.increment(B), count);
+      // With a longer transaction than the window, even its own retry is in doubt.
+      await busy.transact((tx) => parallel(200, (i) => tx.put(Z + i, ''))).catch(() => {});
+    }
+  },
+
+  async reads_and_writes() {
+    equal([await store.get(A), await store.getEntry(A)], [undefined, undefined]);
+    const version = await store.put(A, '1');
+    equal(await store.getEntry(A), { key: A, value: '1', version, ttlMillis: undefined });
+    await store.put(Z, '2', { level: 'eventual' });
+    await until(async () => (await store.get(Z, { level: 'eventual' })) === '2');
+    equal(
+      [await store.exists(A), await store.delete(A), await store.delete(A)],
+      [true, true, true],
+    );
+    equal(await store.exists(A, { level: 'session' }), false);
+    const add = (delta) => store.increment(B, delta);
+    equal([await add(0), await add(5), await add(-5), await add(-1)], [0, 5, 0, -1]);
+    for (const one of ENDPOINTS.map((endpoint) => connect(endpoint))) {
+      for (let i = 0; i < 5; i++)
+        equal(`${await one.increment(A)}`, await one.get(A, { level: 'session' }));
+    }
+  },
+
+  async odd_data() {
+    const texts = ['user/10', 'user/11', 'grüße 🪨', '\0', ' \n', '\ufeffmark', '\ufffd', ''];
+    for (const text of texts) await store.put(P + text, text);
+    for (const text of texts) equal(await store.get(P + text), text);
+    const raw = Buffer.from(P + '\xff\xff', 'latin1');
+    const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
+    await store.put(raw, bytes);
+    equal(await store.binary.get(raw), Buffer.from(bytes));
+    equal(await store.binary.get(P), Buffer.alloc(0));
+    equal(await next(store.binary.keys({ prefix: raw })), raw);
+    await fails('NOT_TEXT', store.get(raw));
+    equal(await store.increment(A, 2n ** 63n - 1n), 2n ** 63n - 1n);
+    equal(await store.increment(B, -(2n ** 63n)), -(2n ** 63n));
+    await fails('NOT_A_NUMBER', store.increment(A));
+    await fails('UNSAFE_INTEGER', store.increment(B), 'APPLIED');
+    await fails('KEY_EMPTY', store.put('', '1'));
+    await fails('KEY_TOO_LARGE', store.put('k'.repeat(70_000), '1'));
+    await fails('VALUE_TOO_LARGE', store.put(A, Buffer.alloc(2 << 20)));
+    await fails('VALUE_TOO_LARGE', store.put(A, Buffer.alloc(5 << 20)));
+  },
+
+  async bad_arguments() {
+    await store.put(A, '1');
+    await fails(TypeError, store.put(A, '2', { ttl_millis: 5 }));
+    await fails(TypeError, store.put(A, '2', 5000));
+    await fails(TypeError, store.put(A, 2));
+    await fails(TypeError, store.put(A, '\ud800'));
+    await fails(TypeError, store.put(A, '2', { ifVersion: undefined }));
+    await fails(TypeError, store.put(A, '2', { ifPresent: true, ifValue: '1' }));
+    await fails(TypeError, store.setExpiry(A));
+    await fails(RangeError, store.put(A, '2', { ttlMillis: 0 }));
+    await fails(RangeError, store.put(A, '2', { level: 'session' }));
+    for (const delta of [1.5, NaN, 2 ** 53, 2n ** 63n])
+      await fails(RangeError, store.increment(A, delta));
+    await fails(RangeError, stored({ limit: -1 }));
+    for (const range of [undefined, P, {}, { prefix: '' }, { prefix: undefined }, { start: A }]) {
+      await fails(TypeError, store.clear(range));
+    }
+    await fails(TypeError, store.clear({ range: { prefix: P } }));
+    await fails(TypeError, store.clear({ prefix: P }, { end: A }));
+    await fails(TypeError, store.clearAll({ prefix: Z }));
+    await fails(TypeError, store.lock(A));
+    assert.throws(() => connect('http://' + ENDPOINTS[0]), TypeError);
+    assert.throws(() => connect(ENDPOINTS, { tlsCa: 'missing.crt' }), /missing.crt/);
+    equal(await store.get(A), '1');
+  },
+
+  async conditions() {
+    equal(await store.put(A, '1', { ifPresent: true }), undefined);
+    const version = await store.put(A, '', { ifAbsent: true });
+    equal(await store.put(A, '2', { ifAbsent: true }), undefined);
+    equal(await store.put(A, '2', { ifVersion: 2n ** 62n }), undefined);
+    const newer = await store.put(A, '2', { ifValue: '' });
+    assert(newer > version);
+    equal(await store.put(A, '3', { ifValue: '' }), undefined);
+    equal(await store.delete(A, { ifVersion: version }), false);
+    equal(await store.delete(A, { ifVersion: newer }), true);
+    equal(await store.delete(A, { ifPresent: true }), false);
+  },
+
+  async expiry() {
+    await store.put(A, '1', { ttlMillis: 3_600_000 });
+    await store.put(A, '2', { keepExpiry: true });
+    await store.increment(A, 1, { ttlMillis: 1000 });
+    assert((await store.getEntry(A)).ttlMillis > 3_000_000);
+    equal([await store.removeExpiry(A), (await store.getEntry(A)).ttlMillis], [true, undefined]);
+    equal(await store.setExpiry(A, 1, { ifValue: '0' }), false);
+    equal(await store.setExpiry(B, 1), false);
+    equal(await store.setExpiry(A, 1, { ifValue: '3' }), true);
+    await store.increment(B, 1, { ttlMillis: 10 });
+    await until(async () => (await stored()) === '');
+  },
+
+  async scans() {
+    await fill('abnz');
+    for (const level of ['strong', 'session', 'one_moment'])
+      equal(await names(store.scan({ prefix: P, level })), 'abnz');
+    equal(await stored({ reverse: true, limit: 3 }), 'znb');
+    equal(await names(store.keys({ start: B, end: Z })), 'bn');
+    equal([await stored({ limit: 0 }), await names(store.keys({ start: A, end: A }))], ['', '']);
+    equal((await next(store.scan({ prefix: P }))).value, '1');
+  },
+
+  async clear() {
+    await fill('abnyz');
+    await store.clear({ start: B, end: P + 'y' });
+    equal(await stored({ level: 'session' }), 'ayz');
+    await store.clear({ prefix: A });
+    await store.clear({ prefix: Z, level: 'eventual' });
+    await until(async () => (await stored()) === 'y');
+    await ask('meet');
+    await store.put('\0', '');
+    await store.clearAll();
+    await ask('meet');
+    equal(await names(store.keys()), '');
+  },
+
+  async transactions() {
+    await fill('bz');
+    const ended = await store.transact(async (tx) => {
+      tx.put(A, '5', LONG);
+      tx.increment(A, 2);
+      tx.delete(B);
+      tx.increment(Z);
+      tx.increment(Z);
+      equal(await Promise.all([tx.get(A), tx.exists(B), tx.get(Z)]), ['7', false, '3']);
+      return tx;
+    });
+    assert.throws(() => ended.put(A, 'late'), /has ended/);
+    assert((await store.getEntry(A)).ttlMillis);
+    const throwsOnStaleRead = async (tx) => {
+      if ((await tx.get(A)) === '7') {
+        await store.put(A, '8');
+        throw new Error(await tx.get(Z));
+      }
+      tx.put(B, 'never');
+      throw new RangeError();
+    };
+    await fails(RangeError, store.transact(throwsOnStaleRead));
+    equal((await store.transact((tx) => tx.scan({ prefix: P }))).flat(), [A, '8', Z, '3']);
+  },
+
+  async transaction_scans() {
+    // The intruder is written in every run, so a false conflict would never end.
+    async function scanBeside(intruder, options) {
+      await store.clear({ prefix: P });
+      await fill('bnx');
+      return store.transact(async (tx) => {
+        tx.delete(B);
+        tx.put(P + 'c', 'own');
+        await tx.scan({ prefix: P, limit: 1 });
+        const found = await names(new Map(await tx.scan({ prefix: P, ...options })).keys());
+        if (!found.includes(intruder)) await fill(intruder);
+        return found;
+      });
+    }
+    equal(await scanBeside('o', { limit: 2 }), 'cn');
+    equal(await scanBeside('d', { limit: 2 }), 'cd');
+    equal(await scanBeside('z', { limit: 9 }), 'cnxz');
+    equal(await scanBeside('o', { limit: 1, reverse: true }), 'x');
+    equal(await scanBeside('z', { limit: 1, reverse: true }), 'z');
+  },
+
+  async contention() {
+    async function move(tx) {
+      tx.put(A, `${Number((await tx.get(A)) ?? 0) - 1}`);
+      tx.put(Z, `${Number((await tx.get(Z)) ?? 0) + 1}`);
+    }
+    await parallel(8, () => store.transact(move));
+    equal([await store.get(A), await store.get(Z)], ['-8', '8']);
+  },
+
+  async watches() {
+    const range = { start: P, end: P + 'm' };
+    const version = await store.put(A, '');
+    // Until the replica has applied the put, it comes as a change.
+    await until(async () => {
+      for await (const change of await connect().watch({ prefix: A, snapshot: true })) {
+        if (change.version !== version) continue;
+        equal([change.key, change.value], [A, '']);
+        return change.type === 'entry';
+      }
+    });
+    const first = await store.watch(range);
+    await store.transact((tx) => [tx.delete(A), tx.put(B, '1', { ttlMillis: 10 })]);
+    await until(async () => (await next(first)).type === 'delete');
+    equal(await store.get(A, { level: 'session' }), undefined);
+    const watch = await store.watch({ ...range, cursor: first.cursor });
+    await until(async () => (await next(watch)).key === B);
+    equal((await next(watch)).type, 'expired');
+    await store.clear({ prefix: A });
+    const change = await next(watch);
+    equal([change.type, change.affects(A + '1'), change.affects(B)], ['range_delete', true, false]);
+    equal(await stored({ level: 'session' }), '');
+    await fails('INVALID_CURSOR', store.watch({ prefix: P, cursor: Buffer.from('nonsense') }));
+  },
+
+  async locks() {
+    const first = await store.lock(A, LONG);
+    await fails('LOCK_BUSY', store.lock(A, { waitMillis: 100 }));
+    await store.transact((tx) => tx.put(Z, '1'), { lock: first });
+    await first.release();
+    equal([first.held, first.signal.aborted, await store.exists(A)], [false, false, false]);
+    // A slow machine may lose the lock instead of renewing it.
+    await until(async () => {
+      const watch = await store.watch({ prefix: A });
+      const lock = await store.lock(A, { ttlMillis: 2000 });
+      assert(lock.token > first.token);
+      lock.signal.addEventListener('abort', () => watch.close());
+      await parallel(5, () => watch.next());
+      const { held } = lock;
+      await store.delete(A);
+      await until(() => lock.signal.aborted);
+      return held;
+    });
+  },
+
+  async shared_with_java() {
+    await ask('lock_in_java');
+    await fails('LOCK_BUSY', store.lock('shared/lock', { waitMillis: 0 }));
+    await ask('unlock_in_java');
+    await parallel(5, async () => {
+      const lock = await store.lock('shared/lock', LONG);
+      await store.put('shared/count', `${Number(await store.get('shared/count')) + 1}`);
+      await lock.release();
+    });
+    equal(100 + 5 * (await ask('meet')), await store.increment('shared/count', 0));
+  },
+
+  async paused_holder() {
+    const lock = await store.lock(P + 'lock', { ttlMillis: 2000 });
+    await ask('take_locks_from_paused_holders');
+    assert(!lock.held && BigInt(await store.get(P + 'token')) > lock.token);
+    await until(() => lock.signal.aborted);
+    await fails(
+      'LOCK_LOST',
+      store.transact((tx) => tx.put(Z, '1'), { lock }),
+    );
+    equal(await store.exists(Z), false);
+  },
+
+  async lost_response() {
+    let lossy = connect([process.env.LOSSY_PROXY, ENDPOINTS[1]]);
+    await lossy.transact((tx) => [tx.increment(Z), tx.put(A, 'lose-the-response')]);
+    equal(await store.get(Z), '1');
+    lossy = connect(process.env.LOSSY_PROXY);
+    const failed = fails('CLIENT_CLOSED', lossy.put(B, 'lose-the-response'), 'UNKNOWN');
+    await until(() => store.exists(B));
+    await lossy.close();
+    await failed;
+  },
+
+  async unreachable() {
+    const alone = connect(process.env.CLOSED_PORT, { timeoutMillis: 300 });
+    await parallel(200, () => fails('UNREACHABLE DEADLINE_EXCEEDED', alone.increment(A)));
+    await fails('UNREACHABLE DEADLINE_EXCEEDED', alone.watch());
+    equal(await connect([process.env.CLOSED_PORT, ...ENDPOINTS]).increment(A), 1);
+  },
+
+  /** A burst of promises, a reused buffer, a blocked event loop, and `require`. */
+  async runtime() {
+    equal(new Set(await parallel(400, () => store.increment(A))).size, 400);
+    const lock = await store.lock(B, { ttlMillis: 2000 });
+    const buffer = Buffer.from('old');
+    const put = store.put(Z, buffer);
+    buffer.write('new');
+    while (lock.held) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    await put;
+    await until(() => lock.signal.aborted);
+    equal([await store.get(A), await store.get(Z)], ['400', 'old']);
+    assert(createRequire(import.meta.url)('cairn-client').connect);
+  },
+
+  async close() {
+    const other = connect();
+    const lock = await other.lock(A, LONG);
+    const changes = names(await other.watch({ prefix: Z }));
+    await store.lock(B, LONG);
+    const waiter = other.lock(B).catch((error) => error.reason);
+    await next(other.scan({ prefix: P }));
+    await other.close();
+    await changes;
+    equal(await waiter, 'CLIENT_CLOSED');
+    equal([lock.signal.aborted, await store.exists(A)], [true, false]);
+    await fails('CLIENT_CLOSED', other.get(A));
+    await other.close();
+  },
+
+  async hung_node() {
+    await ask('lead_on_first_node');
+    await countThrough(store, 'pause_first_node');
+    equal(await connect().increment(A), 1);
+  },
+
+  async killed_leader() {
+    const letters = 'abcdefghijklmnopqrstuvwx';
+    await fill(letters, Buffer.alloc(300_000));
+    await ask('lead_on_first_node');
+    const lock = await store.lock('locks/' + P, LONG);
+    const scan = connect().scan({ prefix: P, limit: 23 });
+    equal((await next(scan)).key, A);
+    await countThrough(store, 'split_counters', 'kill_first_node');
+    equal([await names(scan), lock.held], [letters.slice(1, 23), true]);
+  },
+};
+
+await scenarios[process.argv[2]]();
+await store.close();
