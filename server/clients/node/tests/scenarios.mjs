@@ -16,6 +16,7 @@ import {
   OPS,
   P,
   parallel,
+  repeated,
   secured,
   until,
 } from './support.mjs';
@@ -161,8 +162,9 @@ const scenarios = {
 
   async scans() {
     await fill('abnz');
-    for (const level of ['strong', 'session', 'one_moment'])
+    for (const level of ['strong', 'session'])
       equal(await names(store.scan({ prefix: P, level })), 'abnz');
+    equal(await repeated(() => stored({ level: 'one_moment' })), 'abnz');
     equal(await stored({ reverse: true, limit: 3 }), 'znb');
     equal(await names(store.keys({ start: B, end: Z })), 'bn');
     equal([await stored({ limit: 0 }), await names(store.keys({ start: A, end: A }))], ['', '']);
@@ -174,7 +176,7 @@ const scenarios = {
     await store.clear({ start: B, end: P + 'y' });
     equal(await stored({ level: 'session' }), 'ayz');
     await store.clear({ prefix: A });
-    await store.clear({ prefix: Z, level: 'eventual' });
+    await repeated(() => store.clear({ prefix: Z, level: 'eventual' }));
     await until(async () => (await stored()) === 'y');
     await ask('meet');
     await store.put('\0', '');

@@ -37,6 +37,11 @@ export async function until(condition) {
   while (!(await condition())) await sleep(20); // run.py limits the time
 }
 
+/** For the two calls that a change of leader may fail. */
+export function repeated(call, retries = 5) {
+  return retries === 0 ? call() : call().catch(() => repeated(call, retries - 1));
+}
+
 export async function names(items) {
   let all = '';
   for await (const item of items) all += (item.key ?? item).replace(P, '');

@@ -21,6 +21,7 @@ from support import (
     fails,
     names,
     parallel,
+    repeated,
     secured,
     until,
 )
@@ -152,8 +153,9 @@ def expiry():
 
 def scans():
     fill("abnz")
-    for level in ("strong", "session", "one_moment"):
+    for level in ("strong", "session"):
         assert names(entry.key for entry in store.scan(P, level=level)) == "abnz"
+    assert repeated(lambda: names(store.keys(P, level="one_moment"))) == "abnz"
     assert names(store.keys(P, reverse=True, limit=3)) == "znb"
     assert names(store.keys(start=B, end=Z)) == "bn"
     assert names(store.keys(P, limit=0)) == names(store.keys(start=A, end=A)) == ""
@@ -165,7 +167,7 @@ def clear():
     store.clear(start=B, end=P + "y")
     assert names(store.keys(P, level="session")) == "ayz"
     store.clear(A)
-    store.clear(Z, level="eventual")
+    repeated(lambda: store.clear(Z, level="eventual"))
     until(lambda: names(store.keys(P)) == "y")
     ask("meet")
     store.put(b"\0", "")

@@ -44,6 +44,14 @@ def until(condition):
         time.sleep(0.02)
 
 
+def repeated(call):
+    """For the two calls that a change of leader may fail."""
+    for _ in range(5):
+        with contextlib.suppress(cairn_client.CairnError):
+            return call()
+    return call()
+
+
 def parallel(count, work):
     with ThreadPoolExecutor(min(count, 64)) as pool:
         return list(pool.map(work, range(count)))
