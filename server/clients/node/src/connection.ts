@@ -1,10 +1,17 @@
 // Single attempts of calls on one gRPC channel. Every failure leaves here as a CairnError.
 import * as grpc from '@grpc/grpc-js';
 import { Root, type Type } from 'protobufjs/light';
+import { Batch, type Field, FIELDS, MAX_REQUEST_BYTES } from './batch';
 import { CairnError, type Outcome } from './errors';
 import type { Long } from './long';
 import type { Credentials } from './settings';
-import { type Calls, schema } from './wire';
+import {
+  type Calls,
+  type ErrorInfo,
+  type PipelineFailure,
+  schema,
+  type WriteFailure,
+} from './wire';
 
 /** A message to send, in which every field is optional. */
 export type Draft<M> = M extends Buffer | Long
@@ -32,6 +39,8 @@ const OPTIONS = {
 const SERVICES: Partial<Record<Method, string>> = { Describe: 'Cluster', Watch: 'ChangeFeed' };
 const REFUSED = ['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED'];
 const BROKEN = ['UNAVAILABLE', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
+const OUTCOMES = [undefined, 'NOT_APPLIED', 'APPLIED_BELOW_LEVEL'];
+const BATCH_FROM_CALLS = 8;
 const types = Root.fromJSON({ nested: schema }).resolveAll();
 
 /** The channel to one endpoint. It keeps the process alive only while calls are in flight. */
@@ -40,6 +49,8 @@ export class Connection {
   readonly #client: grpc.Client;
   readonly #metadata: grpc.Metadata;
   readonly #inFlight = new Set<{ cancel(): void }>();
+  #calls = 0;
+  #batch?: Batch;
   #closed = false;
 
   constructor(
@@ -49,16 +60,46 @@ export class Connection {
     const [security, options] = credentials.forChannel(endpoint);
     this.#client = new grpc.Client(`dns:${endpoint}`, security, { ...OPTIONS, ...options });
     this.#metadata = credentials.metadata;
+    this.#metadata.set('cairn-forward', 'on'); // off by default for Pipeline
   }
 
-  call<M extends Method>(
+  async call<M extends Method>(
     method: M,
     request: Request<M>,
     timeoutMillis: number,
   ): Promise<Response<M>> {
+    const data = this.#serialize(method, request);
+    const busy = ++this.#calls >= BATCH_FROM_CALLS;
+    const field = busy && data.length <= MAX_REQUEST_BYTES && FIELDS[method];
+    try {
+      if (!field) return await this.#callAlone(method, data, timeoutMillis);
+      return decode(`${method}Response`, await this.#callInBatch(field, data, timeoutMillis));
+    } finally {
+      this.#calls--;
+    }
+  }
+
+  async #callInBatch(field: Field, data: Buffer, timeoutMillis: number): Promise<Buffer> {
+    if (!this.#batch?.accepts(timeoutMillis)) {
+      this.#batch = new Batch(
+        (request) => this.stream('Pipeline', request, timeoutMillis),
+        timeoutMillis,
+      );
+    }
+    const answer = await this.#batch.add(field, data);
+    if (answer instanceof CairnError) throw answer;
+    if (answer.failure) throw this.#translate(statusOf(answer.failure));
+    return answer[field];
+  }
+
+  #callAlone<M extends Method>(
+    method: M,
+    data: Buffer,
+    timeoutMillis: number,
+  ): Promise<Response<M>> {
     return new Promise((resolve, reject) => {
       const call = this.#client.makeUnaryRequest(
-        ...this.#prepare(method, request),
+        ...this.#prepare(method, data),
         { deadline: Date.now() + Math.ceil(timeoutMillis) },
         (error, response) => {
           this.#inFlight.delete(call);
@@ -70,8 +111,15 @@ export class Connection {
     });
   }
 
-  stream<M extends Method>(method: M, request: Request<M>): Stream<Response<M>> {
-    const call = this.#client.makeServerStreamRequest(...this.#prepare(method, request));
+  stream<M extends Method>(
+    method: M,
+    request: Request<M>,
+    limitMillis = Infinity,
+  ): Stream<Response<M>> {
+    const call = this.#client.makeServerStreamRequest(
+      ...this.#prepare(method, this.#serialize(method, request)),
+      { deadline: Date.now() + Math.ceil(limitMillis) },
+    );
     this.#inFlight.add(call);
     call.on('error', () => this.#inFlight.delete(call)); // read reports it
     const messages = call[Symbol.asyncIterator]() as AsyncIterator<Response<M>, undefined>;
@@ -99,8 +147,7 @@ export class Connection {
     };
   }
 
-  /** Returns the arguments that gRPC takes for any kind of call. */
-  #prepare<M extends Method>(method: M, request: Request<M>) {
+  #serialize<M extends Method>(method: M, request: Request<M>): Buffer {
     if (this.#closed) throw new CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
     const data = (types.get(`${method}Request`) as Type).encode(request).finish() as Buffer;
     if (data.length > this.maxMessageBytes) {
@@ -110,10 +157,14 @@ export class Connection {
         `The request has ${data.length} bytes; the limit is ${this.maxMessageBytes}.`,
       );
     }
+    return data;
+  }
+
+  /** Returns the arguments that gRPC takes for any kind of call. */
+  #prepare(method: Method, data: Buffer) {
     const path = `/cairn.v1.${SERVICES[method] ?? 'Kv'}/${method}`;
-    const decode = (bytes: Buffer): unknown =>
-      (types.get(`${method}Response`) as Type).decode(bytes);
-    return [path, (bytes: Buffer) => bytes, decode, data, this.#metadata] as const;
+    const parse = (bytes: Buffer): unknown => decode(`${method}Response`, bytes);
+    return [path, (bytes: Buffer) => bytes, parse, data, this.#metadata] as const;
   }
 
   #translate(error: Partial<grpc.ServiceError>): CairnError {
@@ -137,4 +188,22 @@ export class Connection {
     for (const call of this.#inFlight) call.cancel();
     this.#client.close();
   }
+}
+
+function decode<M>(type: string, data: Buffer): M {
+  return (types.get(type) as Type).decode(data) as M;
+}
+
+/** Returns the status that a separate call would have had. */
+function statusOf({ code, message, details }: PipelineFailure): grpc.StatusObject {
+  const metadata = new grpc.Metadata();
+  for (const { typeUrl, value } of details) {
+    if (typeUrl.endsWith('/google.rpc.ErrorInfo')) {
+      metadata.set('cairn-reason', decode<ErrorInfo>('ErrorInfo', value).reason);
+    } else if (typeUrl.endsWith('/cairn.v1.WriteFailure')) {
+      const { outcome } = decode<WriteFailure>('WriteFailure', value);
+      metadata.set('cairn-outcome', OUTCOMES[outcome] ?? 'UNKNOWN');
+    }
+  }
+  return { code, details: message, metadata };
 }

@@ -101,6 +101,7 @@ const scenarios = {
     equal(await store.increment(A, 2n ** 63n - 1n), 2n ** 63n - 1n);
     equal(await store.increment(B, -(2n ** 63n)), -(2n ** 63n));
     await fails('NOT_A_NUMBER', store.increment(A));
+    await parallel(32, () => fails('KEY_EMPTY', store.get(''))); // in batches
     await fails('UNSAFE_INTEGER', store.increment(B), 'APPLIED');
     await fails('KEY_EMPTY', store.put('', '1'));
     await fails('KEY_TOO_LARGE', store.put('k'.repeat(70_000), '1'));

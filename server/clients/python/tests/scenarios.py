@@ -100,6 +100,7 @@ def odd_data():
     assert store.increment(A, 2**63 - 1) == 2**63 - 1
     assert store.increment(B, -(2**63)) == -(2**63)
     fails("NOT_A_NUMBER", lambda: store.increment(A))
+    parallel(32, lambda _: fails("KEY_EMPTY", lambda: store.get("")))  # in batches
     fails("KEY_EMPTY", lambda: store.put("", "1"))
     fails("KEY_TOO_LARGE", lambda: store.put("k" * 70_000, "1"))
     fails("VALUE_TOO_LARGE", lambda: store.put(A, bytes(2 << 20)))

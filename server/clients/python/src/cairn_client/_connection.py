@@ -5,11 +5,14 @@ from __future__ import annotations
 import queue
 import sys
 import threading
+from collections.abc import Iterator
 from typing import Any, Generic, TypeVar
 
 import grpc
 from google.protobuf.message import Message
 
+from . import _wire as wire
+from ._batch import FIELDS, MAX_REQUEST_BYTES, Batch, trailers_of
 from ._errors import CairnError, Outcome
 from ._settings import Credentials
 
@@ -22,6 +25,8 @@ _OPTIONS = (
     ("grpc.use_local_subchannel_pool", 1),  # a new channel must not inherit a hung connection
     ("grpc.max_receive_message_length", -1),  # the nodes have the limits
 )
+_BATCH_FROM_CALLS = 8
+_CODES = {code.value[0]: code.name for code in grpc.StatusCode}
 _SERVICES = {"Describe": "Cluster", "Watch": "ChangeFeed"}
 _REFUSED = {"UNAUTHENTICATED", "PERMISSION_DENIED", "UNIMPLEMENTED"}
 _BROKEN = {"UNAVAILABLE", "CANCELLED", "INTERNAL", "UNKNOWN"}
@@ -36,6 +41,8 @@ class Connection:
         self.streams: set[Stream[Any]] = set()
         self._credentials = credentials
         self._methods: dict[type[Message], Any] = {}
+        self._in_flight: list[None] = []  # a counter that needs no lock
+        self._batch = Batch(self._pipeline, 0, threading.Event())
         if credentials.ca is None:
             self._channel = grpc.insecure_channel(f"dns:///{endpoint}", _OPTIONS)
         else:
@@ -46,11 +53,37 @@ class Connection:
 
     def call(self, request: Message, response: type[R], timeout: float) -> R:
         data = self._serialize(request)
+        self._in_flight.append(None)
         try:
+            busy = len(self._in_flight) >= _BATCH_FROM_CALLS
+            if busy and response in FIELDS and len(data) <= MAX_REQUEST_BYTES:
+                return response.FromString(self._call_in_batch(FIELDS[response], data, timeout))
             method = self._methods.get(response)
             if method is None:
                 method = self._methods[response] = self._channel.unary_unary(_path(response))
             return response.FromString(method(data, timeout, self._credentials.metadata))
+        except (grpc.RpcError, ValueError) as error:
+            raise self.translate(error) from None
+        finally:
+            self._in_flight.pop()
+
+    def _call_in_batch(self, field: str, data: bytes, timeout: float) -> bytes:
+        batch = self._batch
+        while (answer := batch.call(field, data, timeout)) is None:
+            batch = self._batch = Batch(self._pipeline, timeout, batch.done)
+        if answer.HasField("failure"):
+            failure = answer.failure
+            raise self._error(_CODES[failure.code], failure.message, trailers_of(failure))
+        return bytes(getattr(answer, field))
+
+    def _pipeline(
+        self, request: wire.PipelineRequest, timeout: float
+    ) -> Iterator[wire.PipelineResponse]:
+        metadata = (("cairn-forward", "on"), *(self._credentials.metadata or ()))
+        try:
+            method = self._channel.unary_stream(_path(wire.PipelineResponse))
+            for data in method(request.SerializeToString(), timeout, metadata):
+                yield wire.PipelineResponse.FromString(data)
         except (grpc.RpcError, ValueError) as error:
             raise self.translate(error) from None
 
@@ -75,8 +108,9 @@ class Connection:
         if isinstance(error, ValueError):  # another thread has closed the channel
             return CairnError("UNREACHABLE", f"{self.endpoint}: {error}", "UNKNOWN")
         trailers = dict(error.trailing_metadata() or ())
-        code = error.code().name
-        message = error.details()
+        return self._error(error.code().name, error.details(), trailers)
+
+    def _error(self, code: str, message: str, trailers: dict[str, Any]) -> CairnError:
         if "cairn-reason" in trailers:
             reason = trailers["cairn-reason"]
         elif code in _REFUSED or code == "DEADLINE_EXCEEDED":

@@ -3,6 +3,13 @@ from collections.abc import MutableSequence
 
 from google.protobuf.message import Message
 
+class ErrorInfo(Message):
+    reason: str
+    def __init__(
+        self,
+        reason: str | None = ...,
+    ) -> None: ...
+
 class DescribeRequest(Message):
     def __init__(
         self,
@@ -363,6 +370,27 @@ class ClearResponse(Message):
         seen: MutableSequence[Seen] | None = ...,
     ) -> None: ...
 
+class PipelineRequest(Message):
+    operations: MutableSequence[PipelineOperation]
+    def __init__(
+        self,
+        operations: MutableSequence[PipelineOperation] | None = ...,
+    ) -> None: ...
+
+class PipelineResponse(Message):
+    answers: MutableSequence[PipelineAnswer]
+    def __init__(
+        self,
+        answers: MutableSequence[PipelineAnswer] | None = ...,
+    ) -> None: ...
+
+class WriteFailure(Message):
+    outcome: int
+    def __init__(
+        self,
+        outcome: int | None = ...,
+    ) -> None: ...
+
 class ResponseHeader(Message):
     cluster_id: str
     node_id: str
@@ -521,6 +549,42 @@ class OptionalValue(Message):
         value: Value | None = ...,
     ) -> None: ...
 
+class PipelineOperation(Message):
+    id: int
+    get: bytes
+    exists: bytes
+    put: bytes
+    delete: bytes
+    increment: bytes
+    def __init__(
+        self,
+        id: int | None = ...,
+        get: bytes | None = ...,
+        exists: bytes | None = ...,
+        put: bytes | None = ...,
+        delete: bytes | None = ...,
+        increment: bytes | None = ...,
+    ) -> None: ...
+
+class PipelineAnswer(Message):
+    id: int
+    failure: PipelineFailure
+    get: bytes
+    exists: bytes
+    put: bytes
+    delete: bytes
+    increment: bytes
+    def __init__(
+        self,
+        id: int | None = ...,
+        failure: PipelineFailure | None = ...,
+        get: bytes | None = ...,
+        exists: bytes | None = ...,
+        put: bytes | None = ...,
+        delete: bytes | None = ...,
+        increment: bytes | None = ...,
+    ) -> None: ...
+
 class TxnPut(Message):
     key: bytes
     value: bytes
@@ -543,4 +607,24 @@ class TxnIncrement(Message):
         key: bytes | None = ...,
         delta: int | None = ...,
         ttl_millis: int | None = ...,
+    ) -> None: ...
+
+class PipelineFailure(Message):
+    code: int
+    message: str
+    details: MutableSequence[Any]
+    def __init__(
+        self,
+        code: int | None = ...,
+        message: str | None = ...,
+        details: MutableSequence[Any] | None = ...,
+    ) -> None: ...
+
+class Any(Message):
+    type_url: str
+    value: bytes
+    def __init__(
+        self,
+        type_url: str | None = ...,
+        value: bytes | None = ...,
     ) -> None: ...
