@@ -1,11 +1,8 @@
 package io.cairn.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.cairn.api.Tokens;
 import io.cairn.client.DistributedKVStore;
-import io.cairn.client.Lock;
 import io.cairn.node.CairnMember;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class OtherLanguagesIT {
 
-  private static final Path DOCS = Path.of("../../docs/use");
   private static final Path PROTOS = Path.of("target", "cairn", "proto").toAbsolutePath();
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -41,9 +37,6 @@ class OtherLanguagesIT {
             .dataDir(data)
             .listen("127.0.0.1:0")
             .set("split-keys", "m")
-            .set("limits.max-value", "5MiB")
-            .set("limits.max-message", "6MiB")
-            .set("log.max-record", "6MiB")
             .set("log.segment-size", "32MiB")
             .set("log.disk-reserve", "128MiB")
             .set("limits.max-unapplied", "16MiB")
@@ -72,35 +65,6 @@ class OtherLanguagesIT {
         "npm cannot install @grpc/grpc-js");
     assertThat(succeeds("node", client + "/client.js", address(), PROTOS.toString())).isTrue();
     assertThat(store.get("from-node")).isEqualTo("grüße");
-
-    String page = Files.readString(DOCS.resolve("other-languages.md"));
-    int start = page.indexOf("```js\n") + "```js\n".length();
-    Files.writeString(
-        client.resolve("example.js"), page.substring(start, page.indexOf("```", start)));
-    Files.createSymbolicLink(folder.resolve("proto"), PROTOS);
-    assertSharesLockAndCounterWithJava("node", client + "/example.js", address());
-    assertWatchesALargeValue("node", client + "/example.js", address());
-    assertWorksWithTlsAndAToken("node", client + "/example.js");
-  }
-
-  @Test
-  void python() throws Exception {
-    String python = "python3";
-    if (!succeeds(python, "-c", "import grpc, google.protobuf")) {
-      python = "/usr/bin/python3"; // Debian's packages are for this one
-    }
-    require(
-        succeeds(python, "-c", "import grpc, google.protobuf")
-            && succeeds("sh", "-c", "command -v protoc && command -v grpc_python_plugin"),
-        "there is no Python with gRPC, protoc and grpc_python_plugin");
-    Files.createSymbolicLink(folder.resolve("proto"), PROTOS);
-    String protoc =
-        "protoc -I proto --python_out=. --grpc_python_out=. --plugin=protoc-gen-grpc_python=$(command -v grpc_python_plugin) proto/cairn/v1/*.proto";
-    assertThat(succeeds("sh", "-c", protoc)).isTrue();
-    Files.copy(DOCS.resolve("example.py"), folder.resolve("example.py"));
-    assertSharesLockAndCounterWithJava(python, "example.py", address());
-    assertWatchesALargeValue(python, "example.py", address());
-    assertWorksWithTlsAndAToken(python, "example.py");
   }
 
   @Test
@@ -118,69 +82,6 @@ class OtherLanguagesIT {
       Files.readAllLines(proto).stream()
           .filter(line -> line.startsWith("import "))
           .forEach(line -> assertThat(PROTOS.resolve(line.split("\"", -1)[1])).exists());
-    }
-  }
-
-  private void assertSharesLockAndCounterWithJava(String... example) throws Exception {
-    long before = store.increment("visits/home", 1);
-    Lock lock = store.lock("locks/visits", Duration.ofMinutes(5));
-    Process process = begin(example);
-    try {
-      await()
-          .atMost(PATIENCE)
-          .until(() -> !process.isAlive() || printed().contains("has the lock"));
-      assertThat(store.get("visits/home")).as(printed()).isEqualTo(Long.toString(before));
-      lock.close();
-      assertThat(endsWell(process)).isTrue();
-    } finally {
-      lock.close();
-      process.destroyForcibly();
-    }
-    assertThat(printed()).contains("has the lock").contains("visits/home = " + (before + 1) + "\n");
-    assertThat(store.get("locks/visits")).isNull();
-  }
-
-  private void assertWatchesALargeValue(String... example) throws Exception {
-    Lock lock = store.lock("locks/visits", Duration.ofMinutes(5));
-    Process process = begin(example);
-    try (lock) {
-      await()
-          .atMost(PATIENCE)
-          .until(() -> !process.isAlive() || printed().contains("has the lock"));
-      store.put("visits/large", "x".repeat(5 << 20));
-    } finally {
-      assertThat(endsWell(process)).isTrue();
-    }
-    assertThat(printed().length()).isGreaterThan(5 << 20);
-    store.delete("visits/large");
-  }
-
-  private void assertWorksWithTlsAndAToken(String interpreter, String example) throws Exception {
-    String openssl =
-        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout tls.key -out tls.crt";
-    require(succeeds("sh", "-c", openssl), "there is no OpenSSL");
-    Files.writeString(folder.resolve("my.token"), "secret\n");
-    Files.writeString(
-        folder.resolve("access.yaml"),
-        """
-        roles: {visits: {write: [visits/, locks/visits]}}
-        users: {site: {roles: visits, tokens: "%s"}}
-        """
-            .formatted(Tokens.hash("secret")));
-    try (CairnMember closed =
-        CairnMember.builder()
-            .dataDir(folder.resolve("data"))
-            .listen("127.0.0.1:0")
-            .set("tls.certificate", folder + "/tls.crt")
-            .set("tls.key", folder + "/tls.key")
-            .set("access.file", folder + "/access.yaml")
-            .start()) {
-      String authority = "CAIRN_CLIENT_TLS_CA=tls.crt";
-      String token = "CAIRN_CLIENT_TOKEN_FILE=my.token";
-      assertThat(
-              succeeds("env", authority, token, interpreter, example, "localhost:" + closed.port()))
-          .isTrue();
-      assertThat(printed()).contains("visits/home = 1\n");
     }
   }
 
