@@ -1,8 +1,15 @@
 package io.cairn.benchmarks;
 
 import io.cairn.client.CairnClient;
+import io.cairn.rig.Waits;
 import io.cairn.rig.load.Lanes;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.SetSetting;
+import io.cairn.v1.ShardDescription;
+import io.cairn.v1.TransferLeadership;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -28,6 +35,9 @@ import org.openjdk.jmh.annotations.Warmup;
 public class SpreadBenchmark {
   private static final int IN_FLIGHT = 256;
 
+  /** Small batches lose the most when several leaders divide them. */
+  private static final int FEW_IN_FLIGHT = 16;
+
   @Param({"1", "24"})
   int shards;
 
@@ -46,6 +56,35 @@ public class SpreadBenchmark {
     }
   }
 
+  /** Moves all leaders to one node, as placement does after half a minute of load. */
+  @State(Scope.Benchmark)
+  public static class OneLeader {
+    @Setup
+    public void gather(SpreadBenchmark benchmark) {
+      CairnClient operator = benchmark.client;
+      SetSetting.Builder hold = SetSetting.newBuilder().setName("placement-hold").setValue("on");
+      operator.change(ChangeRequest.newBuilder().setSetSetting(hold).build());
+      if (!Waits.until(Duration.ofMinutes(1), 500, () -> tryGather(operator))) {
+        throw new IllegalStateException("the leaders did not move: " + operator.describe());
+      }
+    }
+
+    private static boolean tryGather(CairnClient operator) {
+      List<ShardDescription> elsewhere =
+          operator.describe().getShardsList().stream()
+              .filter(shard -> shard.getLeader() != 1)
+              .toList();
+      if (!elsewhere.isEmpty()
+          && elsewhere.stream().allMatch(shard -> shard.getInSyncReplicasList().contains(1))) {
+        operator.change(
+            ChangeRequest.newBuilder()
+                .setTransfer(TransferLeadership.newBuilder().setTo(1))
+                .build());
+      }
+      return elsewhere.isEmpty();
+    }
+  }
+
   @TearDown
   public void stop() {
     client.close();
@@ -54,9 +93,19 @@ public class SpreadBenchmark {
 
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
+  public void gatheredPut(OneLeader unused) throws InterruptedException {
+    putWith(FEW_IN_FLIGHT);
+  }
+
+  @Benchmark
+  @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void put() throws InterruptedException {
+    putWith(IN_FLIGHT);
+  }
+
+  private void putWith(int inFlight) throws InterruptedException {
     Lanes.run(
-        IN_FLIGHT,
+        inFlight,
         RawGrpcEcho.OPERATIONS,
         (number, answer) -> {
           Planted.maybeSlowDown();
