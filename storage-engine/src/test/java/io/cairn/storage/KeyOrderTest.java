@@ -78,7 +78,10 @@ class KeyOrderTest {
           store.apply(batch, version);
           batch.clear();
           List<String> expected =
-              versions.keySet().stream().filter(each -> versions.get(each) > 0).sorted().toList();
+              versions.keySet().stream()
+                  .filter(each -> versions.getOrDefault(each, 0L) > 0)
+                  .sorted()
+                  .toList();
           assertThat(StoreTesting.scan(store, ScanRange.all())).hasSameSizeAs(expected);
           for (String each : expected) {
             assertThat(Objects.requireNonNull(store.get(bytes(each))).version())
