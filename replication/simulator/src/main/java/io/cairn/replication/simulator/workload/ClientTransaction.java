@@ -251,6 +251,7 @@ final class ClientTransaction {
           case INCREMENT ->
               Long.toString(write.delta() + (before == null ? 0 : Long.parseLong(before.value())));
           case DELETE, CLEAR -> null;
+          case SET_EXPIRY, EXTEND_EXPIRY -> throw new Failure("a transaction has " + write.kind());
         };
     world.countIf(write.kind() == Command.Write.Kind.INCREMENT, Event.INCREMENTS);
     Ledger.Change change = ledger.of(key).get(version);
