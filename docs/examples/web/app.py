@@ -62,8 +62,12 @@ class Handler(BaseHTTPRequestHandler):
     do_POST = do_GET
 
 
+class Server(ThreadingHTTPServer):
+    request_queue_size = 128  # the default of 5 resets connections in a burst
+
+
 load_settings()
 threading.Thread(target=follow_settings, daemon=True).start()
-server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler)
+server = Server(("127.0.0.1", int(sys.argv[1])), Handler)
 print("Listening on port", server.server_port)
 server.serve_forever()

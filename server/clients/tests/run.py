@@ -82,6 +82,9 @@ class Stage:
             "LOSSY_PROXY": LossyProxy(self.first).address,
             "CLOSED_PORT": f"127.0.0.1:{closed_port.getsockname()[1]}",
         }
+        # The clients must ignore a proxy for the web.
+        self.environment["http_proxy"] = f"http://{self.environment['CLOSED_PORT']}"
+        self.environment["no_proxy"] = ""
         self.store = stack.enter_context(cairn_client.connect(addresses[::-1], timeout=120))
 
     def play(self, scenario):

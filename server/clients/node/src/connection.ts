@@ -32,6 +32,7 @@ export interface Stream<R> {
 const OPTIONS = {
   'grpc.enable_retries': 0,
   'grpc.enable_channelz': 0,
+  'grpc.enable_http_proxy': 0, // a proxy for the web rarely reaches the nodes
   'grpc.service_config_disable_resolution': 1,
   'grpc.use_local_subchannel_pool': 1, // a new channel must not inherit a hung connection
   'grpc.max_receive_message_length': -1, // the nodes have the limits

@@ -22,6 +22,7 @@ R = TypeVar("R", bound=Message)
 _OPTIONS = (
     ("grpc.enable_retries", 0),
     ("grpc.enable_channelz", 0),
+    ("grpc.enable_http_proxy", 0),  # a proxy for the web rarely reaches the nodes
     ("grpc.use_local_subchannel_pool", 1),  # a new channel must not inherit a hung connection
     ("grpc.max_receive_message_length", -1),  # the nodes have the limits
 )
