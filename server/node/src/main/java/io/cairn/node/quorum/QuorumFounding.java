@@ -8,100 +8,60 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
+import io.cairn.peer.v1.SeatAnswer;
+import io.cairn.peer.v1.SeatRequest;
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.quorum.FoundingRecord;
+import io.cairn.replication.core.quorum.MemberAnswer;
+import io.cairn.replication.core.quorum.MemberHost;
+import io.cairn.replication.core.quorum.MemberLife;
+import io.cairn.replication.core.quorum.MemberState;
 import io.cairn.replication.metadata.QuorumFiles;
 import io.cairn.replication.metadata.RatisMetadata;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides how this member of the metadata quorum starts: as a founder, as a new member, or as the
- * member that it was before.
- *
- * <p>A founder starts with no record of earlier votes. So a member may found a quorum only if it
- * was never part of one. An empty disk does not prove that, because it may have been wiped. The
- * member therefore asks all others, which answer from their own disks. If none has started yet, or
- * all that have started list this disk as a founder ({@link FoundingRecord}), it founds the quorum
- * with them. If one has started without this disk, the quorum is older than the disk. Then the
- * controller removes the lost member, this node starts as a joining one, and the controller adds it
- * ({@link QuorumSeat}). (In Kafka, the operator distinguishes these cases when formatting the disk;
- * in etcd, with a setting.)
- *
- * <p>A member whose disk was part of the quorum also asks before it votes again, because the disk
- * may be an old copy that has forgotten votes ({@link NewestStarts}). Together with this member,
- * those that answer must be a majority. Without a majority there is no quorum anyway.
- *
- * <p>Everything runs on the quorum's thread.
+ * Runs {@link MemberLife} on the quorum's thread, and carries out its effects with files, gRPC
+ * calls and Ratis.
  */
-final class QuorumFounding {
+final class QuorumFounding implements MemberHost {
+
   private static final Logger LOG = LoggerFactory.getLogger(QuorumFounding.class);
-  private static final long AGAIN_MILLIS = 300;
-  private static final int ROUNDS_PER_COMPLAINT = 30;
+
   private static final long ANSWER_SECONDS = 5;
 
-  /** How often a member without a controller asks whether it is still a member. */
-  private static final long ALONE_MILLIS = 1_000;
+  /** Long, because adding a member waits until that member has caught up. */
+  private static final long SEAT_SECONDS = 20;
 
-  private static final int ROUNDS_AFTER_REMOVAL = 10;
+  private static final String CANNOT_KEEP = "This node can no longer keep the cluster's metadata";
 
-  private static final long FULL_DISK_MILLIS = 1_000;
-
-  /**
-   * Rounds of asking the other members, after which this member starts without the check for an old
-   * copy. No answer ever arrives if all configured members have been replaced.
-   */
-  private static final int ROUNDS_UNCHECKED = 33;
+  private interface DiskStep {
+    void run() throws IOException;
+  }
 
   private final Path directory;
-  private final Set<Long> earlierStarts;
   private final NewestStarts newestStarts;
   private final QuorumPeers peers;
   private final RatisMetadata metadata;
-  private final QuorumSeat seat;
-  private final TakenNodeId taken;
   private final Predicate<Throwable> isFullDisk;
   private final FailStop failStop;
-  private final Map<Integer, FoundingAnswer> answers = new TreeMap<>();
-
-  /** The record on disk. */
-  private volatile @Nullable FoundingRecord record;
-
-  /** The founding record that still has to be written. A full disk can delay that. */
-  private @Nullable FoundingRecord decided;
-
-  private int rounds;
-
-  /** True once a member has answered that the quorum was founded without this disk. */
-  private volatile boolean isLate;
-
-  /** The members whose answers confirm that this data directory is not an old copy. */
-  private final Set<Integer> checkedBy = new HashSet<>();
-
-  /** True once this member runs and may vote. */
-  private boolean begun;
-
-  /**
-   * Rounds of {@link #askWhileAlone} since this member was removed from the quorum or ended without
-   * a reason; 0 while it runs.
-   */
-  private int roundsRemoved;
-
-  /** True if the quorum data on this disk is no longer valid and will be set aside. */
-  private boolean beginsAnew;
+  private final MemberLife life;
 
   private volatile @Nullable String damage;
 
@@ -117,360 +77,326 @@ final class QuorumFounding {
       QuorumPeers peers,
       RatisMetadata metadata,
       Predicate<Throwable> isFullDisk,
-      FailStop failStop) {
+      FailStop failStop)
+      throws IOException {
     this.directory = directory;
-    this.earlierStarts = earlierStarts;
     this.newestStarts = newestStarts;
     this.peers = peers;
     this.metadata = metadata;
     this.isFullDisk = isFullDisk;
     this.failStop = failStop;
-    seat = new QuorumSeat(peers, metadata);
-    taken = new TakenNodeId(peers.hello().getNodeId(), peers.failureTimeoutMillis(), failStop);
+    Set<Long> starts = new HashSet<>(earlierStarts);
+    starts.add(peers.hello().getIncarnation());
+    MemberLife.Disk disk =
+        new MemberLife.Disk(
+            FoundingFile.intactOrNull(directory),
+            FoundingFile.hasQuorumData(directory),
+            newestStarts.existed(),
+            starts);
+    damage = disk.hasLostRaftFiles() ? directory + " is missing or has lost its data" : null;
+    List<Integer> others = peers.others().stream().map(NodeConfig.Member::nodeId).toList();
+    life = new MemberLife(others, disk, peers.failureTimeoutMillis(), this);
+  }
 
+  /** Starts the member at once if there are no other members to ask. */
+  synchronized void beginIfAlone() throws IOException {
     if (!peers.others().isEmpty()) {
-      metadata.whenDamaged(findings -> peers.later(() -> onDamaged(findings), 0));
-      metadata.whenRemoved(() -> peers.later(() -> roundsRemoved = 1, 0));
+      return;
+    }
+    if (damage != null) {
+      throw new IOException(damage + ". " + QuorumFiles.CURE);
+    }
+    try {
+      life.tick();
+    } catch (UncheckedIOException failed) {
+      throw Objects.requireNonNull(failed.getCause());
     }
   }
 
-  /** Reads the founding record. Starts the member at once if there are no other members to ask. */
-  void beginIfKnown() throws IOException {
-    FoundingRecord known = FoundingRecord.intactOrNull(directory);
-    if (FoundingRecord.hasQuorumData(directory)) {
-      // A member with data runs alike whether it has founded or joined.
-      known = known == null ? new FoundingRecord(!peers.others().isEmpty(), Map.of()) : known;
-    } else if (newestStarts.existed()) {
-      damage = directory + " is missing or has lost its data";
-      if (peers.others().isEmpty()) {
-        throw new IOException(damage + ". " + QuorumFiles.CURE);
-      }
-      known = new FoundingRecord(true, Map.of()); // written once the old seat is vacated
-    } else if (known == null && peers.others().isEmpty()) {
-      peers.randomId().note(peers.randomId().ofFounders(List.of()));
-      known = new FoundingRecord(false, Map.of());
-      known.write(directory);
-    }
-    record = known;
-    if (known != null && peers.others().isEmpty()) {
-      run(known);
-    }
-  }
-
-  private void run(FoundingRecord how) throws IOException {
-    begun = true;
-    metadata.useId(peers.randomId().get());
-    if (how.joined()) {
-      metadata.join();
-    } else {
-      metadata.begin();
-    }
-    check().forEach(finding -> LOG.warn("The node repairs damaged metadata: {}", finding));
-  }
-
-  /**
-   * Asks the other members until this node runs as a member. Call it once they can call this node.
-   */
+  /** Begins to ask the other members. Call it once they can call this node. */
   void start() {
-    FoundingRecord known = record;
+    if (peers.others().isEmpty()) {
+      return;
+    }
+    metadata.whenDamaged(findings -> peers.later(() -> onDamaged(findings), 0));
+    metadata.whenRemoved(() -> peers.later(() -> input(life::onRemoved), 0));
     String lost = damage;
     if (lost != null) {
       peers.later(() -> onDamaged(lost), 0);
-    } else if (known == null) {
+    } else if (!isFounded()) {
       LOG.info("This disk has no part of the metadata quorum yet: asks the other members");
-      peers.later(this::ask, 0);
-    } else if (!begun) {
-      peers.later(this::askWhetherOld, 0);
     }
-    if (!peers.others().isEmpty()) {
-      peers.later(this::askWhileAlone, ALONE_MILLIS);
-    }
+    peers.later(this::tick, 0);
   }
 
-  private void askWhetherOld() {
-    if (begun || beginsAnew || failStop.hasFailed()) {
-      return;
-    }
-    if (rounds++ == ROUNDS_UNCHECKED) {
-      LOG.warn("No other member of the metadata quorum answers: this one begins all the same");
-      beginAgain();
-      return;
-    }
-    ask((other, answer) -> onChecked(other));
-    peers.later(this::askWhetherOld, AGAIN_MILLIS);
+  private void tick() {
+    input(life::tick);
+    peers.later(this::tick, MemberLife.TICK_MILLIS);
   }
 
-  private void onChecked(NodeConfig.Member other) {
-    checkedBy.add(other.nodeId());
-    if (!begun
-        && !beginsAnew
-        && !failStop.hasFailed()
-        && checkedBy.size() >= peers.others().size() / 2) {
-      beginAgain();
-    }
+  private void onDamaged(String findings) {
+    damage = findings;
+    LOG.warn("This member of the metadata quorum joins it anew, because {}", findings);
+    input(life::onDamaged);
   }
 
-  /** Starts the member as a founder or as a joining member, as its {@link FoundingRecord} says. */
-  private void beginAgain() {
-    FoundingRecord known = Objects.requireNonNull(record);
+  /** The timer would swallow an exception, and leave the member halfway through a step. */
+  private synchronized void input(Runnable input) {
     try {
-      run(known);
-    } catch (IOException failed) {
-      failStop.fail("The cluster's metadata cannot be opened", failed);
-      return;
-    }
-    if (known.joined()) {
-      peers.later(this::takeSeat, 0);
-    }
-  }
-
-  private void takeSeat() {
-    seat.take(() -> !beginsAnew);
-  }
-
-  private boolean isOld(FoundingAnswer answer) {
-    long newest = answer.getNewestStart();
-    return newest != 0
-        && newest != peers.hello().getIncarnation()
-        && !earlierStarts.contains(newest);
-  }
-
-  /**
-   * While this node knows no controller, asks the others whether it is still a member. No node
-   * calls a member that an operator removed while it was down or out of reach, so it would wait for
-   * a controller forever.
-   */
-  private void askWhileAlone() {
-    if (roundsRemoved > 0 && roundsRemoved++ > ROUNDS_AFTER_REMOVAL) {
+      if (!failStop.hasFailed()) {
+        input.run();
+      }
+    } catch (UncheckedIOException failed) {
       failStop.fail(
-          "This node can no longer keep the cluster's metadata",
-          new IllegalStateException(
-              "this node's part in the metadata quorum has ended, and no other node reports"
-                  + " that this one was forgotten: see the log above, and start it on an empty data"
-                  + " directory if another has its place"));
-      return;
-    }
-    if (isAlone()) {
-      ask((other, answer) -> onAnswerWhileAlone(answer));
-    }
-    peers.later(this::askWhileAlone, ALONE_MILLIS);
-  }
-
-  private boolean isAlone() {
-    return record != null
-        && !beginsAnew
-        && (roundsRemoved > 0 || metadata.controllerOrNone() == NodeMetadata.NONE);
-  }
-
-  private void onAnswerWhileAlone(FoundingAnswer answer) {
-    if (answer.getAskerForgotten() && isAlone()) {
-      LOG.warn("The cluster has forgotten this node: it joins again");
-      roundsRemoved = 0;
-      beginAnew();
-    } else if (roundsRemoved > 0 && (answer.getNewestStart() != 0 || !wasRegistered())) {
-      // It was removed for a repair, which a crash has interrupted. A disk that was never
-      // registered asks as an empty one does: the controller refuses if another has its place.
-      seat.maybeVacate(this::onVacated);
+          "The cluster's metadata cannot be opened", Objects.requireNonNull(failed.getCause()));
+    } catch (RuntimeException | Invariant.Violation failed) {
+      failStop.fail(CANNOT_KEEP, failed);
     }
   }
 
-  private boolean wasRegistered() {
-    return newestStarts.of(peers.hello().getNodeId(), PeerCodec.uuid(peers.hello().getStoreId()))
-        != 0;
+  void close() {
+    peers.close();
   }
 
-  /** True if the disk records how it became part of a quorum. Any thread. */
+  // For any thread
+
+  /** True if the disk records how it became part of a quorum. */
   boolean isFounded() {
-    return record != null;
+    return life.recordOrNull() != null;
   }
 
   boolean isLate() {
-    return isLate;
+    return life.isLate();
   }
 
-  /** True if the disk is that of another founder, or a node's newest. Any thread. */
+  /** True if the disk is that of another founder, or a node's newest. */
   boolean knows(IsrMember disk) {
-    FoundingRecord known = record;
     return newestStarts.of(disk.nodeId(), disk.storeId()) != 0
-        || (known != null && disk.storeId().equals(known.stores().get(disk.nodeId())));
+        || life.foundingFor(disk) == MemberAnswer.Founding.WITH_ASKER;
   }
 
-  /** Answers another member's question of how the quorum was founded. Any thread. */
+  /** Returns the damage that keeps this member from voting, or null. */
+  @Nullable String damageOrNull() {
+    return damage;
+  }
+
+  /** Rewrites the damaged ones of its files, and names them. Only while the member runs. */
+  synchronized List<String> check() {
+    List<String> findings = new ArrayList<>(newestStarts.check());
+    findings.addAll(FoundingFile.check(Objects.requireNonNull(life.recordOrNull()), directory));
+    return findings;
+  }
+
+  /** Answers another member's {@link #ask}. */
   FoundingAnswer answer(int nodeId, UUID storeId) {
-    FoundingRecord known = record;
-    Founding founding =
-        known == null
-            ? Founding.FOUNDING_NOT_BEGUN
-            : storeId.equals(known.stores().get(nodeId))
-                ? Founding.FOUNDING_WITH_ASKER
-                : Founding.FOUNDING_WITHOUT_ASKER;
+    NodeMetadata rival = QuorumSeats.rivalOrNull(nodeId, storeId, metadata.current());
     return FoundingAnswer.newBuilder()
-        .setFounding(founding)
+        .setFounding(
+            switch (life.foundingFor(new IsrMember(nodeId, storeId))) {
+              case NOT_BEGUN -> Founding.FOUNDING_NOT_BEGUN;
+              case WITH_ASKER -> Founding.FOUNDING_WITH_ASKER;
+              case WITHOUT_ASKER -> Founding.FOUNDING_WITHOUT_ASKER;
+            })
         .setStoreId(peers.hello().getStoreId())
         .setAskerForgotten(metadata.current().forgotten().contains(nodeId))
         .setNewestStart(newestStarts.of(nodeId, storeId))
         .setLevel(metadata.current().level())
         .setRandomId(peers.randomId().get())
         .setNewestLevel(CairnVersion.release().newestLevel())
-        .setTakenAt(TakenNodeId.addressOf(nodeId, storeId, metadata))
+        .setTakenAt(rival != null && knowsController() ? rival.peerAddress() : "")
         .build();
   }
 
-  private void ask() {
-    if (record != null || decided != null || failStop.hasFailed()) {
-      return;
-    }
-    taken.onRound(AGAIN_MILLIS);
-    if (++rounds % ROUNDS_PER_COMPLAINT == 0) {
-      complain();
-    }
-    answers.clear();
-    ask(this::onAnswer);
-    peers.later(this::ask, AGAIN_MILLIS);
-  }
+  // Calls
 
-  private void complain() {
-    if (isLate) {
-      LOG.warn(
-          "The cluster is older than this disk. This node waits for the controller to take it in,"
-              + " which needs a majority of the metadata quorum without this node");
-    } else {
-      LOG.warn(
-          "The metadata quorum waits for an answer of {}: a new cluster begins when all its members"
-              + " have been started",
-          peers.others().stream().filter(m -> !answers.containsKey(m.nodeId())).toList());
-    }
-  }
-
-  private void ask(BiConsumer<NodeConfig.Member, FoundingAnswer> onAnswer) {
-    for (NodeConfig.Member other : peers.others()) {
-      peers
-          .stub(other, ANSWER_SECONDS)
-          .askFounding(
-              FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
-              peers.<FoundingAnswer>answer(
-                  answer -> {
-                    if (!LevelCheck.passes(answer.getLevel(), failStop)) {
-                      return;
-                    }
-                    if (isOld(answer)) {
-                      failStop.fail(
-                          "The data directory is an old copy",
-                          new OldCopyException(peers.hello().getNodeId()));
-                    } else {
-                      onAnswer.accept(other, answer);
-                    }
-                  },
-                  () -> {}));
-    }
+  @Override
+  public void ask(int nodeId) {
+    NodeConfig.Member other = peers.other(nodeId);
+    peers
+        .stub(other, ANSWER_SECONDS)
+        .askFounding(
+            FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
+            peers.answer(answer -> onAnswer(other, answer), () -> {}));
   }
 
   private void onAnswer(NodeConfig.Member other, FoundingAnswer answer) {
-    if (record != null || decided != null) {
+    if (!LevelCheck.passes(answer.getLevel(), failStop)) {
       return;
     }
-    // A disk that has registered may have voted, even if it has lost all record of that.
-    switch (answer.getNewestStart() == 0 ? answer.getFounding() : Founding.FOUNDING_WITHOUT_ASKER) {
-      case FOUNDING_WITHOUT_ASKER -> {
-        isLate = true;
-        taken.onAnswer(answer.getTakenAt());
-        seat.maybeVacate(this::onVacated);
-      }
-      case FOUNDING_NOT_BEGUN, FOUNDING_WITH_ASKER -> {
-        answers.put(other.nodeId(), answer);
-        if (answers.size() == peers.others().size()) {
-          found();
-        }
-      }
-      default -> LOG.warn("{} gives an answer that is not understood: upgrade this node", other);
-    }
-  }
-
-  private void found() {
-    Map<Integer, UUID> stores = new TreeMap<>();
-    answers.forEach((nodeId, each) -> stores.put(nodeId, PeerCodec.uuid(each.getStoreId())));
-    LOG.info("Founds the metadata quorum with nodes {}", stores.keySet());
-    decide(new FoundingRecord(false, stores), peers.randomId().ofFounders(answers.values()));
-  }
-
-  private void onVacated(String randomId) {
-    if ((record == null && decided == null) || beginsAnew || roundsRemoved > 0) {
-      beginsAnew = false;
-      roundsRemoved = 0;
-      LOG.info("The metadata quorum is older than this disk: this node joins it");
-      decide(new FoundingRecord(true, Map.of()), randomId);
-    }
-  }
-
-  private void onDamaged(String findings) {
-    damage = findings;
-    LOG.warn("This member of the metadata quorum joins it anew, because {}", findings);
-    beginAnew();
-  }
-
-  /** Returns the damage that keeps this member from voting, or null. Any thread. */
-  @Nullable String damageOrNull() {
-    return damage;
-  }
-
-  /** Rewrites the damaged ones of its files, and names them. Any thread, while the member runs. */
-  synchronized List<String> check() {
-    List<String> findings = new ArrayList<>(newestStarts.check());
-    findings.addAll(Objects.requireNonNull(record).check(directory));
-    return findings;
-  }
-
-  /**
-   * Joins the quorum as a new member. Waits until this node's old membership is removed, because
-   * its earlier votes must no longer count.
-   */
-  private void beginAnew() {
-    beginsAnew = true;
-    vacateUntilDone();
-  }
-
-  private void vacateUntilDone() {
-    if (beginsAnew && !failStop.hasFailed()) {
-      ask(
-          (other, answer) -> {
-            if (beginsAnew
-                && !failStop.hasFailed()) { // an old copy must not unseat the real member
-              seat.maybeVacate(this::onVacated);
-            }
-          });
-      peers.later(this::vacateUntilDone, AGAIN_MILLIS);
-    }
-  }
-
-  private synchronized void decide(FoundingRecord how, String randomId) {
-    decided = how;
-    try {
-      peers.randomId().note(randomId);
-      how.write(directory);
-      record = how;
-      if (how.joined()) {
-        metadata.discard();
-      }
-      run(how);
-    } catch (IOException failed) {
-      if (isFullDisk.test(failed)) {
-        LOG.warn("The disk of {} is full: the metadata quorum waits for free space", directory);
-        peers.later(() -> decide(how, randomId), FULL_DISK_MILLIS);
-      } else {
-        failStop.fail("The cluster's metadata cannot be opened", failed);
-      }
+    MemberAnswer.Founding founding =
+        switch (answer.getFounding()) {
+          case FOUNDING_NOT_BEGUN -> MemberAnswer.Founding.NOT_BEGUN;
+          case FOUNDING_WITH_ASKER -> MemberAnswer.Founding.WITH_ASKER;
+          case FOUNDING_WITHOUT_ASKER -> MemberAnswer.Founding.WITHOUT_ASKER;
+          case FOUNDING_UNSPECIFIED, UNRECOGNIZED -> null;
+        };
+    if (founding == null) {
+      LOG.warn("{} gives an answer that is not understood: upgrade this node", other);
       return;
+    }
+    MemberAnswer decoded =
+        new MemberAnswer(
+            new IsrMember(other.nodeId(), PeerCodec.uuid(answer.getStoreId())),
+            founding,
+            answer.getAskerForgotten(),
+            answer.getNewestStart(),
+            answer.getTakenAt(),
+            answer.getRandomId(),
+            answer.getNewestLevel());
+    input(() -> life.onAnswer(decoded));
+  }
+
+  @Override
+  public void vacateSeat(int nodeId, long round) {
+    NodeConfig.Member other = peers.other(nodeId);
+    peers
+        .stub(other, SEAT_SECONDS)
+        .vacateSeat(
+            SeatRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
+            peers.<SeatAnswer>answer(
+                vacated -> input(() -> life.onVacated(round, vacated.getRandomId())),
+                () -> input(() -> life.onNotVacated(round))));
+  }
+
+  @Override
+  public void takeSeat(int nodeId) {
+    NodeConfig.Member other = peers.other(nodeId);
+    SeatRequest request =
+        SeatRequest.newBuilder()
+            .setFrom(peers.helloTo(other))
+            .setHost(peers.self().peer().host())
+            .setPort(peers.self().metadataPort())
+            .build();
+    peers.stub(other, SEAT_SECONDS).takeSeat(request, peers.answer(taken -> {}, () -> {}));
+  }
+
+  // Files and Ratis
+
+  @Override
+  public boolean write(FoundingRecord record, String randomId) {
+    return attempt(
+        () -> {
+          peers.randomId().note(randomId);
+          FoundingFile.write(record, directory);
+          if (record.joined()) {
+            LOG.info("The metadata quorum is older than this disk: this node joins it");
+          } else if (!record.stores().isEmpty()) {
+            LOG.info(
+                "Founds the metadata quorum with nodes {}",
+                new TreeSet<>(record.stores().keySet()));
+          }
+        });
+  }
+
+  @Override
+  public boolean discardRaft() {
+    return attempt(metadata::discard);
+  }
+
+  @Override
+  public boolean startRaft(boolean joins) {
+    metadata.useId(peers.randomId().get());
+    if (!attempt(joins ? metadata::join : metadata::begin)) {
+      return false;
     }
     damage = null;
-    decided = null;
-    if (how.joined()) {
-      takeSeat();
-    } else {
-      peers.close();
+    check().forEach(finding -> LOG.warn("The node repairs damaged metadata: {}", finding));
+    return true;
+  }
+
+  private boolean attempt(DiskStep step) {
+    try {
+      step.run();
+      return true;
+    } catch (IOException failed) {
+      if (peers.others().isEmpty() || !isFullDisk.test(failed)) {
+        throw new UncheckedIOException(failed);
+      }
+      LOG.warn("The disk of {} is full: the metadata quorum waits for free space", directory);
+      return false;
     }
   }
 
-  void close() {
-    peers.close();
+  @Override
+  public boolean hasSeat() {
+    return metadata.memberIds().contains(peers.self().nodeId());
+  }
+
+  @Override
+  public boolean knowsController() {
+    return metadata.controllerOrNone() != NodeMetadata.NONE;
+  }
+
+  @Override
+  public boolean wasRegistered() {
+    return newestStarts.of(peers.self().nodeId(), PeerCodec.uuid(peers.hello().getStoreId())) != 0;
+  }
+
+  @Override
+  public String idOfFounders(Collection<MemberAnswer> answers) {
+    return peers.randomId().ofFounders(answers);
+  }
+
+  // Messages for the operator
+
+  @Override
+  public void onTransition(MemberState from, MemberState to) {
+    LOG.debug("This member of the metadata quorum goes from {} to {}", from, to);
+    if (from == MemberState.JOINING && to == MemberState.SEATED) {
+      LOG.info("This node is a member of the metadata quorum");
+    } else if (to == MemberState.RECORDING) {
+      peers.close(); // a request to vacate that is still under way would take the next seat
+    }
+  }
+
+  @Override
+  public void report(Notice notice, String detail) {
+    LOG.warn(
+        switch (notice) {
+          case WAITS_FOR_FOUNDERS ->
+              "The metadata quorum waits for an answer of the nodes "
+                  + detail
+                  + " among "
+                  + peers.others()
+                  + ": a new cluster begins when all its members have been started";
+          case WAITS_FOR_CONTROLLER ->
+              "The cluster is older than this disk. This node waits for the controller to take it"
+                  + " in, which needs a majority of the metadata quorum without this node";
+          case WAITS_FOR_RIVAL ->
+              "The "
+                  + taken(detail)
+                  + ", or did until a moment ago. This node waits for it to end.";
+          case STARTS_UNCHECKED ->
+              "Too few members of the metadata quorum confirm this disk: it begins all the same";
+          case FORGOTTEN -> "The cluster has forgotten this node: it joins again";
+        });
+  }
+
+  @Override
+  public void stop(Stop reason, String detail) {
+    switch (reason) {
+      case OLD_COPY ->
+          failStop.fail(
+              "The data directory is an old copy", new OldCopyException(peers.self().nodeId()));
+      case NODE_ID_TAKEN ->
+          failStop.fail(
+              "The node cannot join its cluster",
+              new IllegalStateException(
+                  taken(detail)
+                      + " with another data directory. Give this node a node-id of its own, or stop"
+                      + " that node first if this one replaces it"));
+      case SEAT_LOST ->
+          failStop.fail(
+              CANNOT_KEEP,
+              new IllegalStateException(
+                  "this node's part in the metadata quorum has ended, and no other node reports"
+                      + " that this one was forgotten: see the log above, and start it on an empty"
+                      + " data directory if another has its place"));
+    }
+  }
+
+  private String taken(String address) {
+    int nodeId = peers.self().nodeId();
+    return "node-id " + nodeId + " is taken: node " + nodeId + " runs at " + address;
   }
 }

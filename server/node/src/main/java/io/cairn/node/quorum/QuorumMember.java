@@ -90,17 +90,18 @@ public final class QuorumMember {
     long timeoutMillis = config.replication().failureTimeoutMillis();
     QuorumPeers peers =
         new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis);
-    QuorumFounding founding =
-        new QuorumFounding(
-            directory.clusterMetadata(),
-            directory.earlierStarts(),
-            starts,
-            peers,
-            metadata,
-            metadata::isFullDisk,
-            failStop);
+    QuorumFounding founding;
     try {
-      founding.beginIfKnown();
+      founding =
+          new QuorumFounding(
+              directory.clusterMetadata(),
+              directory.earlierStarts(),
+              starts,
+              peers,
+              metadata,
+              metadata::isFullDisk,
+              failStop);
+      founding.beginIfAlone();
     } catch (IOException | RuntimeException refused) {
       metadata.close();
       if (peers.others().isEmpty() && AddressAdvice.isForeign(cluster.peerListen())) {

@@ -69,6 +69,10 @@ final class QuorumPeers {
     return others;
   }
 
+  NodeConfig.Member other(int nodeId) {
+    return others.stream().filter(member -> member.nodeId() == nodeId).findFirst().orElseThrow();
+  }
+
   PeerGrpc.PeerStub stub(NodeConfig.Member other, long deadlineSeconds) {
     ManagedChannel channel =
         channels.computeIfAbsent(

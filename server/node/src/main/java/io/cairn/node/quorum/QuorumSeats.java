@@ -1,6 +1,7 @@
 package io.cairn.node.quorum;
 
 import io.cairn.peer.v1.SeatRequest;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions.Peer;
@@ -38,8 +39,7 @@ final class QuorumSeats {
     if (refusal != null) {
       return refusal;
     }
-    NodeMetadata known = metadata.current().nodes().get(nodeId);
-    if (known != null && known.alive() && !known.storeId().equals(storeId)) {
+    if (rivalOrNull(nodeId, storeId, metadata.current()) != null) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "node "
@@ -53,6 +53,12 @@ final class QuorumSeats {
     }
     LOG.info("Node {} has lost its part of the metadata quorum, and is removed from it", nodeId);
     return change(members);
+  }
+
+  /** Returns the node if it counts as running with another disk than this one. */
+  static @Nullable NodeMetadata rivalOrNull(int nodeId, UUID storeId, ClusterMetadata metadata) {
+    NodeMetadata known = metadata.nodes().get(nodeId);
+    return known != null && known.alive() && !known.storeId().equals(storeId) ? known : null;
   }
 
   /**

@@ -4,10 +4,10 @@ import io.cairn.node.config.CairnVersion;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.StrangerCheck;
-import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.replication.core.metadata.AssignId;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.quorum.MemberAnswer;
 import io.cairn.replication.metadata.RatisMetadata;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -45,9 +45,9 @@ final class RandomId {
    *
    * @param answers those of all other founders
    */
-  String ofFounders(Collection<FoundingAnswer> answers) {
+  String ofFounders(Collection<MemberAnswer> answers) {
     String known =
-        Stream.concat(Stream.of(get()), answers.stream().map(FoundingAnswer::getRandomId))
+        Stream.concat(Stream.of(get()), answers.stream().map(MemberAnswer::randomId))
             .filter(id -> !id.isEmpty())
             .findFirst()
             .orElse("");
@@ -56,15 +56,15 @@ final class RandomId {
             && answers.stream()
                 .allMatch(
                     answer ->
-                        answer.getNewestLevel() >= FeatureLevel.CLUSTER_ID
-                            && answer.getFounding() == FoundingAnswer.Founding.FOUNDING_NOT_BEGUN);
+                        answer.newestLevel() >= FeatureLevel.CLUSTER_ID
+                            && answer.founding() == MemberAnswer.Founding.NOT_BEGUN);
     if (!known.isEmpty() || !mayChoose) {
       return known;
     }
     String stores =
         Stream.concat(
                 Stream.of(directory.identity().storeId()),
-                answers.stream().map(FoundingAnswer::getStoreId))
+                answers.stream().map(answer -> PeerCodec.text(answer.from().storeId())))
             .sorted()
             .collect(Collectors.joining());
     return PeerCodec.text(UUID.nameUUIDFromBytes(stores.getBytes(StandardCharsets.US_ASCII)));

@@ -7,7 +7,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
-import io.cairn.node.quorum.FoundingRecord;
+import io.cairn.node.quorum.FoundingFile;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -19,6 +19,7 @@ import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.quorum.FoundingRecord;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
@@ -230,7 +231,7 @@ public final class TestCluster implements AutoCloseable {
 
   FoundingRecord founding(int nodeId) throws IOException {
     return Objects.requireNonNull(
-        FoundingRecord.readOrNull(directory.resolve("node-" + nodeId + "/metadata-quorum")));
+        FoundingFile.readOrNull(directory.resolve("node-" + nodeId + "/metadata-quorum")));
   }
 
   Shard shard(CairnNode node) {

@@ -17,6 +17,7 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SeatAnswer;
 import io.cairn.peer.v1.SeatRequest;
 import io.cairn.replication.core.TestPorts;
+import io.cairn.replication.core.quorum.FoundingRecord;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions;
 import io.grpc.Server;
@@ -126,14 +127,13 @@ class QuorumFoundingTest {
               metadata,
               failure -> refused.incrementAndGet() > 0,
               failStop);
-      founding.beginIfKnown();
       founding.start();
       await().atMost(LIMIT).until(() -> refused.get() > 1);
-      assertThat(FoundingRecord.readOrNull(quorum)).isNull();
+      assertThat(FoundingFile.readOrNull(quorum)).isNull();
 
       Files.delete(obstacle);
-      await().atMost(LIMIT).until(() -> FoundingRecord.readOrNull(quorum) != null);
-      assertThat(FoundingRecord.readOrNull(quorum))
+      await().atMost(LIMIT).until(() -> FoundingFile.readOrNull(quorum) != null);
+      assertThat(FoundingFile.readOrNull(quorum))
           .isEqualTo(new FoundingRecord(false, Map.of(2, OTHER_STORE)));
       assertThat(failStop.hasFailed()).isFalse();
       founding.close();
@@ -150,13 +150,12 @@ class QuorumFoundingTest {
   /** Starts on a disk that was part of the quorum. Returns false if the node fails. */
   private boolean beginsAgain(Set<Long> earlierStarts) throws IOException {
     Path quorum = directory.resolve("quorum");
-    new FoundingRecord(false, Map.of(2, OTHER_STORE)).write(quorum);
+    FoundingFile.write(new FoundingRecord(false, Map.of(2, OTHER_STORE)), quorum);
     FailStop failStop = new FailStop(failure -> {});
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
     try (RatisMetadata metadata =
         RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum))) {
       QuorumFounding founding = founding(quorum, earlierStarts, metadata, failStop);
-      founding.beginIfKnown();
       founding.start();
       await().atMost(LIMIT).until(() -> failStop.hasFailed() || metadata.isController());
       founding.close();
@@ -168,7 +167,7 @@ class QuorumFoundingTest {
   @Test
   void aRemovedFounderThatNobodyKnowsYetJoinsAnew() throws IOException {
     Path quorum = directory.resolve("quorum");
-    new FoundingRecord(false, Map.of(2, OTHER_STORE)).write(quorum);
+    FoundingFile.write(new FoundingRecord(false, Map.of(2, OTHER_STORE)), quorum);
     FailStop failStop = new FailStop(failure -> {});
     List<Integer> ports = TestPorts.take(2);
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", ports.get(0));
@@ -181,7 +180,6 @@ class QuorumFoundingTest {
       QuorumFounding founding = founding(quorum, Set.of(), metadata, failStop);
       metadata.standAside(true);
       second.begin();
-      founding.beginIfKnown();
       founding.start();
       await()
           .atMost(LIMIT)
@@ -197,14 +195,15 @@ class QuorumFoundingTest {
       FoundingRecord joined = new FoundingRecord(true, Map.of());
       await()
           .atMost(LIMIT)
-          .until(() -> failStop.hasFailed() || joined.equals(FoundingRecord.readOrNull(quorum)));
+          .until(() -> failStop.hasFailed() || joined.equals(FoundingFile.readOrNull(quorum)));
       assertThat(failStop.hasFailed()).isFalse();
       founding.close();
     }
   }
 
   private QuorumFounding founding(
-      Path quorum, Set<Long> earlierStarts, RatisMetadata metadata, FailStop failStop) {
+      Path quorum, Set<Long> earlierStarts, RatisMetadata metadata, FailStop failStop)
+      throws IOException {
     return new QuorumFounding(
         quorum,
         earlierStarts,

@@ -2,6 +2,7 @@ package io.cairn.node.quorum;
 
 import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.quorum.FoundingRecord;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -13,22 +14,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A record of how this disk became part of the metadata quorum, written before the node takes part
- * in the quorum.
- *
- * @param joined true if it was added to an existing quorum, false if it is one of the founders
- * @param stores for a founder, the disks of the other founders by node id. Only the same disks may
- *     found the quorum together: a new disk of a node has lost the Raft state of the old one, such
- *     as its votes.
- */
-public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
+/** The file that holds a {@link FoundingRecord}. */
+public final class FoundingFile {
   private static final String FILE = "founding.properties";
   private static final String STORE = "store.";
 
-  public FoundingRecord {
-    stores = Map.copyOf(stores);
-  }
+  private FoundingFile() {}
 
   /** Returns null if the disk is not part of a quorum yet. */
   public static @Nullable FoundingRecord readOrNull(Path directory) throws IOException {
@@ -74,13 +65,13 @@ public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
   }
 
   /** Writes the record if the disk no longer has it, and returns a sentence then. */
-  List<String> check(Path directory) {
-    if (equals(intactOrNull(directory))) {
+  static List<String> check(FoundingRecord record, Path directory) {
+    if (record.equals(intactOrNull(directory))) {
       return List.of();
     }
     String finding = directory.resolve(FILE) + " is missing or damaged";
     try {
-      write(directory);
+      write(record, directory);
       return List.of(finding);
     } catch (IOException failed) {
       return List.of(finding + ", and cannot be written (" + failed.getMessage() + ")");
@@ -88,9 +79,9 @@ public record FoundingRecord(boolean joined, Map<Integer, UUID> stores) {
   }
 
   /** Writes the record. When this returns, it is on disk. */
-  void write(Path directory) throws IOException {
-    StringBuilder text = new StringBuilder("begun=").append(joined ? "joined" : "founded");
-    new TreeMap<>(stores)
+  static void write(FoundingRecord record, Path directory) throws IOException {
+    StringBuilder text = new StringBuilder("begun=").append(record.joined() ? "joined" : "founded");
+    new TreeMap<>(record.stores())
         .forEach(
             (nodeId, store) ->
                 text.append('\n').append(STORE).append(nodeId).append('=').append(store));
