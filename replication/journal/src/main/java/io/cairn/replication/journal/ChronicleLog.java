@@ -194,7 +194,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   private long retentionBytes() {
     // Once damaged records are gone, a follower that needs them gets the store instead.
-    boolean keepsLeast = housekeeper.isShortOfSpace() || damageOrNull() != null;
+    boolean keepsLeast = housekeeper.room().isShort() || damageOrNull() != null;
     return keepsLeast ? 0 : Math.min(options.retentionBytes(), housekeeping.retentionBytes(this));
   }
 
@@ -221,12 +221,12 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public LogSpace space() {
-    return housekeeper.space();
+    return housekeeper.room().space();
   }
 
   @Override
   public boolean isShortOfSpace() {
-    return housekeeper.isShortOfSpace();
+    return housekeeper.room().isShort();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.cairn.replication.journal;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.files.Inodes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

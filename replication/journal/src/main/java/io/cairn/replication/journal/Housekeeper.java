@@ -1,9 +1,8 @@
 package io.cairn.replication.journal;
 
+import io.cairn.files.DiskErrors;
 import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.log.LogSpace;
-import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import io.cairn.replication.core.log.Shares;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,6 +39,7 @@ final class Housekeeper implements AutoCloseable {
 
   private final Disk disk;
   private final Housekeeping shared;
+  private final LogRoom room;
   private final Shares.Share share;
   private final RecentRecords recent;
   private final ChronicleSetup.Failable log;
@@ -99,6 +99,7 @@ final class Housekeeper implements AutoCloseable {
     this.disk = disk;
     this.log = log;
     this.shared = shared;
+    room = new LogRoom(directory, options.reserveBytes(), disk, shared);
     share = shared.join();
     recent = new RecentRecords(share.of(options.recentBytes()));
   }
@@ -243,47 +244,8 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  LogSpace space() {
-    long usable = shared.usableBytes();
-    if (usable >= options.reserveBytes()) {
-      return LogSpace.AVAILABLE;
-    }
-    return usable >= options.reserveBytes() / 4 ? LogSpace.DELETES_ONLY : LogSpace.EXHAUSTED;
-  }
-
-  /** Work that takes disk space. After a failure it has changed nothing that the log relies on. */
-  interface Allocation<T> {
-    T run() throws IOException;
-  }
-
-  /**
-   * Does the work, and tells a full disk from a broken one by looking at it. Space may have been
-   * freed since the error, so only the second error in a row with free space is thrown as it is.
-   *
-   * @throws LogFullException if the disk is full
-   */
-  <T> T allocate(Allocation<T> work) throws IOException {
-    for (boolean isFirst = true; ; isFirst = false) {
-      try {
-        return work.run();
-      } catch (IOException failed) {
-        if (shared.measureSpace() < Math.max(LEAST_AHEAD_BYTES, options.reserveBytes())
-            || disk.lacksInodes(directory)) {
-          throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
-        }
-        if (!isFirst) {
-          throw failed;
-        }
-      }
-    }
-  }
-
-  /**
-   * True if free space is getting low. The log then stops retaining records that it no longer
-   * needs, long before puts are refused.
-   */
-  boolean isShortOfSpace() {
-    return shared.usableBytes() / 2 < options.reserveBytes();
+  LogRoom room() {
+    return room;
   }
 
   /** Bytes on disk of the active and the prepared segment. */
@@ -324,7 +286,7 @@ final class Housekeeper implements AutoCloseable {
     lastAppended = appendedSoFar();
     isUnfinished = false;
     // A log without writes needs nothing ahead, unless its next epoch may find the disk full.
-    if (resting || !(hasWrites || isShortOfSpace())) {
+    if (resting || !(hasWrites || room.isShort())) {
       return;
     }
     try {
@@ -333,7 +295,7 @@ final class Housekeeper implements AutoCloseable {
     } catch (IOException e) {
       // A full disk is temporary, and what was filled stays filled. Space may have been freed since
       // the error, so only the second error in a row with free space fails the log.
-      boolean hasRoom = hasRoomToFill() && !disk.lacksInodes(directory);
+      boolean hasRoom = !DiskErrors.SYSTEM.isFull(e, room, bytesToFill());
       if (hasRoom && failedWithRoom) {
         throw e;
       }
@@ -417,8 +379,8 @@ final class Housekeeper implements AutoCloseable {
   private long aheadBytes(ActiveSegment segment) {
     long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
     long appended = shared.usableBytes() < options.reserveBytes() ? 0 : inEpoch;
-    long room = shared.roomAhead(options.inFlightBytes(), claimedBytes.get());
-    return Math.max(leastAheadBytes(), Math.min(appended, room)) + ActiveSegment.OWN_BYTES;
+    long most = shared.roomAhead(options.inFlightBytes(), claimedBytes.get());
+    return Math.max(leastAheadBytes(), Math.min(appended, most)) + ActiveSegment.OWN_BYTES;
   }
 
   private long leastAheadBytes() {
@@ -434,7 +396,8 @@ final class Housekeeper implements AutoCloseable {
   }
 
   private boolean mayExtend(ActiveSegment segment, long end, long wantedEnd) {
-    return end < Math.min(wantedEnd, segment.segmentBytes()) && nowOrLater(hasRoomToFill());
+    return end < Math.min(wantedEnd, segment.segmentBytes())
+        && nowOrLater(room.usableBytes() >= bytesToFill());
   }
 
   private boolean nowOrLater(boolean hasRoom) {
@@ -444,12 +407,9 @@ final class Housekeeper implements AutoCloseable {
     return hasRoom && !closing;
   }
 
-  /**
-   * True if the disk has enough space to preallocate. The last quarter of the disk's reserve is
-   * left to records that have been accepted.
-   */
-  private boolean hasRoomToFill() {
-    return shared.measureSpace() - STEP_BYTES >= options.reserveBytes() / 4;
+  /** The free space that preallocation needs. */
+  private long bytesToFill() {
+    return room.acceptedBytes() + STEP_BYTES;
   }
 
   /**

@@ -30,6 +30,7 @@ final class SegmentWriter {
   private final Disk disk;
   private final @Nullable SharedJournal journal;
   private final Housekeeper housekeeper;
+  private final LogRoom room;
   private final DurableMark durableMark;
   private final LogFailure failure;
   private final RecentRecords recent;
@@ -63,6 +64,7 @@ final class SegmentWriter {
     this.durableMark = durableMark;
     this.failure = failure;
     recent = housekeeper.recent();
+    room = housekeeper.room();
     contents = new LogContents(LogContents.RESET, segments);
     durableEndOffset = contents.endOffset();
     lastEpoch = segments.lastEpoch();
@@ -146,7 +148,7 @@ final class SegmentWriter {
         && open.fits(record.lengthBytes())
         && contents.segments().last().info().epoch() == record.epoch()) {
       if (!open.hasReserved(record.lengthBytes())) {
-        housekeeper.allocate(
+        room.allocate(
             () -> {
               open.reserve(record.lengthBytes());
               return open;
@@ -198,8 +200,7 @@ final class SegmentWriter {
             null);
     reserveManifest();
     Path target = Segment.directory(directory, info);
-    ActiveSegment next =
-        housekeeper.allocate(() -> housekeeper.takeSegment(first.lengthBytes(), target));
+    ActiveSegment next = room.allocate(() -> housekeeper.takeSegment(first.lengthBytes(), target));
     try {
       next.activate(info.salt(), failure);
     } catch (Throwable e) {
@@ -216,7 +217,7 @@ final class SegmentWriter {
 
   private void reserveManifest() throws IOException {
     try {
-      housekeeper.allocate(
+      room.allocate(
           () -> {
             ManifestFile.reserve(directory, contents.segments().manifest(), disk);
             return directory;

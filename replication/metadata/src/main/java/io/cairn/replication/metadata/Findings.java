@@ -1,5 +1,6 @@
 package io.cairn.replication.metadata;
 
+import io.cairn.files.DiskErrors;
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -46,8 +47,7 @@ final class Findings {
       return;
     }
     // Missing rights and too many open files are no damage.
-    if (failed instanceof FileSystemException open
-        && !"Input/output error".equals(open.getReason())) {
+    if (failed instanceof FileSystemException && !DiskErrors.SYSTEM.isIoError(failed)) {
       throw failed;
     }
     add(path, "cannot be read (" + failed.getMessage() + ")");

@@ -1,5 +1,6 @@
 package io.cairn.replication.metadata;
 
+import io.cairn.files.DiskErrors;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -53,8 +54,10 @@ public final class RatisMetadata implements MetadataQuorum {
    */
   public static RatisMetadata waiting(RatisOptions options, BooleanSupplier lacksInodes) {
     long needed = 2L * options.storage().segmentBytes();
+    DiskErrors.Room room = DiskErrors.Room.of(options.directory(), lacksInodes);
     return waiting(
-        options, cause -> FullDisk.stopped(cause, options.directory(), needed, lacksInodes));
+        options,
+        cause -> !DiskErrors.isFailedSync(cause) && DiskErrors.SYSTEM.isFull(cause, room, needed));
   }
 
   /**

@@ -27,7 +27,7 @@ public final class Advice {
 
   /**
    * Returns the advice for an operating system error, or null. Java and RocksDB pass on only its
-   * words, which the launcher asks for in English. So nothing but this hint may depend on them.
+   * words, which the launcher asks for in English. In another language there is no hint.
    */
   private static @Nullable String ofSystem(Throwable cause) {
     String words = String.valueOf(cause.getMessage());

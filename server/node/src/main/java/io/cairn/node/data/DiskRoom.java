@@ -1,11 +1,11 @@
 package io.cairn.node.data;
 
 import com.google.common.base.Throwables;
+import io.cairn.files.DiskErrors;
+import io.cairn.files.Inodes;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.journal.Inodes;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a full disk, which passes, from a broken one. It looks at the disk, because the words of an
- * error depend on the user's language. Any thread; each call may wait for the disk.
+ * Decides whether failed work on a shard's files is repeated: always if {@link DiskErrors} finds
+ * the disk full, and otherwise once. Any thread; each call may wait for the disk.
  */
 public final class DiskRoom {
   /** Work that has filled the disk may have deleted this much again when it failed. */
@@ -55,7 +55,8 @@ public final class DiskRoom {
                         || isOfStore(cause, StoreException.Category.FAILED))) {
       return false;
     }
-    if (lacksBytes() || lacksInodes(true) || isCertain) {
+    DiskErrors.Room room = DiskErrors.Room.of(directory, () -> lacksInodes(true));
+    if (DiskErrors.SYSTEM.isFull(failed, room, LEAST_BYTES) || isCertain) {
       return true;
     }
     long now = System.nanoTime();
@@ -69,14 +70,6 @@ public final class DiskRoom {
 
   private static boolean isOfStore(Throwable cause, StoreException.Category category) {
     return cause instanceof StoreException refused && refused.category() == category;
-  }
-
-  private boolean lacksBytes() {
-    try {
-      return Files.getFileStore(directory).getUsableSpace() < LEAST_BYTES;
-    } catch (IOException unknown) {
-      return false;
-    }
   }
 
   /**

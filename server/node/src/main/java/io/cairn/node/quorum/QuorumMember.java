@@ -1,5 +1,6 @@
 package io.cairn.node.quorum;
 
+import io.cairn.files.Inodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.AddressAdvice;
@@ -14,7 +15,6 @@ import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.journal.Inodes;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions;
 import io.grpc.ManagedChannel;

@@ -13,15 +13,16 @@ class DiskRoomTest {
   @TempDir Path directory;
 
   @Test
-  void theWordsOfAnErrorDoNotCount() {
+  void anUnexplainedErrorIsForgivenOnce() {
     DiskRoom room = new DiskRoom(directory);
-    Exception failed = new NodeStartException("no", new IOException("No space left on device"));
+    Exception failed = new NodeStartException("no", new IOException("Input/output error"));
 
     assertThat(room.isWantOfSpace(0, failed)).as("space may have been freed since").isTrue();
     assertThat(room.isWantOfSpace(0, failed)).as("the same failure").isTrue();
-    assertThat(room.isWantOfSpace(0, new IOException("No space left on device")))
+    assertThat(room.isWantOfSpace(0, new IOException("Input/output error")))
         .as("again, with free space")
         .isFalse();
+    assertThat(room.isWantOfSpace(0, new IOException("No space left on device"))).isTrue();
     assertThat(room.isWantOfSpace(0, new StoreException(StoreException.Category.NO_SPACE, "voll")))
         .isTrue();
     assertThat(room.isWantOfSpace(1, new IllegalStateException("No space left on device")))

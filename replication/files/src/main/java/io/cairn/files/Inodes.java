@@ -1,6 +1,5 @@
-package io.cairn.replication.journal;
+package io.cairn.files;
 
-import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +12,8 @@ public final class Inodes {
   /** More than a new shard needs. An attempt that has failed may have given that many back. */
   public static final int FOR_A_SHARD = 32;
 
-  /** The recovery of a log deletes what a crash has left under this name. */
-  private static final String PROBE = ChronicleLog.PREPARED_PREFIX + "probe";
+  /** The recovery of a log deletes what a crash has left under a name that begins with "next-". */
+  private static final String PROBE = "next-probe";
 
   private Inodes() {}
 
@@ -34,7 +33,7 @@ public final class Inodes {
       }
       return false;
     } catch (IOException refused) {
-      return !String.valueOf(refused.getMessage()).contains("Input/output error");
+      return !DiskErrors.SYSTEM.isIoError(refused);
     } finally {
       for (int i = 0; i < made; i++) {
         directory.resolve(PROBE + i).toFile().delete();
