@@ -1,10 +1,12 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
+import io.cairn.client.ScanStream.Chunk;
+import io.cairn.client.ScanStream.End;
+import io.cairn.client.ScanStream.Event;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
@@ -13,8 +15,6 @@ import io.cairn.v1.Consistency;
 import io.cairn.v1.MomentPart;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.ref.Cleaner;
@@ -23,15 +23,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,21 +45,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
-  private static final int CHUNKS_AHEAD = 2;
   private static final int PART_RETRIES = 5;
 
   private static final Cleaner FORGOTTEN = Cleaner.create();
-
-  /**
-   * An event that wakes the reading thread: a chunk, the end of the stream, or the end of a pause.
-   */
-  private sealed interface Event {}
-
-  private record Chunk(Object message) implements Event {}
-
-  private record End(Status status, Metadata trailers) implements Event {}
-
-  private record PauseOver() implements Event {}
 
   private final ClientState client;
   private final ScanRpc<Q, A, T> rpc;
@@ -90,9 +73,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private boolean finished;
   private @Nullable CairnException failed;
 
-  private int failures;
-  private int timeouts;
-  private long waitingSinceNanos;
+  private final ScanRetries retries;
   private @Nullable Node brokenNode;
 
   ResumingScan(ClientState client, ScanRpc<Q, A, T> rpc, ScanOptions options) {
@@ -112,6 +93,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
     this.level =
         client.cluster().levelOfRead(asked == null ? client.options().defaultLevel() : asked);
+    this.retries = new ScanRetries(client, isStrong());
     this.ending = FORGOTTEN.register(this, current::closeAll);
   }
 
@@ -120,7 +102,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
    * scan could then never be garbage collected.
    */
   private static final class Current<Q, A, T> {
-    private @Nullable Stream<Q, A, T> stream;
+    private @Nullable ScanStream<Q, A, T> stream;
     private volatile @Nullable OpenMoment moment;
 
     synchronized void closeAll() {
@@ -132,7 +114,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       }
     }
 
-    synchronized void set(Stream<Q, A, T> opened) {
+    synchronized void set(ScanStream<Q, A, T> opened) {
       stream = opened;
     }
 
@@ -141,54 +123,6 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
         stream.cancel();
         stream = null;
       }
-    }
-  }
-
-  /** The stream from one node, and the items that have arrived. */
-  private static final class Stream<Q, A, T> extends ClientCall.Listener<A> {
-
-    private final Node node;
-    private final ClientCall<Q, A> call;
-    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-    private List<T> items = List.of();
-    private int taken;
-    private boolean hasAnswered;
-
-    /** The range to request from another node; null for none. */
-    private @Nullable KeyRange rest;
-
-    Stream(Node node, ScanRpc<Q, A, T> rpc, Q request) {
-      this.node = node;
-      this.call =
-          node.newCall(
-              rpc.method(),
-              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
-              request);
-    }
-
-    void open(Q request, String principal) {
-      call.start(this, node.headers(principal));
-      call.request(CHUNKS_AHEAD);
-      call.sendMessage(request);
-      call.halfClose();
-    }
-
-    @Override
-    public void onMessage(A message) {
-      events.add(new Chunk(message));
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      events.add(new End(status, trailers));
-    }
-
-    @Nullable T peek() {
-      return taken < items.size() ? items.get(taken) : null;
-    }
-
-    void cancel() {
-      call.cancel("The scan was closed.", null);
     }
   }
 
@@ -207,18 +141,26 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (failed != null) {
       throw failed; // again, so that the caller never mistakes the scan for complete
     }
-    while (next == null && !finished) {
-      OpenMoment moment = current.moment;
-      if ((options.limit() > 0 && returned >= options.limit())
-          || (moment != null && !moment.hasPart())) {
-        close();
-      } else if (current.stream == null) {
-        open();
-      } else {
-        step(current.stream);
+    try {
+      while (next == null && !finished) {
+        advance();
       }
+    } catch (InterruptedException e) {
+      throw interrupted(e);
     }
     return next != null;
+  }
+
+  private void advance() throws InterruptedException {
+    OpenMoment moment = current.moment;
+    if ((options.limit() > 0 && returned >= options.limit())
+        || (moment != null && !moment.hasPart())) {
+      close();
+    } else if (current.stream == null) {
+      open();
+    } else {
+      step(current.stream);
+    }
   }
 
   @Override
@@ -251,9 +193,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
         .reduce(Frontier.EMPTY, Frontier::with);
   }
 
-  private void open() {
+  private void open() throws InterruptedException {
     client.callbacks().requireMayBlock();
-    beginWaiting();
+    retries.beginWaiting();
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), null);
     }
@@ -264,7 +206,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
     ShardMap map = map();
     if (isStrong() && map.rangeRefusalOrNull() != null) {
-      awaitMap(); // one node may lead them all by now
+      retries.awaitMap(); // one node may lead them all by now
       map = map();
       FailureStatus refusal = map.rangeRefusalOrNull();
       if (refusal != null) {
@@ -276,88 +218,49 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       throw fail(tooLarge, null);
     }
     int shard = nextShard(map);
-    Node node = isStrong() ? map.leaderOrNull(shard) : client.nodes().replica(map, shard, failures);
+    Node node =
+        isStrong()
+            ? map.leaderOrNull(shard)
+            : client.nodes().replica(map, shard, retries.failures());
     if (node == null) {
       onBroken(null, Failures.noLeader(shard), null);
       return;
     }
     boolean hasParts = options.oneMoment() && shard != lastShard(map);
-    node = hasParts ? wayToLeaders(map, node) : client.wayTo(node);
+    MomentLeaders leaders = hasParts ? new MomentLeaders(client, map, range) : null;
+    node = leaders == null ? client.wayTo(node) : leaders.way(node);
     if (node.equals(brokenNode)) {
       node.reconnect();
     }
-    if (!hasParts || node.forwards()) {
+    if (leaders == null || node.forwards()) {
       openStream(node, request(map));
-    } else if (reachesLeaders(map)) {
-      takeMoment(node);
+    } else {
+      takeMoment(node, leaders);
     }
   }
 
-  private List<Node> leaders(ShardMap map) {
-    return map.shardsOf(range).stream()
-        .map(map::leaderOrNull)
-        .filter(Objects::nonNull)
-        .distinct()
-        .toList();
-  }
-
-  /** If any leader needs a detour, the node that forwards takes the moment and reads all parts. */
-  private Node wayToLeaders(ShardMap map, Node first) {
-    return client.isLastHop()
-        ? client.nodes().embeddedOr(first)
-        : leaders(map).stream().map(client::wayTo).filter(Node::forwards).findFirst().orElse(first);
-  }
-
-  /** Probes the quiet leaders, because the scan cannot change its path once it has begun. */
-  private boolean reachesLeaders(ShardMap map) {
-    List<Node> quiet =
-        leaders(map).stream().filter(it -> it.hasAddress() && it.pulse().isQuiet()).toList();
-    BlockingQueue<Probe> ended = new LinkedBlockingQueue<>();
-    long leftNanos =
-        waitingSinceNanos + client.options().deadline().toNanos() - client.timer().nanoTime();
-    long nanos = Math.min(leftNanos, client.options().attemptNanos(failures + 1, timeouts));
-    for (Node leader : quiet) {
-      leader.reconnect();
-      Probe.send(leader, nanos, ended::add);
+  private void takeMoment(Node node, MomentLeaders leaders) throws InterruptedException {
+    Probe lost = leaders.lostProbeOrNull(Math.min(retries.leftNanos(), retries.attemptNanos()));
+    FailureStatus failure;
+    if (lost == null) {
+      OpenMoment moment = new OpenMoment(node, client.principal(), options, rpc.keysOnly());
+      current.moment = moment;
+      failure = moment.takeOrRefuse(retries.attemptNanos(), retries.leftNanos());
+    } else {
+      failure = lost.lossOrNull();
     }
-    try {
-      for (int i = 0; i < quiet.size(); i++) {
-        Probe probe = ended.take();
-        FailureStatus loss = probe.lossOrNull();
-        if (loss != null) {
-          timeouts += loss.failure() == Failure.DEADLINE_EXCEEDED ? 1 : 0;
-          onBroken(probe.node(), loss, null);
-          return false;
-        }
+    if (failure != null) {
+      if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
+        retries.onTimeout();
       }
-      return true;
-    } catch (InterruptedException e) {
-      throw interrupted(e);
+      onBroken(lost == null ? node : lost.node(), failure, null);
     }
   }
 
-  private void takeMoment(Node node) {
-    OpenMoment moment = new OpenMoment(node, client.principal(), options, rpc.keysOnly());
-    current.moment = moment;
-    long waitedNanos = client.timer().nanoTime() - waitingSinceNanos;
-    try {
-      FailureStatus failure =
-          moment.takeOrRefuse(
-              client.options().attemptNanos(failures + 1, timeouts),
-              client.options().deadline().toNanos() - waitedNanos);
-      if (failure != null) {
-        timeouts += failure.failure() == Failure.DEADLINE_EXCEEDED ? 1 : 0;
-        onBroken(node, failure, null);
-      }
-    } catch (InterruptedException e) {
-      throw interrupted(e);
-    }
-  }
-
-  private void openPart(OpenMoment moment) {
+  private void openPart(OpenMoment moment) throws InterruptedException {
     MomentPart part = moment.part();
     if (map().nodeOrNull(part.getNodeId()) == null) {
-      awaitMap();
+      retries.awaitMap();
     }
     Node node = map().nodeOrNull(part.getNodeId());
     if (node == null) {
@@ -379,7 +282,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   private void openStream(Node node, Q request) {
-    Stream<Q, A, T> stream = new Stream<>(node, rpc, request);
+    ScanStream<Q, A, T> stream = new ScanStream<>(node, rpc, request);
     current.set(stream);
     stream.open(request, client.principal());
   }
@@ -451,7 +354,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   /** Takes the next item, or waits until something arrives. */
-  private void step(Stream<Q, A, T> stream) {
+  private void step(ScanStream<Q, A, T> stream) throws InterruptedException {
     next = stream.peek();
     if (next == null) {
       takeEvent(stream);
@@ -460,39 +363,30 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
-  private void beginWaiting() {
-    if (failures == 0) {
-      // Counted from now and not from the last chunk, because the caller may have read slowly.
-      waitingSinceNanos = client.timer().nanoTime();
-    }
-  }
-
-  private void takeEvent(Stream<Q, A, T> open) {
-    beginWaiting();
+  private void takeEvent(ScanStream<Q, A, T> open) throws InterruptedException {
+    retries.beginWaiting();
     // No other node has the moment, and one that forwards is silent while it takes it.
     boolean isPatient = hasMoment || (options.oneMoment() && open.node.forwards());
     Event event =
-        await(
-            open.events,
-            isPatient
-                ? client.options().deadline().toNanos()
-                : client.options().attemptNanos(failures + 1, timeouts));
+        open.events.poll(
+            isPatient ? client.options().deadline().toNanos() : retries.attemptNanos(),
+            TimeUnit.NANOSECONDS);
     if (event == null) {
-      timeouts++;
+      retries.onTimeout();
       onBroken(open, Status.DEADLINE_EXCEEDED, new Metadata());
     } else if (event instanceof Chunk chunk) {
       onChunk(open, chunk);
     } else if (event instanceof End end) {
-      if (end.status.isOk()) {
+      if (end.status().isOk()) {
         onEnd(open);
       } else {
-        onBroken(open, end.status, end.trailers);
+        onBroken(open, end.status(), end.trailers());
       }
     }
   }
 
   /** The node has no more of the range. */
-  private void onEnd(Stream<Q, A, T> open) {
+  private void onEnd(ScanStream<Q, A, T> open) {
     current.close();
     KeyRange rest = open.rest;
     OpenMoment moment = current.moment;
@@ -506,8 +400,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   @SuppressWarnings("unchecked") // a chunk comes from the listener of the same type
-  private void onChunk(Stream<Q, A, T> open, Chunk chunk) {
-    A message = (A) chunk.message;
+  private void onChunk(ScanStream<Q, A, T> open, Chunk chunk) throws InterruptedException {
+    A message = (A) chunk.message();
     ResponseHeader header = rpc.header().apply(message);
     if (!client.cluster().accepts(header, open.node, false)) {
       onBroken(open.node, client.cluster().foreign(), null);
@@ -540,28 +434,29 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       moment.onChunk();
     }
     open.call.request(1);
-    failures = 0;
-    timeouts = 0;
+    retries.onChunk();
   }
 
-  private void onBroken(Stream<Q, A, T> broken, Status status, Metadata trailers) {
+  private void onBroken(ScanStream<Q, A, T> broken, Status status, Metadata trailers)
+      throws InterruptedException {
     onBroken(broken.node, Failures.read(status, trailers, broken.node.name()), status.getCause());
   }
 
   /** Waits before another stream is opened. Throws if the scan has failed for good. */
-  private void onBroken(@Nullable Node node, FailureStatus failure, @Nullable Throwable cause) {
+  private void onBroken(@Nullable Node node, FailureStatus failure, @Nullable Throwable cause)
+      throws InterruptedException {
     // A part that has not begun may still be held: its node may be busy, or not connected yet.
     boolean isUnread = current.stream == null || !current.stream.hasAnswered;
     boolean mayAskAgain =
         !hasMoment
-            || (isUnread && (failures < PART_RETRIES || failure.failure() == Failure.OVERLOADED));
+            || (isUnread
+                && (retries.failures() < PART_RETRIES || failure.failure() == Failure.OVERLOADED));
     if (hasMoment) {
       current.close();
     } else {
       current.closeAll();
     }
     brokenNode = node;
-    failures++;
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), cause);
     }
@@ -572,66 +467,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (mayPass && !mayAskAgain) {
       throw fail(FailureStatus.momentLost(failure.message()), cause);
     }
-    long pauseNanos = pauseNanos(node, failure);
-    long waitedNanos = client.timer().nanoTime() - waitingSinceNanos;
-    if (!mayPass
-        || failures >= client.options().maxAttempts()
-        || waitedNanos + pauseNanos >= client.options().deadline().toNanos()) {
-      FailureStatus told =
-          Failures.withStory(failure, failures, waitedNanos, client.cluster().foreignerOrNull());
+    if (!retries.awaitNext(node, failure, mayPass)) {
+      FailureStatus told = retries.withStory(failure);
       throw fail(mayPass && hasMoment ? FailureStatus.momentLost(told.message()) : told, cause);
-    }
-    BlockingQueue<Event> pause = new LinkedBlockingQueue<>();
-    client.timer().schedule(() -> pause.add(new PauseOver()), pauseNanos);
-    await(
-        pause, pauseNanos + TimeUnit.SECONDS.toNanos(1)); // longer, because the timer may be closed
-  }
-
-  private long pauseNanos(@Nullable Node node, FailureStatus failure) {
-    int nodes = 1;
-    if (Failures.isTheNodes(failure)) {
-      if (node != null && (!isStrong() || Failures.isLost(failure))) {
-        client.nodes().leave(node);
-      } else if (failures > 1) { // the node that describes the cluster may be cut off from it
-        client.nodes().leave(client.nodes().preferred(), Set.of());
-      }
-      if (node != null) {
-        client.detours().onFailed(node);
-      }
-      if (node != null && Failures.isLost(failure)) {
-        client.detours().onLost(node);
-      } else if (node != null && node.name().equals(failure.metadata().get("leader"))) {
-        node.onLost(); // another node has answered at the leader's former IP address
-        client.detours().onLost(node); // a cache may keep that address for a while
-      }
-      if (isStrong()) {
-        awaitMap();
-      } else {
-        nodes = client.nodes().size();
-      }
-    }
-    return failures % nodes != 0
-        ? 0
-        : Backoff.delayNanos(
-            (failures - 1) / nodes, failure.retryDelay().toNanos(), client.random());
-  }
-
-  /** Waits for a new shard map, so that the scan can move from a hung leader to its successor. */
-  private void awaitMap() {
-    try {
-      var unusedMap = client.cluster().fetch().get(1, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      throw interrupted(e);
-    } catch (ExecutionException | TimeoutException e) {
-      // the scan continues with the old map
-    }
-  }
-
-  private @Nullable Event await(BlockingQueue<Event> events, long nanos) {
-    try {
-      return events.poll(nanos, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      throw interrupted(e);
     }
   }
 
