@@ -373,7 +373,7 @@ public final class ClusterNode implements AutoCloseable {
     List<String> problems = new ArrayList<>(member == null ? List.of() : member.problems());
     Membership started = membership;
     if (!isAlone() && started != null && !started.isRegistered()) {
-      problems.add(Membership.NOT_TAKEN_IN);
+      problems.add(Enrolment.NOT_TAKEN_IN);
     }
     Shards opened = shards;
     if (opened != null && !opened.unserved().isEmpty()) {

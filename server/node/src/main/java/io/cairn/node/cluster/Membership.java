@@ -1,10 +1,8 @@
 package io.cairn.node.cluster;
 
 import com.google.protobuf.ByteString;
-import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.data.OldCopyException;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.LevelCheck;
@@ -21,10 +19,8 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LevelRise;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.metadata.Registration;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
@@ -35,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -51,18 +46,6 @@ import org.slf4j.LoggerFactory;
 final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
   private static final long TICK_MILLIS = Shards.TICK_MILLIS;
-
-  /** How long registration waits for this node's previous process to end, in failure timeouts. */
-  private static final int PATIENCE_TIMEOUTS = 10;
-
-  /** The problem of a node that is not registered. */
-  static final String NOT_TAKEN_IN =
-      "This node has not been taken in by its cluster: a majority of the nodes that agree on the"
-          + " metadata must run, and reach it. If they are lost for good, keep this node's data"
-          + " directory: `cairn backup salvage` reads it.";
-
-  /** The log has that problem once it has lasted this long. */
-  private static final long NOT_TAKEN_IN_TICKS = 15_000 / TICK_MILLIS;
 
   private static final long LEVEL_AGAIN_MILLIS = 1_000;
 
@@ -85,8 +68,6 @@ final class Membership {
 
   private final DataDirectory directory;
   private final ProcessId self;
-  private final List<String> endpoints;
-  private final String zone;
   private final PlannedMoves quorum;
   private final @Nullable PeerNetwork network;
   private final Shards shards;
@@ -97,10 +78,8 @@ final class Membership {
   private final ControllerRole controllerRole;
   private final Heartbeats heartbeats;
   private final @Nullable Links links;
-  private final Registration registration;
+  private final Enrolment enrolment;
   private final AddressBook addresses; // used only by the cluster's thread
-
-  private final AtomicBoolean registering = new AtomicBoolean();
 
   /**
    * The newest metadata that the cluster's thread has yet to handle. Older versions are skipped.
@@ -114,7 +93,6 @@ final class Membership {
   private final Queue<Runnable> reports = new ConcurrentLinkedQueue<>();
 
   private volatile boolean leaving;
-  private volatile boolean registered; // written only by the cluster's thread
 
   // Used only by the cluster's thread
   private ClusterMetadata metadata = ClusterMetadata.empty();
@@ -123,7 +101,6 @@ final class Membership {
 
   private final IsrProposals isrProposals =
       new IsrProposals((batch, then) -> propose(batch, result -> then.run()));
-  private long unregisteredTicks;
   private long lastTickNanos = System.nanoTime();
 
   /**
@@ -139,7 +116,6 @@ final class Membership {
       Surroundings around) {
     this.directory = directory;
     self = directory.process();
-    this.endpoints = endpoints;
     quorum = around.quorum();
     network = around.network();
     shards = around.shards();
@@ -149,7 +125,7 @@ final class Membership {
     thread = around.timer();
     adopter = new Adopter(shards, self, thread, around.repairs());
     NodeConfig.Cluster cluster = config.cluster();
-    zone = cluster == null ? "" : cluster.zone();
+    String zone = cluster == null ? "" : cluster.zone();
     List<Integer> members =
         cluster == null
             ? List.of(self.nodeId())
@@ -164,8 +140,7 @@ final class Membership {
         cluster == null || network == null
             ? null
             : new Links(self.nodeId(), cluster, network, quorum, controllerRole.standAside(), rest);
-    registration =
-        new Registration(self, directory.earlierStarts(), PATIENCE_TIMEOUTS * timeoutTicks);
+    enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::propose);
   }
 
   void start() {
@@ -207,7 +182,7 @@ final class Membership {
 
   /** True if the cluster has registered this process, as far as this node knows. */
   boolean isRegistered() {
-    return registered;
+    return enrolment.isRegistered();
   }
 
   /** See {@link PlacementRole#plan}. Any thread. */
@@ -354,17 +329,7 @@ final class Membership {
     }
     logChanges(metadata, newer);
     metadata = newer;
-    Registration.Standing standing = registration.onMetadata(newer);
-    registered = standing == Registration.Standing.REGISTERED;
-    if (standing == Registration.Standing.REPLACED) {
-      failStop.fail(
-          "This node was replaced",
-          new IllegalStateException(
-              "another process has joined the cluster as node " + self.nodeId()));
-      return;
-    }
-    if (standing == Registration.Standing.OLD_COPY && network != null) {
-      failStop.fail("The data directory is an old copy", new OldCopyException(self.nodeId()));
+    if (!enrolment.onMetadata(newer)) {
       return;
     }
     connect();
@@ -426,12 +391,8 @@ final class Membership {
     int elapsed =
         (int) Math.max(1, (now - lastTickNanos) / TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS));
     lastTickNanos = now;
-    if (!registered && !leaving) {
-      register();
-      if (++unregisteredTicks == NOT_TAKEN_IN_TICKS
-          && !directory.identity().clusterName().isEmpty()) {
-        LOG.warn(NOT_TAKEN_IN);
-      }
+    if (!leaving) {
+      enrolment.tick(metadata.version());
     }
     isrProposals.tick();
     if (links != null) {
@@ -449,34 +410,6 @@ final class Membership {
       onUnreachable(lost); // silence counts like a refused connection
     }
     controllerRole.decide(elapsed);
-  }
-
-  private void register() {
-    if (registering.compareAndSet(false, true)) {
-      propose(
-          new NodeChange.Register(
-              self.nodeId(),
-              self.storeId(),
-              self.incarnation(),
-              endpoints,
-              metadata.version(),
-              CairnVersion.release(),
-              zone,
-              shards.held().stream().anyMatch(shard -> shard.log().lastEpoch() > 0)),
-          result -> {
-            registering.set(false);
-            if (result instanceof ChangeResult.Refused refused) {
-              onRegisterRefused(refused);
-            }
-          });
-    }
-  }
-
-  private void onRegisterRefused(ChangeResult.Refused refused) {
-    if (registration.onRefused(refused.refusal()) == Registration.Standing.REFUSED) {
-      failStop.fail(
-          "The node cannot join its cluster", new IllegalStateException(refused.sentence()));
-    }
   }
 
   /**
@@ -499,7 +432,7 @@ final class Membership {
   }
 
   private void sendHeartbeat() {
-    heartbeats.send(registered && adopter.isDone(), leaving, metadata);
+    heartbeats.send(isRegistered() && adopter.isDone(), leaving, metadata);
   }
 
   // Stopping
