@@ -12,7 +12,6 @@ import io.cairn.peer.v1.AccessAnswer;
 import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.replication.core.metadata.MetadataQuorum;
-import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.v1.ClusterGrpc;
 import io.grpc.Channel;
 import io.grpc.Status;
@@ -20,7 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -85,53 +84,24 @@ public final class AccessExchange {
       return;
     }
     Set<Integer> members = Set.copyOf(quorum.memberIds());
-    if (members.isEmpty()) {
-      otherwise.accept(NO_MAJORITY);
-      return;
-    }
-    Poll poll = new Poll(members.size(), then, otherwise);
+    AtomicReference<FailureStatus> reason = new AtomicReference<>(NO_MAJORITY);
+    MemberPoll poll =
+        new MemberPoll(members, then, () -> otherwise.accept(Objects.requireNonNull(reason.get())));
     for (int nodeId : members) {
       if (nodeId == self.nodeId()) {
-        poll.onVote(null);
+        poll.onVote(nodeId, true);
       } else {
         ask(
             nodeId,
             question,
-            answer ->
-                poll.onVote(answer.hasRefusal() ? FailureStatus.read(answer.getRefusal()) : null),
+            answer -> {
+              if (answer.hasRefusal()) {
+                reason.set(FailureStatus.read(answer.getRefusal()));
+              }
+              poll.onVote(nodeId, !answer.hasRefusal());
+            },
             // An older release trusts the node that was called.
-            failed -> poll.onVote(failed == Status.Code.UNIMPLEMENTED ? null : NO_MAJORITY));
-      }
-    }
-  }
-
-  /** The votes on one request. Each member votes once, so exactly one counter reaches zero. */
-  private static final class Poll {
-    private final AtomicInteger untilAllowed;
-    private final AtomicInteger untilRefused;
-    private final Runnable then;
-    private final Consumer<FailureStatus> otherwise;
-    private volatile FailureStatus reason = NO_MAJORITY;
-
-    Poll(int members, Runnable then, Consumer<FailureStatus> otherwise) {
-      untilAllowed = new AtomicInteger(ShardMetadata.majority(members));
-      untilRefused = new AtomicInteger(members - untilAllowed.get() + 1);
-      this.then = then;
-      this.otherwise = otherwise;
-    }
-
-    void onVote(@Nullable FailureStatus refusal) {
-      if (refusal == null) {
-        if (untilAllowed.decrementAndGet() == 0) {
-          then.run();
-        }
-        return;
-      }
-      if (!refusal.equals(NO_MAJORITY)) {
-        reason = refusal;
-      }
-      if (untilRefused.decrementAndGet() == 0) {
-        otherwise.accept(reason);
+            failed -> poll.onVote(nodeId, failed == Status.Code.UNIMPLEMENTED));
       }
     }
   }

@@ -11,7 +11,6 @@ import io.cairn.peer.v1.BackupNoteList;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
 import io.grpc.Channel;
@@ -183,8 +182,7 @@ public final class NoteExchange {
   private final class Round {
     private final Runnable then;
     private final Consumer<FailureStatus> otherwise;
-    private final Set<Integer> members = Set.copyOf(quorum.memberIds());
-    private int lacking = ShardMetadata.majority(members.size());
+    private boolean hasMajority;
     private int silent;
     private boolean hasEnded;
 
@@ -196,17 +194,22 @@ public final class NoteExchange {
     void begin(boolean countsItself, boolean needsDisk) {
       List<Integer> others = others();
       silent = others.size() + 1;
-      others.forEach(nodeId -> exchange(nodeId, needsDisk, counts -> onAnswer(nodeId, counts)));
-      onAnswer(self.nodeId(), countsItself);
+      MemberPoll poll = new MemberPoll(Set.copyOf(quorum.memberIds()), this::onMajority, this::end);
+      others.forEach(
+          nodeId -> exchange(nodeId, needsDisk, counts -> onAnswer(poll, nodeId, counts)));
+      onAnswer(poll, self.nodeId(), countsItself);
     }
 
-    private void onAnswer(int nodeId, boolean counts) {
-      lacking -= counts && members.contains(nodeId) ? 1 : 0;
+    private void onAnswer(MemberPoll poll, int nodeId, boolean counts) {
+      poll.onVote(nodeId, counts);
       if (--silent == 0) {
         end();
-      } else if (lacking == 0) {
-        thread.after(STRAGGLER_MILLIS, TimeUnit.MILLISECONDS, this::end);
       }
+    }
+
+    private void onMajority() {
+      hasMajority = true;
+      thread.after(STRAGGLER_MILLIS, TimeUnit.MILLISECONDS, this::end);
     }
 
     private void end() {
@@ -214,7 +217,7 @@ public final class NoteExchange {
         return;
       }
       hasEnded = true;
-      if (lacking > 0) {
+      if (!hasMajority) {
         otherwise.accept(NO_MAJORITY);
       } else {
         then.run();

@@ -1,6 +1,7 @@
 package io.cairn.node.upkeep;
 
 import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.TimeShare;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
@@ -27,7 +28,7 @@ final class KeyCounts {
   private static final int TIME_PARTS = 250;
 
   /** Small, because all that an idle node has saved is spent in the first seconds of a load. */
-  private static final long MOST_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Limits how long one slow estimate delays the next. */
   private static final long MOST_OWED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -64,12 +65,11 @@ final class KeyCounts {
   private final Map<Integer, Long> seenOffsets = new HashMap<>();
   private final Map<Integer, Long> extraAtNanos = new HashMap<>();
   private final LongSupplier nanos;
-  private long savedNanos = MOST_SAVED_NANOS;
-  private long lastNanos;
+  private final TimeShare share;
 
   KeyCounts(LongSupplier nanos) {
     this.nanos = nanos;
-    lastNanos = nanos.getAsLong();
+    share = new TimeShare(TIME_PARTS, SAVED_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
   }
 
   /** Returns 0 until the first estimate. Any thread. */
@@ -103,8 +103,6 @@ final class KeyCounts {
 
   void maybeEstimate(int shard, KeyValueStore store, long logEnd) {
     long began = nanos.getAsLong();
-    savedNanos = Math.min(MOST_SAVED_NANOS, savedNanos + (began - lastNanos) / TIME_PARTS);
-    lastNanos = began;
     Count last = counts.get(shard);
     long applied = store.appliedOffset();
     // By the log: the store of a busy shard may get a batch only once a second.
@@ -121,7 +119,7 @@ final class KeyCounts {
       long writes = last == null ? 0 : applied - last.appliedOffset;
       boolean isSteady = last != null && writes > TINY_ENTRIES + 2 * Math.abs(keys - last.keys);
       counts.put(shard, new Count(store, keys, applied, bytes, hasDeleted, isSteady, began));
-      savedNanos = Math.max(-MOST_OWED_NANOS, savedNanos - (nanos.getAsLong() - began));
+      share.onWork(began, nanos.getAsLong() - began);
     }
   }
 
@@ -138,15 +136,17 @@ final class KeyCounts {
             || last.hadDeleted != (last.store.deletedBytes() > 0);
     boolean isTiny = last.keys + applied - last.appliedOffset <= TINY_ENTRIES;
     return hasChanged
-        && (savedNanos > 0 || (isQuiet && (isTiny || (!last.isSteady && takeExtra(shard)))));
+        && (share.isDue(nanos.getAsLong())
+            || (isQuiet && (isTiny || (!last.isSteady && takeExtra(shard)))));
   }
 
   private boolean takeExtra(int shard) {
+    long now = nanos.getAsLong();
     Long last = extraAtNanos.get(shard);
-    if (last != null && lastNanos - last < EXTRA_EVERY_NANOS) {
+    if (last != null && now - last < EXTRA_EVERY_NANOS) {
       return false;
     }
-    extraAtNanos.put(shard, lastNanos);
+    extraAtNanos.put(shard, now);
     return true;
   }
 

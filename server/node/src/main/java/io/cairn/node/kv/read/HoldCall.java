@@ -6,15 +6,11 @@ import io.cairn.api.Positions;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.PendingPause;
-import io.cairn.node.shard.PendingRead;
-import io.cairn.node.shard.ReplyLane;
+import io.cairn.node.shard.LeaderPause;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.KeySelection;
-import io.cairn.replication.core.replica.ReplicaStatus.Role;
-import io.cairn.replication.core.replica.WriteResult.Refusal;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
 import io.cairn.v1.HoldRequest;
@@ -28,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,8 +51,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
           "Send the request three times, each after the answer to the one before.");
 
   private final Shared node;
-  private final long cut;
-  private final ReplyLane lane;
+  private final LeaderPause leaders;
   private final ServerCallStreamObserver<HoldResponse> caller;
 
   /** Runs the events one at a time. Appliers and other calls bring some, and must not wait here. */
@@ -67,8 +61,6 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
   private final List<Seen> bounds = new ArrayList<>();
   private Step step = Step.NONE;
   private HoldRequest request = HoldRequest.getDefaultInstance();
-  private List<Shard> paused = List.of();
-  private long pausedAtNanos;
 
   /** The number of events that the answer to this step waits for. */
   private int awaited;
@@ -80,10 +72,9 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
    */
   HoldCall(Shared node, long cut, ServerCallStreamObserver<HoldResponse> caller) {
     this.node = node;
-    this.cut = cut;
     this.caller = caller;
-    lane = node.around.lanes().current();
     events = new SynchronizationContext((thread, failed) -> fail(Answers.of(failed)));
+    leaders = new LeaderPause(cut, node.around.lanes().current(), node.pauses, events, this::drop);
     caller.setOnCancelHandler(() -> events.execute(this::end));
   }
 
@@ -106,7 +97,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
       }
       case WAIT -> pauseAll();
       case PAUSE -> {
-        begin(Step.RESUME, paused.size() + unopenedCursors);
+        begin(Step.RESUME, leaders.size() + unopenedCursors);
         resumeAll();
       }
       case RESUME, END -> fail(OUT_OF_TURN);
@@ -125,34 +116,10 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
 
   private void pauseAll() {
     ScanRange range = Ranges.of(request.getScan());
-    paused =
-        node.around.shards().table().parts(range).stream()
-            .map(ShardTable.Part::shard)
-            .filter(shard -> shard.status().role() == Role.LEADER)
-            .toList();
-    pausedAtNanos = System.nanoTime();
-    begin(Step.PAUSE, paused.size());
-    for (Shard shard : paused) {
-      shard.pause(
-          cut,
-          new PendingPause(lane, pausedAtNanos) {
-            @Override
-            protected void onPaused(Span end) {
-              events.execute(() -> onBound(shard, range, end));
-            }
-
-            @Override
-            protected void onRefused(Refusal reason) {
-              drop(
-                  shard,
-                  switch (reason) {
-                    case PAUSED -> "is paused for a backup or a move";
-                    case LOCKED -> "has a transaction that has not ended";
-                    default -> "is being split or merged, or gets another leader";
-                  });
-            }
-          });
-    }
+    leaders.pause(
+        node.around.shards().table().parts(range).stream().map(ShardTable.Part::shard).toList(),
+        (shard, end) -> onBound(shard, range, end));
+    begin(Step.PAUSE, leaders.size());
   }
 
   /** Asks for the cursor while no write can pass the bound. The writers do not wait for it. */
@@ -189,7 +156,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
     shard.countReads(1, range.start());
     ShardCursor cursor =
         new ShardCursor(range.reverse(), stored, shard, shard.status().overdue(), null);
-    cursor.stopClockAt(pausedAtNanos);
+    cursor.stopClockAt(leaders.beganNanos());
     atEnd.add(node.cursors.add(request.getMoment(), range, new HeldCursors.Held(cursor, read)));
     unopenedCursors--;
     if (step == Step.RESUME) {
@@ -198,28 +165,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
   }
 
   private void resumeAll() {
-    long nowNanos = System.nanoTime();
-    for (Shard shard : paused) {
-      shard.resume(
-          cut,
-          new PendingRead(lane, nowNanos) {
-            @Override
-            protected void onReadable() {
-              events.execute(HoldCall.this::countDown);
-            }
-
-            @Override
-            protected void onRefused(Refusal reason) {
-              drop(shard, "did not stay paused until all nodes had answered");
-            }
-          });
-    }
-    long pausedNanos = paused.isEmpty() ? 0 : nowNanos - pausedAtNanos;
-    if (pausedNanos > 0) {
-      node.pauses.record(pausedNanos, TimeUnit.NANOSECONDS);
-    }
-    paused = List.of();
-    node.turns.leave(this, pausedNanos);
+    node.turns.leave(this, leaders.resume(this::countDown));
     node.turns.advance();
   }
 
@@ -246,7 +192,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
   }
 
   private void drop(Shard shard, String why) {
-    events.execute(() -> fail(MomentCall.obstacle("Shard " + shard.number() + " " + why)));
+    fail(MomentCall.obstacle("Shard " + shard.number() + " " + why));
   }
 
   private void fail(FailureStatus failure) {

@@ -1,5 +1,6 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.node.shard.TimeShare;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -37,11 +38,11 @@ final class PauseTurns {
   private final Deque<Waiter> waiting = new ArrayDeque<>();
   private @Nullable Waiter current;
   private long turnBeganNanos;
-  private long nextTurnNanos;
+  private final TimeShare share;
 
   PauseTurns(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    nextTurnNanos = nanoTime.getAsLong() - SAVED_NANOS;
+    share = new TimeShare(TIME_PER_PAUSE, SAVED_NANOS, MAX_PAUSE_NANOS, nanoTime.getAsLong());
   }
 
   void enter(Waiter waiter) {
@@ -58,10 +59,7 @@ final class PauseTurns {
       return;
     }
     current = null;
-    long pauseBeganNanos = nanoTime.getAsLong() - pausedNanos;
-    long savedNanos = Math.min(pauseBeganNanos - nextTurnNanos, SAVED_NANOS);
-    nextTurnNanos =
-        pauseBeganNanos - savedNanos + TIME_PER_PAUSE * Math.min(pausedNanos, MAX_PAUSE_NANOS);
+    share.onWork(nanoTime.getAsLong() - pausedNanos, pausedNanos);
   }
 
   /** Begins the next turn if it is due, or ends one that is overdue. Also called at each tick. */
@@ -77,7 +75,7 @@ final class PauseTurns {
     if (current != null) {
       return nowNanos - turnBeganNanos > MAX_TURN_NANOS ? current::onOverdue : null;
     }
-    if (waiting.isEmpty() || nowNanos - nextTurnNanos < 0) {
+    if (waiting.isEmpty() || !share.isDue(nowNanos)) {
       return null;
     }
     current = waiting.remove();
