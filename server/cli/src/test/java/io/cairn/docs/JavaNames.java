@@ -45,6 +45,7 @@ final class JavaNames {
           "DynamicPropertySource",
           "EnableSchedulerLock",
           "MAVEN_GPG_PASSPHRASE",
+          "RangeError",
           "RegisterExtension",
           "SchedulerLock",
           "allEntries",
