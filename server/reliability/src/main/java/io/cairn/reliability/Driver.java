@@ -43,6 +43,7 @@ public final class Driver {
         "power-cut-ext4",
         "power-cut-xfs",
         "failed-sync",
+        "restarts",
         "growth",
         "small-heaps",
         "machines",
@@ -64,6 +65,7 @@ public final class Driver {
           case "power-cut-ext4" -> print(name, PowerCuts.run(experiment, "ext4", runs));
           case "power-cut-xfs" -> print(name, PowerCuts.run(experiment, "xfs", runs));
           case "failed-sync" -> print(name, FailedSyncs.run(experiment, runs));
+          case "restarts" -> Restarts.run(experiment, runs);
           case "growth" -> Growth.run(experiment);
           case "small-heaps" -> SmallHeaps.run(experiment, runs);
           case "machines" -> SixMachines.run(experiment);
