@@ -76,12 +76,13 @@ class RatisInternalsTest {
         ServerSocket silent =
             new ServerSocket(portOfOther(), 50, InetAddress.getLoopbackAddress())) {
       server.start();
+      RaftServer.Division candidate = division;
       Succession succession = new Succession(division, () -> false);
       await()
           .atMost(RatisCluster.LIMIT)
           .until(
               () -> {
-                synchronized (division) {
+                synchronized (candidate) {
                   return division.getInfo().isCandidate() && !succession.hasGivenUp();
                 }
               });
