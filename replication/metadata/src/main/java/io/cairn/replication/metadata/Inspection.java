@@ -38,7 +38,7 @@ final class Inspection {
     Path markFile = folder.root().resolve(Promises.MARK);
     byte[] markBytes = findings.readOrNull(markFile); // first, because the log may be growing
     Mark mark = markBytes == null ? null : Mark.parseOrNull(markBytes);
-    hasPromises = markBytes != null;
+    hasPromises = markBytes != null && !Mark.NONE.equals(mark);
     snapshots = new SnapshotFiles(folder.group(), findings);
     int beforeLog = findings.all().size();
     log = new LogFiles(folder.log(), findings);

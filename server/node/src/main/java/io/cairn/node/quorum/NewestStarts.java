@@ -25,9 +25,26 @@ final class NewestStarts {
   /** Starts the line with the checksum of the others. Earlier releases read it as one more node. */
   private static final String CHECKSUM = "0 " + new UUID(0, 0) + " ";
 
+  /** Marks the line with the version, which earlier releases also read as a node. */
+  private static final UUID VERSION = new UUID(0, 1);
+
+  /**
+   * @param version of metadata that named exactly these processes; 0 if it is unknown
+   */
+  private record Known(long version, List<ProcessId> processes) {
+
+    long startOf(int nodeId, UUID storeId) {
+      return processes.stream()
+          .filter(each -> each.nodeId() == nodeId && each.storeId().equals(storeId))
+          .mapToLong(ProcessId::incarnation)
+          .findFirst()
+          .orElse(0);
+    }
+  }
+
   private final KeptText file;
   private final boolean existed;
-  private volatile List<ProcessId> processes;
+  private volatile Known newest;
 
   /**
    * @param quorum the quorum's directory, whose metadata replaces a missing or damaged file
@@ -46,7 +63,8 @@ final class NewestStarts {
         LOG.debug("The metadata is damaged too, so this member will not vote", damaged);
       }
     }
-    processes = known;
+    long version = new Known(0, known).startOf(0, VERSION);
+    newest = new Known(version, known.stream().filter(each -> each.nodeId() != 0).toList());
   }
 
   /** Returns nothing if the text is damaged. */
@@ -87,18 +105,21 @@ final class NewestStarts {
     return existed;
   }
 
-  /** Called by one thread at a time. */
+  /** Ignores the old versions that a start replays. Called by one thread at a time. */
   void onMetadata(ClusterMetadata newer) {
     List<ProcessId> named = processesOf(newer);
-    if (named.isEmpty()) {
+    if (named.isEmpty() || newer.version() < newest.version()) {
       return;
     }
-    processes = named;
+    if (newest.version() == 0 || !named.equals(newest.processes())) {
+      newest = new Known(newer.version(), named);
+    }
     StringBuilder text = new StringBuilder();
     for (ProcessId each : named) {
       text.append(each.nodeId()).append(' ').append(each.storeId());
       text.append(' ').append(each.incarnation()).append('\n');
     }
+    text.append("0 ").append(VERSION).append(' ').append(newest.version()).append('\n');
     file.keep(withChecksum(text.toString()));
   }
 
@@ -108,11 +129,21 @@ final class NewestStarts {
 
   /** The incarnation of the newest known process of a node on that disk; 0 if there is none. */
   long of(int nodeId, UUID storeId) {
-    for (ProcessId each : processes) {
-      if (each.nodeId() == nodeId && each.storeId().equals(storeId)) {
-        return each.incarnation();
-      }
-    }
-    return 0;
+    return newest.startOf(nodeId, storeId);
+  }
+
+  /** Returns a version of the metadata in which the node has this disk; 0 if none is known. */
+  long registeredVersion(int nodeId, UUID storeId) {
+    Known known = newest;
+    return known.startOf(nodeId, storeId) != 0 ? known.version() : 0;
+  }
+
+  /** Returns a version of the metadata in which the node has another disk; 0 if none is known. */
+  long replacedVersion(int nodeId, UUID storeId) {
+    Known known = newest;
+    boolean hasAnother =
+        known.processes().stream()
+            .anyMatch(each -> each.nodeId() == nodeId && !each.storeId().equals(storeId));
+    return hasAnother ? known.version() : 0;
   }
 }

@@ -92,6 +92,8 @@ final class QuorumFounding implements MemberHost {
             FoundingFile.intactOrNull(directory),
             FoundingFile.hasQuorumData(directory),
             newestStarts.existed(),
+            newestStarts.registeredVersion(
+                peers.self().nodeId(), PeerCodec.uuid(peers.hello().getStoreId())),
             starts);
     damage = disk.hasLostRaftFiles() ? directory + " is missing or has lost its data" : null;
     List<Integer> others = peers.others().stream().map(NodeConfig.Member::nodeId).toList();
@@ -200,6 +202,7 @@ final class QuorumFounding implements MemberHost {
         .setStoreId(peers.hello().getStoreId())
         .setAskerForgotten(metadata.current().forgotten().contains(nodeId))
         .setNewestStart(newestStarts.of(nodeId, storeId))
+        .setReplacedVersion(newestStarts.replacedVersion(nodeId, storeId))
         .setLevel(metadata.current().level())
         .setRandomId(peers.randomId().get())
         .setNewestLevel(CairnVersion.release().newestLevel())
@@ -240,6 +243,7 @@ final class QuorumFounding implements MemberHost {
             founding,
             answer.getAskerForgotten(),
             answer.getNewestStart(),
+            answer.getReplacedVersion(),
             answer.getTakenAt(),
             answer.getRandomId(),
             answer.getNewestLevel());
@@ -351,6 +355,9 @@ final class QuorumFounding implements MemberHost {
 
   @Override
   public void report(Notice notice, String detail) {
+    if (notice == Notice.REPLACED) {
+      damage = "this node has since run on another data directory, whose votes this one lacks";
+    }
     LOG.warn(
         switch (notice) {
           case WAITS_FOR_FOUNDERS ->
@@ -367,7 +374,8 @@ final class QuorumFounding implements MemberHost {
                   + taken(detail)
                   + ", or did until a moment ago. This node waits for it to end.";
           case STARTS_UNCHECKED ->
-              "Too few members of the metadata quorum confirm this disk: it begins all the same";
+              "Too few members of the metadata quorum answer: this one begins all the same";
+          case REPLACED -> "This member of the metadata quorum joins it anew, because " + damage;
           case FORGOTTEN -> "The cluster has forgotten this node: it joins again";
         });
   }

@@ -8,10 +8,12 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -58,6 +60,58 @@ class DamagedMetadataTest {
       assertThat(quorum.resolve("set-aside")).isNotEmptyDirectory();
       cluster.stop(1);
       cluster.awaitInSync(2);
+    }
+  }
+
+  /**
+   * With node 1, which has missed a write, the former disk would make a majority that undoes it.
+   */
+  @Test
+  void aReplacedDiskWaitsForAMajorityWithoutIt() throws IOException {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      awaitRegistered(cluster);
+      cluster.stop(3);
+      Path former = Files.move(cluster.dataDirectory(3), directory.resolve("former"));
+      cluster.start(3);
+      awaitHealed(cluster, 3);
+      awaitRegistered(cluster);
+      cluster.stop(1);
+      cluster.awaitInSync(2);
+      TestCalls.put(cluster, "precious", "value");
+      cluster.stopAll();
+      cluster.wipe(3);
+      Files.move(former, cluster.dataDirectory(3));
+
+      cluster.start(1);
+      CairnNode replaced = cluster.start(3);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> replaced.problems().toString().contains("run on another data directory"));
+      assertThat(cluster.quorum(3)).isEmpty();
+
+      cluster.start(2);
+      awaitHealed(cluster, 3);
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptionsMatching(TestCalls::isTransient)
+          .until(
+              () ->
+                  TestCalls.get(
+                      cluster.node(cluster.leader()), "precious", Consistency.CONSISTENCY_STRONG),
+              "value"::equals);
+    }
+  }
+
+  /** Waits until nodes 1 and 3 have noted the present disk of node 3. */
+  private static void awaitRegistered(TestCluster cluster) {
+    String disk = cluster.node(3).identity().storeUuid().toString();
+    for (int nodeId : List.of(1, 3)) {
+      Path file = cluster.dataDirectory(nodeId).resolve("newest-starts");
+      await()
+          .atMost(PATIENCE)
+          .until(() -> Files.exists(file) && Files.readString(file).contains(disk));
     }
   }
 

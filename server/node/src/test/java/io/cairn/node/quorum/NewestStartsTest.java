@@ -42,6 +42,28 @@ class NewestStartsTest {
     assertThat(new NewestStarts(file, directory).of(4, DISK)).isZero();
   }
 
+  @Test
+  void theReplayOfTheLogBringsNoFormerDiskBack() {
+    Path file = directory.resolve("newest-starts");
+    ClusterMetadata former = registered(ClusterMetadata.empty(), DISK, 17);
+    ClusterMetadata replaced = registered(former, new UUID(5, 6), 18);
+    new NewestStarts(file, directory).onMetadata(replaced);
+
+    NewestStarts restarted = new NewestStarts(file, directory);
+    restarted.onMetadata(former);
+
+    assertThat(restarted.of(3, DISK)).isZero();
+    assertThat(restarted.replacedVersion(3, DISK)).isEqualTo(replaced.version());
+    assertThat(restarted.replacedVersion(3, new UUID(5, 6))).isZero();
+    assertThat(restarted.replacedVersion(4, DISK)).isZero();
+  }
+
+  private static ClusterMetadata registered(ClusterMetadata before, UUID disk, long start) {
+    NodeChange.Register register =
+        new NodeChange.Register(3, disk, start, List.of("a"), before.version(), Release.UNKNOWN);
+    return ((ChangeResult.Applied) before.apply(register)).metadata();
+  }
+
   /** A wrong start would make a sound member count as an old copy, and none would let one vote. */
   @Test
   @Tag("cluster")

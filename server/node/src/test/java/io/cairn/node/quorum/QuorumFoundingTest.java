@@ -111,7 +111,7 @@ class QuorumFoundingTest {
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
     try (RatisMetadata metadata =
         RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum))) {
-      Hello hello = Hello.newBuilder().setNodeId(1).build();
+      Hello hello = Hello.newBuilder().setNodeId(1).setStoreId("0".repeat(32)).build();
       QuorumFounding founding =
           new QuorumFounding(
               quorum,

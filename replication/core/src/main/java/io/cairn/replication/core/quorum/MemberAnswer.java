@@ -1,6 +1,5 @@
 package io.cairn.replication.core.quorum;
 
-import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrMember;
 
 /**
@@ -9,6 +8,8 @@ import io.cairn.replication.core.metadata.IsrMember;
  * @param from the answering member and its disk
  * @param isForgotten true if an operator has told the cluster to forget the asker
  * @param newestStart the newest known incarnation on the asker's disk; 0 for none
+ * @param replacedVersion a version of the metadata in which the asker's node has another disk; 0
+ *     for none
  * @param takenAt the address at which the asker's node id runs with another disk; empty if it does
  *     not, or if there is no controller to notice its end
  * @param randomId the cluster's random id; empty if none is known
@@ -19,6 +20,7 @@ public record MemberAnswer(
     Founding founding,
     boolean isForgotten,
     long newestStart,
+    long replacedVersion,
     String takenAt,
     String randomId,
     int newestLevel) {
@@ -36,15 +38,5 @@ public record MemberAnswer(
    */
   boolean forbidsFounding() {
     return founding == Founding.WITHOUT_ASKER || newestStart != 0;
-  }
-
-  /**
-   * True if the member should know the asker's disk, but does not. Releases of level 1 may not
-   * report any disk.
-   */
-  boolean disownsDisk() {
-    return newestStart == 0
-        && founding != Founding.NOT_BEGUN
-        && newestLevel >= FeatureLevel.CLUSTER_ID;
   }
 }

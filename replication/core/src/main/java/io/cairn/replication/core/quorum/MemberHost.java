@@ -19,7 +19,8 @@ public interface MemberHost {
     /** The detail is the address of the other process with this node id. */
     WAITS_FOR_RIVAL,
     STARTS_UNCHECKED,
-    FORGOTTEN
+    FORGOTTEN,
+    REPLACED
   }
 
   /** Why the node must stop. */

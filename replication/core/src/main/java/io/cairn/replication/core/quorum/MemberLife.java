@@ -34,9 +34,6 @@ public final class MemberLife {
    */
   public static final int UNCHECKED_TICKS = 33;
 
-  /** A member that lags may not know this disk yet, so the others get this long to confirm it. */
-  private static final int DISOWNED_TICKS = 6;
-
   /**
    * Founding needs an answer of every member. If one stays silent for this long after the others
    * have founded the quorum, this member joins instead.
@@ -57,12 +54,14 @@ public final class MemberLife {
    *
    * @param record null if it is absent or damaged
    * @param hasTakenPart true if a file outside the quorum's folder shows that Raft has run here
+   * @param registeredVersion a version of the metadata that names this disk; 0 if none is known
    * @param starts the incarnations of all processes on this directory, including this one
    */
   public record Disk(
       @Nullable FoundingRecord record,
       boolean hasRaftFiles,
       boolean hasTakenPart,
+      long registeredVersion,
       Set<Long> starts) {
 
     public boolean hasLostRaftFiles() {
@@ -74,6 +73,7 @@ public final class MemberLife {
 
   private final List<Integer> others;
   private final Set<Long> starts;
+  private final long registeredVersion;
   private final long rivalPatienceTicks;
   private final MemberHost host;
 
@@ -108,6 +108,7 @@ public final class MemberLife {
     this.others = List.copyOf(others);
     this.host = host;
     starts = disk.starts();
+    registeredVersion = disk.registeredVersion();
     rivalPatienceTicks = RIVAL_TIMEOUTS * failureTimeoutMillis / TICK_MILLIS;
     if (disk.hasLostRaftFiles()) {
       record = FoundingRecord.JOINED; // written once the old seat is vacated
@@ -197,7 +198,10 @@ public final class MemberLife {
       case DISCOVERING -> discover(answer);
       case CHECKING -> check(answer);
       // Only after an answer, because an old copy must not unseat the real member.
-      case VACATING -> maybeVacate();
+      case VACATING -> {
+        noteRival(answer);
+        maybeVacate();
+      }
       case SEATED -> {
         if (answer.isForgotten() && !host.knowsController()) {
           onForgotten();
@@ -212,6 +216,7 @@ public final class MemberLife {
           maybeVacate();
         }
       }
+      // A node counts as forgotten until it registers, for which it must first finish joining.
       case RECORDING, JOINING, STOPPED -> {}
     }
   }
@@ -282,14 +287,13 @@ public final class MemberLife {
   // A disk that was part of the quorum
 
   private void check(MemberAnswer answer) {
-    if (!answer.disownsDisk() || !host.wasRegistered()) {
+    // An earlier version only shows that the answering member lags.
+    if (registeredVersion != 0 && answer.replacedVersion() > registeredVersion) {
+      host.report(Notice.REPLACED, "");
+      enter(MemberState.VACATING);
+    } else {
       consents.put(answer.from().nodeId(), answer);
       maybeResume();
-    } else if (!answer.takenAt().isEmpty()) {
-      noteRival(answer);
-      ticks = Math.min(ticks, DISOWNED_TICKS); // the quorum works, so waiting costs nothing
-    } else if (ticks >= DISOWNED_TICKS) {
-      maybeVacate(); // another disk may have voted in this seat meanwhile
     }
   }
 

@@ -25,7 +25,7 @@ public enum MemberState {
     return next == STOPPED
         || switch (this) {
           case DISCOVERING, VACATING -> next == RECORDING;
-          case CHECKING -> next == JOINING || next == SEATED || next == RECORDING;
+          case CHECKING -> next == JOINING || next == SEATED || next == VACATING;
           case RECORDING -> next == JOINING || next == SEATED;
           case JOINING -> next == SEATED || next == VACATING || next == REMOVED;
           case SEATED -> next == VACATING || next == REMOVED;

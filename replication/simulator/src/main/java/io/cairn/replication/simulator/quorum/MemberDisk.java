@@ -20,6 +20,8 @@ final class MemberDisk {
   /** The newest known process of each node. It is kept outside the quorum's folder. */
   Map<Integer, ProcessId> newestStarts = Map.of();
 
+  long newestStartsIndex;
+
   MemberDisk(UUID storeId) {
     this.storeId = storeId;
   }
@@ -31,7 +33,18 @@ final class MemberDisk {
     copy.log = log;
     copy.isDamaged = isDamaged;
     copy.newestStarts = newestStarts;
+    copy.newestStartsIndex = newestStartsIndex;
     return copy;
+  }
+
+  long registeredVersion(ProcessId process) {
+    return newestStartOf(process) != 0 ? newestStartsIndex : 0;
+  }
+
+  long replacedVersion(ProcessId asker) {
+    return newestStarts.containsKey(asker.nodeId()) && newestStartOf(asker) == 0
+        ? newestStartsIndex
+        : 0;
   }
 
   long newestStartOf(ProcessId asker) {

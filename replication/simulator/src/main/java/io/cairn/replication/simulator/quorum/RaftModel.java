@@ -154,7 +154,8 @@ final class RaftModel {
 
   private void accept(SimulatedMember member) {
     member.disk.log = agreed;
-    if (!agreed.registered().isEmpty()) {
+    if (!agreed.registered().isEmpty() && !agreed.registered().equals(member.disk.newestStarts)) {
+      member.disk.newestStartsIndex = agreed.index();
       member.disk.newestStarts = agreed.registered();
     }
     promised.put(member.id, agreed.index());

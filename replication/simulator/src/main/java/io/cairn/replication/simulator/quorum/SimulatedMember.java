@@ -37,6 +37,7 @@ class SimulatedMember implements MemberHost {
   private long incarnation;
   private long startMillis;
   private boolean runsRaft;
+  private boolean isRevealed;
 
   /** The members that have answered this process, and knew nothing that would reveal a copy. */
   private final Set<Integer> unaware = new TreeSet<>();
@@ -73,6 +74,7 @@ class SimulatedMember implements MemberHost {
       disk.starts.add(++incarnation);
       startMillis = world.network.nowMillis();
       unaware.clear();
+      isRevealed = false;
       life =
           new MemberLife(
               world.ids.stream().filter(other -> other != id).toList(), inspectDisk(), 1_000, this);
@@ -82,7 +84,11 @@ class SimulatedMember implements MemberHost {
 
   MemberLife.Disk inspectDisk() {
     return new MemberLife.Disk(
-        disk.record, disk.log != null, !disk.newestStarts.isEmpty(), Set.copyOf(disk.starts));
+        disk.record,
+        disk.log != null,
+        !disk.newestStarts.isEmpty(),
+        disk.registeredVersion(process()),
+        Set.copyOf(disk.starts));
   }
 
   private void input(long ofIncarnation, Consumer<MemberLife> input) {
@@ -158,17 +164,19 @@ class SimulatedMember implements MemberHost {
                     running.foundingFor(new IsrMember(asker.nodeId(), asker.storeId())),
                     runsRaft && log().forgotten().contains(asker.nodeId()),
                     disk.newestStartOf(asker),
+                    disk.replacedVersion(asker),
                     "",
                     "",
                     FeatureLevel.CLUSTER_ID));
   }
 
   private void hear(MemberLife listener, MemberAnswer answer) {
+    long registered = disk.registeredVersion(process());
     boolean reveals =
         answer.newestStart() == 0
-            ? answer.founding() != MemberAnswer.Founding.NOT_BEGUN
-                && disk.newestStartOf(process()) != 0
+            ? registered != 0 && answer.replacedVersion() > registered
             : !disk.starts.contains(answer.newestStart());
+    isRevealed |= reveals;
     if (!reveals) {
       unaware.add(answer.from().nodeId());
     }
@@ -250,7 +258,7 @@ class SimulatedMember implements MemberHost {
     boolean hasTimedOut =
         world.network.nowMillis() - startMillis
             >= MemberLife.UNCHECKED_TICKS * MemberLife.TICK_MILLIS;
-    if (!isCopy || (unaware.size() < world.ids.size() / 2 && !hasTimedOut)) {
+    if (!isCopy || isRevealed || (unaware.size() < world.ids.size() / 2 && !hasTimedOut)) {
       throw new Failure("node " + id + " votes with a disk that has forgotten a vote");
     }
     world.note(id, hasTimedOut ? "copy passes by timeout" : "copy passes unnoticed");

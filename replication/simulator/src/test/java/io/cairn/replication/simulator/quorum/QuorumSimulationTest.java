@@ -26,11 +26,7 @@ class QuorumSimulationTest {
 
     assertThat(events)
         .contains(
-            "OLD_COPY",
-            "FORGOTTEN",
-            "full disk at write",
-            "CHECKING -> RECORDING",
-            "REMOVED -> RECORDING");
+            "OLD_COPY", "FORGOTTEN", "full disk at write", "REPLACED", "REMOVED -> RECORDING");
     for (String effect : List.of("ask", "vacate", "take", "write", "discard", "start")) {
       assertThat(events).contains("crash after " + effect);
     }
@@ -65,8 +61,10 @@ class QuorumSimulationTest {
         (nodeId, simulation) ->
             new SimulatedMember(nodeId, simulation) {
               @Override
-              public boolean wasRegistered() {
-                return !isIn(MemberState.CHECKING) && super.wasRegistered();
+              MemberLife.Disk inspectDisk() {
+                MemberLife.Disk found = super.inspectDisk();
+                return new MemberLife.Disk(
+                    found.record(), found.hasRaftFiles(), found.hasTakenPart(), 0, found.starts());
               }
             });
   }
