@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -69,7 +70,9 @@ final class Restarts {
       inAnyOrder(LocalNode::launch, 1_000);
       Duration time = awaitService(round);
       times.add(time);
-      experiment.out().printf("round %d: serves after %d ms%n", round, time.toMillis());
+      experiment
+          .out()
+          .printf(Locale.ROOT, "round %d: serves after %d ms%n", round, time.toMillis());
     }
     Collections.sort(times);
     long slow = times.stream().filter(time -> time.compareTo(SLOW) > 0).count();
@@ -78,6 +81,7 @@ final class Restarts {
       experiment
           .out()
           .printf(
+              Locale.ROOT,
               "restarts: %d rounds, %d slow, median %d ms, longest %d ms; %d of %d writes lost%n",
               rounds,
               slow,
