@@ -6,9 +6,6 @@ final class BatchWrites {
 
   byte[] bytes = NONE;
 
-  /** The start of the record. */
-  int tagPosition;
-
   /** The key, without {@link StoreFormat#KEY_SPACE} before it. */
   int keyPosition;
 
@@ -32,7 +29,6 @@ final class BatchWrites {
 
   boolean next() {
     while (position < end) {
-      tagPosition = position;
       byte tag = bytes[position++];
       boolean isWrite = tag == RocksDbBatch.TAG_PUT || tag == RocksDbBatch.TAG_DELETE;
       if (!isWrite && tag != RocksDbBatch.TAG_DELETE_RANGE) {

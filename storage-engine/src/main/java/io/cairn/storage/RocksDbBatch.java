@@ -239,9 +239,10 @@ final class RocksDbBatch implements StoreBatch {
    */
   byte[] seal(long appliedOffset) {
     byte[] bytes = arrayFor(Math.addExact(position, OFFSET_BYTES + PADDING_HEAD_BYTES));
-    int at = keyOrder.copy(this, bytes);
-    writeInt(bytes, COUNT_POSITION, count - keyOrder.superseded() + metaRecords + 1);
-
+    boolean isSorted = metaRecords == 0 && keyOrder.tryCopy(this, count, bytes);
+    System.arraycopy(buffer, 0, bytes, 0, isSorted ? HEADER_BYTES : position);
+    writeInt(bytes, COUNT_POSITION, count + metaRecords + 1);
+    int at = position;
     bytes[at++] = TAG_PUT_IN_FAMILY;
     bytes[at++] = metaFamily;
     bytes[at++] = (byte) StoreFormat.APPLIED_KEY.length;
