@@ -3,7 +3,7 @@ package io.cairn.replication.core.quorum;
 import io.cairn.replication.core.metadata.IsrMember;
 
 /**
- * What another member knows about the disk of the member that asked.
+ * The answer of another member to a question about the disk of this one.
  *
  * @param from the answering member and its disk
  * @param isForgotten true if an operator has told the cluster to forget the asker

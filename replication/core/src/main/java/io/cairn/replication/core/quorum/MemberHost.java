@@ -11,7 +11,7 @@ import java.util.Collection;
  */
 public interface MemberHost {
 
-  /** What an operator should know. */
+  /** Warnings for the operator. */
   enum Notice {
     /** The detail lists the ids of the members that have not answered. */
     WAITS_FOR_FOUNDERS,

@@ -50,7 +50,7 @@ public final class MemberLife {
   private static final int RIVAL_TIMEOUTS = 10;
 
   /**
-   * What a process finds in its data directory.
+   * The state of the data directory when the process starts.
    *
    * @param record null if it is absent or damaged
    * @param hasTakenPart true if a file outside the quorum's folder shows that Raft has run here
