@@ -146,7 +146,8 @@ final class LeaderPlacement {
 
   /**
    * Returns the node, among the shard's in-sync replicas, with the least load from the shards it
-   * leads. Null if moving this shard's load there gains too little.
+   * leads. A shard that is not quiet prefers machines with processor time to spare. Null if moving
+   * this load gains too little anywhere.
    */
   private @Nullable Integer relieverOrNull(ShardMetadata shard, long load, Map<Integer, Long> led) {
     Long own = led.get(shard.leader());
@@ -157,8 +158,11 @@ final class LeaderPlacement {
         .filter(member -> mayLead(shard, member))
         .map(IsrMember::nodeId)
         .filter(nodeId -> !facts.full().contains(nodeId))
-        .min(Comparator.comparing(nodeId -> led.getOrDefault(nodeId, 0L)))
-        .filter(target -> own - led.getOrDefault(target, 0L) > Placement.WORTH * load)
+        .filter(nodeId -> own - led.getOrDefault(nodeId, 0L) > Placement.WORTH * load)
+        .min(
+            Comparator.comparing(
+                    (Integer nodeId) -> load(shard) > MIN_LOAD && facts.busy().contains(nodeId))
+                .thenComparing(nodeId -> led.getOrDefault(nodeId, 0L)))
         .orElse(null);
   }
 

@@ -40,6 +40,8 @@ import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Placement moves replicas and leaders until all are well placed, and then proposes no more moves.
@@ -394,6 +396,29 @@ class PlacementProperties {
     assertThat(MetadataFixture.shard(metadata, 0).leader())
         .isNotEqualTo(MetadataFixture.shard(metadata, 1).leader());
     assertThat(plan().changes()).as("the old middle is no longer inside of the shard").isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aBusyMachineDoesNotKeepAnIdleOneFromTakingHalfAShard(boolean isSecondBusy) {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    apply(new ReplicaChange.CreateShard(0, List.of(1, 2, 3), 0));
+    busy.addAll(Set.of(1, isSecondBusy ? 2 : 3));
+    Key middle = Key.of(new byte[] {'m'});
+    shardLoad.put(0, 80_000L);
+    middles.put(0, middle);
+    assertThat(plan().changes()).containsExactly(new PlanSplit(0, middle));
+
+    apply(new PlanSplit(0, middle));
+    ShardMetadata shard = MetadataFixture.shard(metadata, 0);
+    apply(new SplitChange.Split(0, 1, shard.epoch(), shard.version(), 1, 100, 0));
+    shardLoad.putAll(Map.of(0, 40_000L, 1, 40_000L));
+    settle();
+    assertThat(metadata.shards().values())
+        .extracting(ShardMetadata::leader)
+        .containsExactlyInAnyOrder(1, isSecondBusy ? 3 : 2);
   }
 
   @Test
