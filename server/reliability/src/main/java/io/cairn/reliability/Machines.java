@@ -75,6 +75,7 @@ final class Machines implements AutoCloseable {
         new LocalCluster(Program.cairn(experiment.cairn()), experiment.directory(), POLL_MILLIS);
     environment.put("CAIRN_SPLIT_KEYS", splitKeys);
     environment.put("CAIRN_INSECURE", "true");
+    environment.put("CAIRN_CDS", "use"); // making the archive would keep one machine busy
     // All nodes share a few processors, so they pause for longer than machines of their own would.
     environment.put("CAIRN_CLUSTER_FAILURE_TIMEOUT", "4s");
     environment.put("CAIRN_REPLICATION_LAG_TIMEOUT", "4s");
