@@ -24,20 +24,19 @@ public final class StoreResources implements AutoCloseable {
   /** Each GiB of rows takes 2 MiB of the heap. */
   private static final long MOST_ROW_CACHE_BYTES = 4L << 30;
 
-  /** The {@link Gaps} of all stores take one part in this many of the heap. */
-  private static final int GAPS_HEAP_PARTS = 64;
-
   /** A store copies its list of gaps at each change, so the list must stay short. */
   private static final long MOST_GAPS_BYTES = 2 << 20;
 
   final RowCache rows;
   final AtomicInteger openStores = new AtomicInteger();
-  private final long gapsBytes = Runtime.getRuntime().maxMemory() / GAPS_HEAP_PARTS;
+  private final long gapsBytes;
   private final Cache cache;
   private final WriteBufferManager writeBuffers;
   private boolean closed;
 
-  private StoreResources(RowCache rows, Cache cache, WriteBufferManager writeBuffers) {
+  private StoreResources(
+      RowCache rows, Cache cache, WriteBufferManager writeBuffers, long gapsBytes) {
+    this.gapsBytes = gapsBytes;
     this.rows = rows;
     this.cache = cache;
     this.writeBuffers = writeBuffers;
@@ -48,6 +47,16 @@ public final class StoreResources implements AutoCloseable {
    * @throws StoreException if RocksDB's native library cannot be loaded
    */
   public static StoreResources open(StoreOptions options) {
+    return open(options, Runtime.getRuntime().maxMemory() / 64);
+  }
+
+  /**
+   * Like {@link #open(StoreOptions)}, for a program that divides its heap itself.
+   *
+   * @param gapsBytes the heap in which all stores together remember ranges of deleted keys, so that
+   *     scans can skip them. The default is 1/64 of the heap.
+   */
+  public static StoreResources open(StoreOptions options, long gapsBytes) {
     NativeLibrary.load();
     long rowBytes = Math.min(options.blockCacheBytes() / ROW_CACHE_PARTS, MOST_ROW_CACHE_BYTES);
     // Write buffers count towards the cache, so one number limits both. They never stall writers:
@@ -61,7 +70,8 @@ public final class StoreResources implements AutoCloseable {
     return new StoreResources(
         new RowCache(rowBytes),
         cache,
-        new WriteBufferManager(options.writeBuffersBytes(), cache, false));
+        new WriteBufferManager(options.writeBuffersBytes(), cache, false),
+        gapsBytes);
   }
 
   /** Returns the version of the native library that this process runs, such as "11.8.1". */

@@ -68,7 +68,8 @@ final class DiskEngines implements Engines {
     journal = openJournal(directory, config);
     storeOptions = storeOptions(config);
     this.config = config;
-    storeResources = StoreResources.open(storeOptions);
+    storeResources =
+        StoreResources.open(storeOptions, HeapBudget.ofThisProcess(config).gapsBytes());
   }
 
   private static SharedJournal openJournal(DataDirectory directory, NodeConfig config) {

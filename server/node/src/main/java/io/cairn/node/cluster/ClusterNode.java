@@ -14,6 +14,7 @@ import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.peer.StrangerCheck;
 import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
+import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
@@ -111,6 +112,7 @@ public final class ClusterNode implements AutoCloseable {
               tls,
               timer,
               failStop,
+              HeapBudget.ofThisProcess(config).outboxBytes(),
               router);
       network = peers;
       if (cluster.memberOrNull(directory.identity().nodeId()) != null) {

@@ -59,6 +59,7 @@ final class PeerLink implements AutoCloseable {
   private final PeerAddresses addresses;
   private final Function<String, PeerConnection> newConnection;
   private final Executor loop;
+  private final long outboxBytes;
   private final Runnable wakeLoop = this::wakeLoop;
   private final Runnable drain = this::drain;
   private final Hello hello;
@@ -87,11 +88,13 @@ final class PeerLink implements AutoCloseable {
       Executor loop,
       Hello hello,
       ScheduledExecutorService timer,
+      long outboxBytes,
       PeerNetwork.Listener listener) {
     this.nodeId = nodeId;
     this.addresses = new PeerAddresses(nodeId, addresses, newConnection);
     this.newConnection = newConnection;
     this.loop = loop;
+    this.outboxBytes = outboxBytes;
     this.hello = hello.toBuilder().setPadding(PADDING).build();
     this.timer = timer;
     this.listener = listener;
@@ -321,7 +324,9 @@ final class PeerLink implements AutoCloseable {
           return;
         }
         control = new ControlStream(newConnection.apply(at), answer, this);
-        opened = new PeerSession(process, requests(), answer.getTakesBatches(), control, meter);
+        opened =
+            new PeerSession(
+                process, requests(), answer.getTakesBatches(), control, meter, outboxBytes);
         session = opened;
         lastAnswer = answer;
         hasLoggedOutage = false;

@@ -72,6 +72,7 @@ public final class PeerNetwork implements AutoCloseable {
   private final PeerChannels channels;
   private final ClientPorts clientPorts;
   private final ScheduledExecutorService timer;
+  private final long outboxBytes;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
   private final AnswerBytes answerBytes = new AnswerBytes();
@@ -91,6 +92,7 @@ public final class PeerNetwork implements AutoCloseable {
       @Nullable TlsFiles tls,
       ScheduledExecutorService timer,
       FailStop failStop,
+      long outboxBytes,
       Listener listener) {
     this.hello = hello;
     this.tls = tls;
@@ -98,6 +100,7 @@ public final class PeerNetwork implements AutoCloseable {
     channels = new PeerChannels(tls, failStop);
     clientPorts = new ClientPorts(failStop);
     this.timer = timer;
+    this.outboxBytes = outboxBytes;
     this.listener = listener;
   }
 
@@ -187,6 +190,7 @@ public final class PeerNetwork implements AutoCloseable {
                   loop,
                   hello.toBuilder().setToNodeId(nodeId).build(),
                   timer,
+                  outboxBytes,
                   listener);
           links.put(nodeId, link);
           link.connect();

@@ -18,9 +18,6 @@ import java.util.function.Consumer;
  */
 final class PeerSession {
 
-  /** As much as the pending writes may take, whose bytes most waiting messages share. */
-  private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 6;
-
   private static final PeerMessage MARKER =
       PeerMessage.newBuilder().setProbe(Probe.getDefaultInstance()).build();
 
@@ -29,7 +26,7 @@ final class PeerSession {
   private final ClientCallStreamObserver<PeerMessage> records;
   private final boolean takesBatches;
   private final LinkMeter meter;
-  private final Outbox outbox = new Outbox(MAX_WAITING_BYTES);
+  private final Outbox outbox;
   private final BooleanSupplier isReady;
   private final Consumer<PeerMessage> write = this::write;
   private long sentBytes;
@@ -44,12 +41,14 @@ final class PeerSession {
       ClientCallStreamObserver<PeerMessage> records,
       boolean takesBatches,
       ControlStream control,
-      LinkMeter meter) {
+      LinkMeter meter,
+      long outboxBytes) {
     this.peer = peer;
     this.records = records;
     this.takesBatches = takesBatches;
     this.control = control;
     this.meter = meter;
+    outbox = new Outbox(outboxBytes);
     isReady = records::isReady;
   }
 

@@ -69,6 +69,16 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return Math.min(16 << 20, heapBytes / 64);
   }
 
+  /** The messages that wait for one peer. Most of them share their bytes with pending writes. */
+  public long outboxBytes() {
+    return heapBytes / 6;
+  }
+
+  /** The ranges of deleted keys that the stores remember. */
+  public long gapsBytes() {
+    return heapBytes / 64;
+  }
+
   /** The buffers that stores keep between two batches. */
   long batchBytes() {
     return heapBytes / 16;

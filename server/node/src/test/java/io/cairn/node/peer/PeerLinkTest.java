@@ -48,6 +48,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
+            64 << 20,
             new Listener())) {
       link.connect();
       await().until(() -> streams.get() > 1);
@@ -86,6 +87,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
+            64 << 20,
             new Listener())) {
       link.connect();
       await().until(() -> streams.get() > 0);
@@ -110,6 +112,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
+            64 << 20,
             new Listener())) {
       link.connect();
       await()
@@ -136,6 +139,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
+            64 << 20,
             new Listener())) {
       link.connect();
       await().until(() -> other.greetingBytes.get() > 0);
@@ -163,6 +167,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
+            64 << 20,
             new Listener())) {
       link.connect();
       await().until(() -> link.send(PeerMessage.newBuilder().setShard(7).build()));
@@ -207,6 +212,7 @@ class PeerLinkTest {
             timer,
             hello,
             timer,
+            64 << 20,
             new Listener())) {
       link.connect();
       for (Heartbeat next : List.of(first, first, second)) {

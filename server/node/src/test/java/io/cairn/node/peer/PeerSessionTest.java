@@ -34,7 +34,8 @@ class PeerSessionTest {
     control.beforeStart(urgent);
     meter.onConnected(true, true);
     session =
-        new PeerSession(new ProcessId(2, new UUID(1, 2), 3), new Recorder(), true, control, meter);
+        new PeerSession(
+            new ProcessId(2, new UUID(1, 2), 3), new Recorder(), true, control, meter, 64 << 20);
   }
 
   @Test
