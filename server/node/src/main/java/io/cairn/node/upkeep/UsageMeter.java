@@ -39,8 +39,9 @@ final class UsageMeter {
   private static final double BUSY = 0.7;
 
   /**
-   * A node can relieve another only if this share of its machine's time is free. Two shards take
-   * more time for the same writes than one, and every replica has to do that work.
+   * A node that replicates many writes can relieve another only if this share of its machine's time
+   * is free. Two shards take more time for the same writes than one, and every replica has to do
+   * that work.
    */
   private static final double SPARE = 0.5;
 
@@ -72,16 +73,20 @@ final class UsageMeter {
    * How busy a shard is.
    *
    * @param of the replica that was measured
+   * @param writes the operations that went into its log
    * @param worked nanoseconds in which its replica worked
    */
-  record Load(@Nullable ReplicaStatus of, Rate operations, Rate worked) {
-    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE);
+  record Load(@Nullable ReplicaStatus of, Rate operations, Rate writes, Rate worked) {
+    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE, Rate.NONE);
 
     /** A snapshot makes a new replica whose log end has jumped, which is no load. */
     Load next(ReplicaStatus replica, long allOperations, long workedNanos, long now) {
       Load last = replica.equals(of) ? this : NONE;
       return new Load(
-          replica, last.operations.next(allOperations, now), last.worked.next(workedNanos, now));
+          replica,
+          last.operations.next(allOperations, now),
+          last.writes.next(replica.logEndOffset(), now),
+          last.worked.next(workedNanos, now));
     }
   }
 
@@ -155,8 +160,14 @@ final class UsageMeter {
     }
     loads = newer;
     looks = newerLooks;
-    measure(Math.max(ownShare, machineShare) > 1 - SPARE, ownShare > BUSY, shards, copied);
+    double writes = newer.values().stream().mapToDouble(load -> load.writes.perSecond()).sum();
+    measure(!canRelieve(Math.max(ownShare, machineShare), writes), ownShare > BUSY, shards, copied);
     listeners.forEach(Runnable::run);
+  }
+
+  /** Reads only move to the new leader, so for them any machine will do that is not busy itself. */
+  static boolean canRelieve(double usedShare, double writesPerSecond) {
+    return usedShare <= (writesPerSecond < LEAST_LOAD ? BUSY : 1 - SPARE);
   }
 
   private static long processorNanos() {

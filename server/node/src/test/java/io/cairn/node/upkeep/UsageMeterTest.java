@@ -22,13 +22,20 @@ class UsageMeterTest {
   /** No shard is split for such a node to lead, because two shards cost more time than one. */
   @Test
   void aNodeIsBusyIfOtherProcessesUseMostOfItsMachineForAWhile() {
-    UsageMeter meter = new UsageMeter(new TestEngines(directory, new InMemoryStore()), () -> 0.6);
+    UsageMeter meter = new UsageMeter(new TestEngines(directory, new InMemoryStore()), () -> 0.8);
     meter.measure(List.of(), ClusterMetadata.empty());
     assertThat(meter.usage().busy()).isFalse();
     for (int second = 0; second < 3 * Rate.SECONDS; second++) {
       meter.measure(List.of(), ClusterMetadata.empty());
     }
     assertThat(meter.usage().busy()).isTrue();
+  }
+
+  @Test
+  void writesNeedMoreSpareTimeThanReads() {
+    assertThat(UsageMeter.canRelieve(0.6, 0)).isTrue();
+    assertThat(UsageMeter.canRelieve(0.6, 20_000)).isFalse();
+    assertThat(UsageMeter.canRelieve(0.4, 20_000)).isTrue();
   }
 
   @Test
