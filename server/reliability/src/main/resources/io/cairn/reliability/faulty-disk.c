@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <regex.h>
 #include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -29,10 +30,14 @@ static struct {
 // Operations share it. A crash takes it alone, so that its image is of one moment.
 static pthread_rwlock_t moment = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 
+// Only operations on these paths are counted. A lasting fault still fails all that follow.
+static regex_t counted;
+
 __attribute__((constructor)) static void attach(void) {
   char *name = getenv("CAIRN_FAULTY_DISK");
   int fd = name ? syscall(SYS_openat, AT_FDCWD, name, O_RDWR) : -1;
   if (fd < 0) return;
+  if (regcomp(&counted, getenv("SWEEP_FILES") ?: "^", REG_EXTENDED | REG_NOSUB)) abort();
   disk = mmap(0, sizeof *disk, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   close(fd);
 }
@@ -79,6 +84,9 @@ static int is_thread(const char *prefix) {
   return !pthread_getname_np(pthread_self(), thread, sizeof thread) && !strncmp(thread, prefix, strlen(prefix));
 }
 
+// The folder itself always counts, because the sweep kills a node with an operation on it.
+static int is_counted(const char *inner_path) { return !*inner_path || !regexec(&counted, inner_path, 0, 0, 0); }
+
 static void strike(const char *call, const char *path) {
   pthread_rwlock_wrlock(&moment);
   if (disk->fault == CRASH) {
@@ -103,7 +111,8 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
                  (fault == NO_SPACE && (kind & GROWS || (kind & WRITES && needs_space(path, position, bytes))));
   can_fail = can_fail && (kind & READS || !disk->only_reads) && (!*disk->threads || is_thread(disk->threads));
   // The node's probe of its disk belongs to no step, and runs as often as time allows.
-  int is_due = can_fail && !is_thread("cairn-probe") && !is_repeated(call, path) && ++disk->count == disk->at;
+  int is_due = can_fail && !is_thread("cairn-probe") && !is_repeated(call, path) &&
+               is_counted(path + strlen(disk->root)) && ++disk->count == disk->at;
   if (is_due) strike(call, path);
   pthread_rwlock_rdlock(&moment);
   if (is_due || (can_fail && disk->struck && disk->lasts)) return fault == NO_SPACE ? ENOSPC : EIO;

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,10 @@ final class Worker {
   static final String OLD_DIRECTORIES = "old-directories";
 
   private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
+
+  /** The paths that are damaged. The faulty disk reads the same variable. */
+  private static final Pattern FILES =
+      Pattern.compile(System.getenv().getOrDefault("SWEEP_FILES", ""));
 
   private final FaultyDisk disk = FaultyDisk.ofThisProcess();
   private final Path folder;
@@ -138,6 +143,7 @@ final class Worker {
         (one, random) -> {
           DamagedFile walk = new DamagedFile(one, isKilled);
           walk.kinds().stream()
+              .filter(FILES.asPredicate())
               .filter(kind -> !walk.pathsFor(kind, harm).isEmpty())
               .forEach(kinds::add);
           return walk.run("", harm, random);
