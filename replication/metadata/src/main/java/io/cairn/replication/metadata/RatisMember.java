@@ -198,6 +198,13 @@ final class RatisMember implements AutoCloseable {
     return division.getRaftConf().getCurrentPeers().stream().map(this::located).toList();
   }
 
+  /** Parses no address, because each heartbeat asks for the members. */
+  List<Integer> memberIds() {
+    return division.getRaftConf().getCurrentPeers().stream()
+        .map(peer -> RatisSettings.nodeId(peer.getId()))
+        .toList();
+  }
+
   /**
    * True if this Ratis server contacts the given member at the given address. Adopts the address if
    * it has none for that member.

@@ -255,7 +255,8 @@ public final class RatisMetadata implements MetadataQuorum {
 
   @Override
   public List<Integer> memberIds() {
-    return members().stream().map(Peer::nodeId).toList();
+    RatisMember running = supervisor.memberOrNull();
+    return running == null ? List.of() : running.memberIds();
   }
 
   /**
