@@ -1,6 +1,7 @@
 package io.cairn.node.upkeep;
 
 import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.TimeShare;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
@@ -25,13 +26,14 @@ final class Reclaimer {
   private static final long LEAST_BYTES = 1 << 20;
   private static final int LEAST_PART = 8;
 
-  /** A shard then rests this many times as long as the work took, so that the disk serves users. */
-  private static final int REST_FACTOR = 20;
+  /** Each shard gets one part in this many of the time, so that the disk serves users. */
+  private static final int TIME_PARTS = 21;
 
-  private static final int SHORT_REST_FACTOR = 2;
-  private static final long LEAST_REST_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int TIME_PARTS_IF_SHORT = 3;
+  private static final long LEAST_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private record Turn(long endNanos, long tookNanos) {}
+  /** A shard's last turn. It counts in both shares, because space may run short during the rest. */
+  private record Turn(TimeShare usual, TimeShare ifShort) {}
 
   private record Candidate(Shard shard, KeyValueStore store, long deletedBytes) {}
 
@@ -61,9 +63,7 @@ final class Reclaimer {
 
   private boolean hasRested(Shard shard, boolean isShort) {
     Turn last = turns.get(shard.number());
-    int factor = isShort ? SHORT_REST_FACTOR : REST_FACTOR;
-    return last == null
-        || System.nanoTime() - last.endNanos > Math.max(LEAST_REST_NANOS, factor * last.tookNanos);
+    return last == null || (isShort ? last.ifShort : last.usual).isDue(System.nanoTime());
   }
 
   /** The work begins with a flush. One that finds no space would stop the store's deletes, too. */
@@ -82,7 +82,13 @@ final class Reclaimer {
       // Nothing is lost. If the store is broken, the applier gets the same error and decides.
       LOG.info("Shard {}: its deleted keys stay on disk for now: {}", number, failed.getMessage());
     }
-    long now = System.nanoTime();
-    turns.put(number, new Turn(now, now - began));
+    turns.put(number, new Turn(spent(TIME_PARTS, began), spent(TIME_PARTS_IF_SHORT, began)));
+  }
+
+  private static TimeShare spent(int parts, long beganNanos) {
+    long tookNanos = Math.max(System.nanoTime() - beganNanos, LEAST_PERIOD_NANOS / parts);
+    TimeShare share = new TimeShare(parts, 0, tookNanos, beganNanos);
+    share.onWork(beganNanos, tookNanos);
+    return share;
   }
 }

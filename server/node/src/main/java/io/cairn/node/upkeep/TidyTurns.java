@@ -1,5 +1,6 @@
 package io.cairn.node.upkeep;
 
+import io.cairn.node.shard.TimeShare;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.KeyValueStore.Tidiness;
 import io.cairn.storage.StoreClosedException;
@@ -21,8 +22,11 @@ import org.slf4j.LoggerFactory;
 final class TidyTurns {
   private static final Logger LOG = LoggerFactory.getLogger(TidyTurns.class);
 
-  private static final int REST_FACTOR = 50;
-  private static final long LONGEST_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** Searches take one part in this many of the thread's time. */
+  private static final int TIME_PARTS = 50;
+
+  /** Limits how long one slow search delays the next. */
+  private static final long MOST_OWED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** The time between two rounds of one store, and before its first. */
   private static final long ROUND_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -35,14 +39,14 @@ final class TidyTurns {
   private record Turn(long dueNanos, boolean hasGarbage) {}
 
   private final Map<KeyValueStore, Turn> turns = new HashMap<>();
-  private long restsUntilNanos = System.nanoTime();
+  private final TimeShare searches =
+      new TimeShare(TIME_PARTS, TURN_NANOS, MOST_OWED_NANOS, System.nanoTime());
 
   /** Returns true if a store has more garbage. */
   boolean maybeTidy(List<KeyValueStore> stores, long freeBytes) {
     long began = System.nanoTime();
     turns.keySet().retainAll(new HashSet<>(stores));
     stores.forEach(store -> turns.putIfAbsent(store, new Turn(began + ROUND_PAUSE_NANOS, false)));
-    restsUntilNanos = began + Math.max(restsUntilNanos - began, -TURN_NANOS);
     List<Map.Entry<KeyValueStore, Turn>> due =
         turns.entrySet().stream()
             .filter(entry -> entry.getValue().dueNanos - began <= 0)
@@ -50,7 +54,7 @@ final class TidyTurns {
             .toList();
     for (Map.Entry<KeyValueStore, Turn> entry : due) {
       long now = System.nanoTime();
-      if (now - began < TURN_NANOS && (entry.getValue().hasGarbage || now - restsUntilNanos >= 0)) {
+      if (now - began < TURN_NANOS && (entry.getValue().hasGarbage || searches.isDue(now))) {
         entry.setValue(step(entry.getKey(), freeBytes));
       }
     }
@@ -69,7 +73,7 @@ final class TidyTurns {
     }
     long now = System.nanoTime();
     if (left != Tidiness.MORE_GARBAGE) {
-      restsUntilNanos += Math.min(LONGEST_REST_NANOS, REST_FACTOR * (now - began));
+      searches.onWork(began, now - began);
     }
     return new Turn(
         left == Tidiness.DONE ? now + ROUND_PAUSE_NANOS : now, left == Tidiness.MORE_GARBAGE);
