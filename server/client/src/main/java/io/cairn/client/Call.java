@@ -322,10 +322,6 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
       }
       timeouts++;
     }
-    if (Failures.isLost(failure) && !isDone()) {
-      node.onLost();
-      client.detours().onLost(node);
-    }
     retryOrFail(node, failure, cause);
   }
 
@@ -403,6 +399,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     if (client.isClosed()) {
       fail(Failures.closedMeanwhile(), cause);
       return;
+    }
+    if (node != null) {
+      client.detours().onFailure(node, failure);
     }
     if (!mayRetry(failure)) {
       if (client.isLastHop() && Failures.isLost(failure)) {

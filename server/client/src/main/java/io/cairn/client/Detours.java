@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import io.cairn.api.FailureStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +32,22 @@ final class Detours {
 
   Detours(ClientState client) {
     this.client = client;
+  }
+
+  /**
+   * Learns from a failed attempt of a call or a scan. An answer that names the called address as
+   * the leader's comes from another node, which has got the leader's former IP address. That counts
+   * as a loss too, because a cache may keep the address for a while.
+   */
+  void onFailure(Node node, FailureStatus failure) {
+    if (Failures.isLost(failure)
+        || (!node.forwards() && node.name().equals(failure.metadata().get("leader")))) {
+      node.onLost();
+      onLost(node);
+    }
+    if (Failures.isTheNodes(failure)) {
+      onFailed(node);
+    }
   }
 
   /** Notes that a call found a node unreachable or silent. */

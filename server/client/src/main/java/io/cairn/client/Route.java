@@ -144,7 +144,6 @@ final class Route {
       return backoffNanos(failure);
     }
     if (node != null && !node.equals(meant)) {
-      client.detours().onFailed(node);
       return toLeader ? leaderFailedNanos(meant, failure) : nodeFailedNanos(meant, failure);
     }
     if (failure.failure() == Failure.NOT_LEADER && node != null && !keys.isEmpty()) {
@@ -160,10 +159,6 @@ final class Route {
         address == null
             ? map().nodeOrNull((int) number(hint.get("leader-node")))
             : client.nodes().namedOrNull(address, node);
-    if (node.equals(leader)) {
-      node.onLost(); // another node has answered at the leader's former IP address
-      client.detours().onLost(node); // a cache may keep that address for a while
-    }
     long epoch = number(hint.get("epoch"));
     long ofShard = number(hint.get("shard"));
     if (ofShard >= 0 && ofShard != shard()) {

@@ -59,6 +59,9 @@ final class ScanRetries {
   boolean awaitNext(@Nullable Node node, FailureStatus failure, boolean mayPass)
       throws InterruptedException {
     failures++;
+    if (node != null) {
+      client.detours().onFailure(node, failure);
+    }
     long pauseNanos = pauseNanos(node, failure);
     if (!mayPass || failures >= client.options().maxAttempts() || pauseNanos >= leftNanos()) {
       return false;
@@ -81,15 +84,6 @@ final class ScanRetries {
         client.nodes().leave(node);
       } else if (failures > 1) { // the node that describes the cluster may be cut off from it
         client.nodes().leave(client.nodes().preferred(), Set.of());
-      }
-      if (node != null) {
-        client.detours().onFailed(node);
-      }
-      if (node != null && Failures.isLost(failure)) {
-        client.detours().onLost(node);
-      } else if (node != null && node.name().equals(failure.metadata().get("leader"))) {
-        node.onLost(); // another node has answered at the leader's former IP address
-        client.detours().onLost(node); // a cache may keep that address for a while
       }
       if (isStrong) {
         awaitMap();
