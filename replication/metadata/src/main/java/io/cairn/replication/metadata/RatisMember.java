@@ -281,6 +281,9 @@ final class RatisMember implements AutoCloseable {
       if (leader.equals(server.getId())) {
         return server.submitClientRequestAsync(request);
       }
+      if (division.getRaftConf().getPeer(leader) == null) {
+        throw new IOException("this member has yet to learn the address of node " + leader);
+      }
       rpc.addRaftPeers(
           RatisSettings.peers(
               division.getRaftConf().getAllPeers().stream().map(this::located).toList()));

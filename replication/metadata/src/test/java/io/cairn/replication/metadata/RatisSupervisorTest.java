@@ -1,13 +1,18 @@
 package io.cairn.replication.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.protocol.Message;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,9 +36,23 @@ class RatisSupervisorTest {
             stopped.complete(cause);
           }
         };
-    RatisOptions options =
-        RatisOptions.of(new RatisOptions.Peer(1, "127.0.0.1", 1), List.of(), "test", directory);
+    RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
+    RatisOptions options = RatisOptions.of(self, List.of(), "test", directory);
     return new RatisSupervisor(options, failure -> false, new AtomicLong(), owner);
+  }
+
+  /** Ratis would log a NullPointerException as an error. */
+  @Test
+  void aJoiningMemberSendsNothingToALeaderWhoseAddressItLacks() throws Exception {
+    try (RatisSupervisor supervisor = supervisor()) {
+      supervisor.start(true);
+      RatisMember joining = Objects.requireNonNull(supervisor.memberOrNull());
+
+      assertThatThrownBy(() -> joining.send(1, RatisSettings.peerId(2), Message.EMPTY).join())
+          .cause()
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("node 2");
+    }
   }
 
   @Test
