@@ -37,6 +37,7 @@ class PlacementRoleTest {
 
   private int aside;
   private int crowded;
+  private long capacity = CAPACITY;
 
   private final PlacementRole role = new PlacementRole();
   private ClusterMetadata metadata = ClusterMetadata.empty();
@@ -124,6 +125,19 @@ class PlacementRoleTest {
     assertThat(leaders()).hasSize(3);
     crowded = 0;
     movesIn(87_000, 6_000);
+    assertThat(leaders()).hasSize(1);
+  }
+
+  @Test
+  void aFewExpensiveCallsSpreadThemTooUntilThereAreManyAgain() {
+    movesIn(60, 6_000);
+    capacity = 200;
+    assertThat(movesIn(3, 300) + movesIn(10, 0)).isZero();
+    movesIn(20, 300);
+    assertThat(leaders()).hasSize(3);
+    assertThat(movesIn(3_600, 300)).isZero();
+    capacity = CAPACITY;
+    movesIn(60, 6_000);
     assertThat(leaders()).hasSize(1);
   }
 
@@ -257,7 +271,7 @@ class PlacementRoleTest {
         new Usage(
             new Placement.Disk(1L << 40, 1L << 40),
             node == crowded,
-            shards.values().stream().mapToLong(Placement.ShardUsage::load).sum() > CAPACITY,
+            shards.values().stream().mapToLong(Placement.ShardUsage::load).sum() > capacity,
             shards,
             Set.of());
     role.onReport(

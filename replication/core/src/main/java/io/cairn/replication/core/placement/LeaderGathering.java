@@ -37,6 +37,9 @@ public final class LeaderGathering {
   private long loadedMillis;
   private long quietMillis;
 
+  /** The time for which a leader has been short of processor time, at any load. */
+  private long lackingMillis;
+
   /** The highest load under which a leader was saturated; 0 if none is remembered. */
   private long tooMuchLoad;
 
@@ -63,14 +66,17 @@ public final class LeaderGathering {
     boolean hasSpare =
         metadata.nodes().entrySet().stream()
             .anyMatch(node -> node.getValue().alive() && !busy.contains(node.getKey()));
-    boolean isStrained =
-        isLoaded
-            && (usages.values().stream().anyMatch(usage -> usage.middle() != null)
-                || metadata.shards().values().stream()
-                    .map(ShardMetadata::leader)
-                    .anyMatch(
-                        leader ->
-                            saturated.contains(leader) || (hasSpare && busy.contains(leader))));
+    boolean lacksProcessors =
+        usages.values().stream().anyMatch(usage -> usage.middle() != null)
+            || metadata.shards().values().stream()
+                .map(ShardMetadata::leader)
+                .anyMatch(
+                    leader -> saturated.contains(leader) || (hasSpare && busy.contains(leader)));
+    lackingMillis = lacksProcessors ? lackingMillis + passedMillis : 0;
+    if (!isLoaded && lackingMillis >= STRAIN_MILLIS) {
+      loadedMillis = 0; // a few expensive calls, such as long scans, do not gain from one leader
+    }
+    boolean isStrained = isLoaded && lacksProcessors;
     noteStrain(isStrained, load, passedMillis);
     if (tooMuchLoad > 0 || loadedMillis == 0 || !haveAllNodesAllShards(metadata)) {
       return Aim.SPREAD;
