@@ -10,6 +10,9 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.world.Transcript;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -85,16 +88,33 @@ class LivenessSimulationTest {
                 new MutantMachine(setup) {
                   @Override
                   public void step(Input input, Consumer<Effect> effects) {
+                    List<Effect> made = new ArrayList<>();
+                    super.step(input, effects.andThen(made::add));
                     if (input instanceof Input.Received received
-                        && received.message() instanceof PeerMessage.Join) {
-                      // The leader forgets the records in flight.
-                      super.step(new Input.PeerDisconnected(received.from()), effects);
+                        && received.message() instanceof PeerMessage.Join join) {
+                      ackOfProbe(join, made)
+                          .ifPresent(
+                              ack -> super.step(new Input.Received(received.from(), ack), effects));
                     }
-                    super.step(input, effects);
                   }
                 });
     assertFinds(
         bug, LongStream.range(0, 50).mapToObj(LivenessCase::catchUp), "catching up has sent");
+  }
+
+  /** Returns an Ack that makes the leader give up the records in flight when it answers a Join. */
+  private static Optional<PeerMessage.Ack> ackOfProbe(PeerMessage.Join join, List<Effect> made) {
+    long end = -1;
+    for (Effect effect : made) {
+      if (effect instanceof Effect.Send send) {
+        if (send.message() instanceof PeerMessage.JoinAnswer answer) {
+          end = answer.commonEndOffset();
+        } else if (end >= 0 && send.message() instanceof PeerMessage.Append probe) {
+          return Optional.of(new PeerMessage.Ack(join.epoch(), 0, end, probe.round(), 0, 0));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   @Test

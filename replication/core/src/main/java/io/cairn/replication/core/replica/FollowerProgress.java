@@ -168,7 +168,8 @@ final class FollowerProgress {
    *     leader's
    */
   void onJoin(ProcessId from, PeerMessage.Join join, long commonEndOffset) {
-    boolean isRepeated = joined && isProcess(from) && reopened == join.reopened();
+    boolean isSameReplica = isProcess(from) && reopened == join.reopened();
+    boolean isRepeated = joined && isSameReplica;
     metadataVersion = join.metadataVersion();
     reopened = join.reopened();
     if (process == null || !process.equals(from)) {
@@ -188,7 +189,8 @@ final class FollowerProgress {
     ackedLogEndOffset = commonEndOffset;
     readingFromOffset = NOT_READING;
     ticksKeptUp = 0;
-    if (isRepeated && nextOffset > commonEndOffset) {
+    // Also after a lost connection, which may have been only the one that brings the Acks.
+    if (isSameReplica && nextOffset > commonEndOffset) {
       ticksWithoutProgress = options.resendTicks(); // the records in flight are probed at once
     } else {
       sendAgainFrom(commonEndOffset);
@@ -310,7 +312,7 @@ final class FollowerProgress {
   boolean needsRead(long highWatermark, long logEndOffset, long maxInFlightBytes) {
     return joined
         && readingFromOffset == NOT_READING
-        && (accepts || nextOffset >= highWatermark)
+        && (accepts || (nextOffset >= highWatermark && probeRound == NO_PROBE))
         && nextOffset < logEndOffset
         && inFlightBytes <= maxInFlightBytes / 2;
   }

@@ -90,7 +90,7 @@ class CatchUpTest {
 
     step(leader, new Input.PeerDisconnected(TWO));
     List<Effect> onOldJoin = step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
-    List<Effect> onOldAck = step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 0, 0, 0)));
+    List<Effect> onOldAck = step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 1, 0, 0)));
     step(leader, fromTwo(new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
     LogRecord second = record(1, first, 1);
@@ -136,6 +136,26 @@ class CatchUpTest {
 
     assertThat(inSilence).noneMatch(Effect.ReadLog.class::isInstance);
     assertThat(onLaterRound).contains(new Effect.ReadLog(TWO, 0, 1 << 20));
+  }
+
+  /** Each direction has its own connection, so the records may still be on their way. */
+  @Test
+  void aLostConnectionAloneIsNoReasonToSendThemAgain() {
+    Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
+    LogRecord first =
+        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0)).get(0)).record();
+    step(leader, new Input.LogDurable(0, 1, 0));
+    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    step(leader, new Input.LogRead(TWO, 0, List.of(first)));
+
+    step(leader, new Input.PeerDisconnected(TWO));
+    List<Effect> onJoin = step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1)));
+    assertThat(onJoin).noneMatch(Effect.ReadLog.class::isInstance);
+
+    long round = ((PeerMessage.Append) ((Effect.Send) onJoin.get(1)).message()).round();
+    assertThat(step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 0, 0, 0)))).isEmpty();
+    assertThat(step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, round, 0, 0))))
+        .contains(new Effect.ReadLog(TWO, 0, 1 << 20));
   }
 
   @Test
