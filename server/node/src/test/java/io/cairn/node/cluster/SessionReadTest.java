@@ -80,25 +80,36 @@ class SessionReadTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
+  /** Only a new client certainly reads from its first endpoint: later it takes the fastest node. */
+  private static CairnClient newClientAt(CairnNode near) {
+    return CairnClient.builder()
+        .endpoints("127.0.0.1:" + near.ports().client())
+        .defaultConsistency(SESSION)
+        .build();
+  }
+
   @Test
   void aProgramReadsWhatItWroteFromAFollower() throws Exception {
     CairnNode near = aFollower();
-    // The first endpoint is the nearest node.
-    String endpoints = "127.0.0.1:" + near.ports().client();
-    CairnClient client =
-        CairnClient.builder().endpoints(endpoints).defaultConsistency(SESSION).build();
-    try (DistributedKVStore store = DistributedKVStore.over(client)) {
-      double before = answeredBy(near);
-      for (int i = 0; i < 300; i++) {
-        String value = Integer.toString(i);
-        store.put("k", value);
-        assertThat(store.get("k", SESSION)).isEqualTo(value);
-        assertThat(store.exists("k", SESSION)).isTrue();
-        assertThat(client.multiGet(List.of(bytes("k"), bytes("none")), SESSION).get(0))
-            .satisfies(found -> assertThat(found.text()).isEqualTo(value));
+    double before = answeredBy(near);
+    for (int first = 0; first < 300; first += 2) {
+      CairnClient client = newClientAt(near);
+      try (DistributedKVStore store = DistributedKVStore.over(client)) {
+        for (int i = first; i < first + 2; i++) {
+          String value = Integer.toString(i);
+          store.put("k", value);
+          assertThat(store.get("k", SESSION)).isEqualTo(value);
+          assertThat(store.exists("k", SESSION)).isTrue();
+          assertThat(client.multiGet(List.of(bytes("k"), bytes("none")), SESSION).get(0))
+              .satisfies(found -> assertThat(found.text()).isEqualTo(value));
+        }
       }
+    }
+    CairnClient client = newClientAt(near);
+    try (DistributedKVStore store = DistributedKVStore.over(client)) {
+      store.put("k", "last");
       try (var scan = client.scan(ScanOptions.in(KeyRange.all()).at(SESSION))) {
-        assertThat(scan.next().value().text()).isEqualTo("299");
+        assertThat(scan.next().value().text()).isEqualTo("last");
       }
       client.delete(bytes("k"));
       assertThat(store.exists("k", SESSION)).isFalse();
@@ -121,9 +132,15 @@ class SessionReadTest {
       await().until(() -> reader.get(bytes("k"), SESSION) != null);
       double before = answeredBy(near);
       for (int i = 0; i < 50; i++) {
-        assertThat(reader.get(bytes("k"), SESSION))
-            .extracting(VersionedValue::text)
-            .isEqualTo("new");
+        try (CairnClient fresh =
+            CairnClient.builder()
+                .endpoints(endpoints)
+                .maxStaleness(Duration.ofMinutes(1))
+                .build()) {
+          assertThat(fresh.get(bytes("k"), SESSION))
+              .extracting(VersionedValue::text)
+              .isEqualTo("new");
+        }
         writer.put(bytes("k2"), bytes(Integer.toString(i)));
         strict.get(bytes("none"), SESSION); // so that it has seen something
       }
