@@ -129,14 +129,13 @@ public final class Ageing {
   private void serve(DailyLoad load, SlowReaders readers, Duration time, Process follow)
       throws IOException, InterruptedException {
     readers.start();
-    Instant start = Instant.now();
+    long samples = time.toMillis() / SAMPLE_MILLIS; // none is taken while a node comes back
     int faults = 0;
-    while (Instant.now().isBefore(start.plus(time))) {
+    for (long taken = 1; taken <= samples; taken++) {
       Waits.pauseMillis(SAMPLE_MILLIS);
       cluster.requireAlive();
       sample(load, readers, follow);
-      if (faults < 2
-          && Instant.now().isAfter(start.plus(time.multipliedBy(faults + 1L).dividedBy(10)))) {
+      if (faults < 2 && taken >= samples * (faults + 1) / 10) {
         load.onFaultEdge();
         cluster.kill(2 + faults);
         load.onFaultEdge();
