@@ -129,7 +129,8 @@ public final class Ageing {
   private void serve(DailyLoad load, SlowReaders readers, Duration time, Process follow)
       throws IOException, InterruptedException {
     readers.start();
-    long samples = time.toMillis() / SAMPLE_MILLIS; // none is taken while a node comes back
+    // The time that a node needs to come back does not count, because no sample is taken in it.
+    long samples = Math.max(1, time.toMillis() / SAMPLE_MILLIS);
     int faults = 0;
     for (long taken = 1; taken <= samples; taken++) {
       Waits.pauseMillis(SAMPLE_MILLIS);
