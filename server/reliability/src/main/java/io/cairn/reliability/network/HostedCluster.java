@@ -57,8 +57,7 @@ final class HostedCluster {
   HostedCluster(Options options) throws IOException {
     ids = IntStream.rangeClosed(1, options.nodes()).boxed().toList();
     credentials = options.hasTls() ? newAuthority() : InsecureChannelCredentials.create();
-    Map<String, String> environment =
-        Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", String.join(" ", Hosts.JAVA_OPTIONS));
+    Map<String, String> environment = Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", javaOptions());
     for (int id : ids) {
       Map<String, String> settings =
           new TreeMap<>(LocalNodes.single(id, data(id), "0.0.0.0:" + CLIENT_PORT));
@@ -81,6 +80,15 @@ final class HostedCluster {
               .build());
     }
     nodes.forEach(LocalNode::launch);
+  }
+
+  /**
+   * The hosts share one machine, and pools sized for all of it would compete with each other. Each
+   * node is told of twice its share of the processors, because the nodes are not equally busy.
+   */
+  private String javaOptions() {
+    int processors = (int) Math.ceil(2.0 * Runtime.getRuntime().availableProcessors() / ids.size());
+    return String.join(" ", Hosts.JAVA_OPTIONS) + " -XX:ActiveProcessorCount=" + processors;
   }
 
   private static ChannelCredentials newAuthority() throws IOException {
