@@ -51,7 +51,7 @@ class NodeLifeTest {
   @Test
   void aNewStandaloneNodeBeginsAtTheNewestFeatureLevel() {
     try (CairnNode node = TestNodes.start(directory)) {
-      assertThat(node.identity().level()).isEqualTo(FeatureLevel.JOURNAL_QUEUE);
+      assertThat(node.identity().level()).isEqualTo(FeatureLevel.NEWEST);
       assertThat(FeatureLevel.canRise(node.metadataQuorum().current())).isFalse();
     }
   }

@@ -48,12 +48,11 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
       if (!isUnderWay(cluster)) {
         return nothingToDo("No node knows a higher level than " + cluster.getLevel() + ".");
       }
-      cluster =
-          change(
-              client,
-              cluster,
-              ChangeRequest.newBuilder()
-                  .setRaiseLevel(RaiseLevel.newBuilder().setLevel(cluster.getLevel() + 1)));
+      int level = cluster.getLevel();
+      do { // an upgrade that skips releases may have several levels to rise
+        RaiseLevel raise = RaiseLevel.newBuilder().setLevel(++level).build();
+        cluster = change(client, cluster, ChangeRequest.newBuilder().setRaiseLevel(raise));
+      } while (allKnow(cluster, level + 1));
     } else if (action == Action.HOLD) {
       cluster =
           change(
@@ -108,6 +107,10 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
                 + Units.millis(cluster.getMillisUntilLevelRises())
                 + "; until then each node can go back to the old version. To raise it now: cairn"
                 + " cluster upgrade finish");
+  }
+
+  private static boolean allKnow(DescribeResponse cluster, int level) {
+    return cluster.getNodesList().stream().allMatch(node -> node.getNewestLevel() >= level);
   }
 
   /** True if a node supports a higher feature level than the cluster's. */

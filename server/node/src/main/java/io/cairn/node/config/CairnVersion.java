@@ -12,9 +12,6 @@ public final class CairnVersion {
   /** Stays 1 for good, so that the data of every release opens. See decision 12. */
   private static final int OLDEST_LEVEL = 1;
 
-  /** A release that changes a format, a message or a rule of the metadata adds a level. */
-  private static final int NEWEST_LEVEL = FeatureLevel.CLUSTER_ID;
-
   private static final Release RELEASE = read();
 
   private CairnVersion() {}
@@ -32,7 +29,7 @@ public final class CairnVersion {
   /** Reads the release. Upgrade tests override its levels, for example with -Dcairn.levels=1-2. */
   private static Release read() {
     String[] levels =
-        System.getProperty("cairn.levels", OLDEST_LEVEL + "-" + NEWEST_LEVEL).split("-", 2);
+        System.getProperty("cairn.levels", OLDEST_LEVEL + "-" + FeatureLevel.NEWEST).split("-", 2);
     return new Release(
         text(build()), Integer.parseInt(levels[0]), Integer.parseInt(levels[levels.length - 1]));
   }

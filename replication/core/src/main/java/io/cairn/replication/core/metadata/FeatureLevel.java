@@ -32,6 +32,12 @@ public final class FeatureLevel {
   /** The level from which the metadata quorum knows a {@link ShardBatch}. */
   public static final int SHARD_BATCH = 2;
 
+  /** The level from which a replica leaves the ISR only if a checked one remains. */
+  public static final int CHECKED_REMAINS = 3;
+
+  /** The newest level. A release that changes a format, a message or a rule adds one. */
+  public static final int NEWEST = 3;
+
   private FeatureLevel() {}
 
   /** Returns the newest level that all of these nodes know. */

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * last node of an upgrade has joined. Until then an operator can go back to the older version.
  *
  * <p>Every node runs the countdown, but only the controller proposes. A node restarts the countdown
- * when it starts, so a restart of the controller can only lengthen the wait.
+ * when it starts, so a restart of the controller can only lengthen the wait. After an upgrade that
+ * skipped releases, the further levels follow the first without another wait.
  */
 public final class LevelRise {
   /** Returned by {@link #remainingTicks()} if the feature level will not rise automatically. */
@@ -33,7 +34,7 @@ public final class LevelRise {
   }
 
   public void onMetadata(ClusterMetadata newer) {
-    if (newer.level() != metadata.level() || !releases(newer).equals(releases(metadata))) {
+    if (!releases(newer).equals(releases(metadata))) {
       remaining = patienceTicks;
     }
     metadata = newer;

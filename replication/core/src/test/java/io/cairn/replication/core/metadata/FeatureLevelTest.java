@@ -153,6 +153,20 @@ class FeatureLevelTest {
   }
 
   @Test
+  void afterSkippedReleasesAllLevelsRiseAfterOneWait() {
+    LevelRise rise = new LevelRise(10, 2);
+    startThreeWithShards(OLD, OLD, OLD);
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, 2, new Release("1.2", 1, 4));
+    }
+    rise.onMetadata(cluster.metadata);
+    assertThat(rise.tick(10)).isEqualTo(new FeatureLevel.Raise(3, false));
+    cluster.apply(new FeatureLevel.Raise(3, false));
+    rise.onMetadata(cluster.metadata);
+    assertThat(rise.tick(2)).isEqualTo(new FeatureLevel.Raise(4, false));
+  }
+
+  @Test
   void itRisesByItselfAWhileAfterTheLastNodeHasJoined() {
     LevelRise rise = new LevelRise(10, 2);
     startThreeWithShards(OLD, OLD, OLD);

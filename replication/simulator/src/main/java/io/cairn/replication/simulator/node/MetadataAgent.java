@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * heartbeats.
  */
 final class MetadataAgent {
-  private static final Release RELEASE = new Release("", 1, FeatureLevel.SHARD_BATCH);
+  private static final Release RELEASE = new Release("", 1, FeatureLevel.NEWEST);
   private static final long TICK_MILLIS = 50;
 
   private final SimulatedProcess process;
