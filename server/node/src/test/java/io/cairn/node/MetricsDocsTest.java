@@ -80,6 +80,7 @@ class MetricsDocsTest {
             | Is the node healthy? | `cairn_problems` | If it is above 0, `cairn status` explains each problem. |
             | Is the disk slow? | `cairn_stage_seconds_bucket{stage="fsync"}` | Every write waits for an fsync, so this histogram sets the floor for write latency. |
             | Are requests rejected? | `rate(cairn_refused_total[5m])` | The label `reason` names the [error](errors.md). Look for OVERLOADED and DISK_FULL. |
+            | Which limit rejects or delays them? | `rate(cairn_limit_refusals_total[5m])`, `rate(cairn_limit_delays_total[5m])` | The label `limit` names the [limit](../run/troubleshooting.md#overload). |
             | Is replication lagging? | `max by (shard) (cairn_follower_lag_seconds)` | A lagging follower delays STRONG writes until it leaves the in-sync replicas. |
             | Is the store keeping up? | `cairn_log_end_offset - cairn_applied_offset` | The operations that are logged, but not yet applied. |
             | How much would a crash replay? | `cairn_log_end_offset - cairn_flushed_offset` | The operations that are not yet in table files. |

@@ -88,6 +88,7 @@ class ReadOverloadTest {
       assertThat(kv.multiGet(multiGet("k", 2)).getValuesCount()).isEqualTo(2);
       assertThat(failureOf(() -> kv.multiGet(multiGet("k", 3))).failure())
           .isEqualTo(Failure.OVERLOADED);
+      assertThat(refusals(node, "limits.max-in-flight")).isEqualTo(1);
       await().until(() -> inFlightBytes(node) == 0);
       TestNodes.close(channel);
     }
@@ -176,19 +177,24 @@ class ReadOverloadTest {
   }
 
   @Test
-  void whatTheReaderThreadsCannotTakeIsRefused() throws Exception {
+  void aBurstOfReadsWaitsForTheReaderThreads() throws Exception {
     try (CairnNode node = start(Map.of("storage.read-threads", "1"))) {
       ManagedChannel channel = TestNodes.channel(node);
       CountDownLatch release = new CountDownLatch(1);
       engines().holdReads(release);
       List<ListenableFuture<MultiGetResponse>> reads = new ArrayList<>();
-      for (int i = 0; i < 300; i++) {
+      reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
+      await().until(() -> inFlightBytes(node) > 0);
+      double oneRead = inFlightBytes(node);
+      while (reads.size() < 300) {
         reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
       }
-      // One read is under way, and 256 wait for it.
-      await().until(() -> reads.stream().filter(ListenableFuture::isDone).count() == 43);
-      release.countDown();
-      assertThat(failuresOf(reads)).hasSize(43).containsOnly(Failure.OVERLOADED);
+      try {
+        await().until(() -> inFlightBytes(node) == 300 * oneRead);
+      } finally {
+        release.countDown();
+      }
+      assertThat(failuresOf(reads)).isEmpty();
       TestNodes.close(channel);
     }
   }
@@ -208,9 +214,14 @@ class ReadOverloadTest {
       await().until(() -> reads.stream().filter(ListenableFuture::isDone).count() == 3);
       release.countDown();
       assertThat(failuresOf(reads)).hasSize(3).containsOnly(Failure.OVERLOADED);
+      assertThat(refusals(node, "limits.max-waiting-reads")).isEqualTo(3);
       write.get(30, TimeUnit.SECONDS);
       TestNodes.close(channel);
     }
+  }
+
+  private static double refusals(CairnNode node, String limit) throws Exception {
+    return TestNodes.metric(node, "cairn_limit_refusals_total{limit=\"" + limit + "\"}");
   }
 
   /** A channel on which the node can send little before the client asks for more. */

@@ -75,6 +75,7 @@ public final class NodeMetrics implements AutoCloseable {
   private final Semaphore freeHistograms;
   private final Map<Call, Timer> calls = new EnumMap<>(Call.class);
   private final Map<Failure, Counter> refused = new EnumMap<>(Failure.class);
+  private final LimitCounts limits;
   private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
 
   /** Updates the gauges of a shard, or of the node. */
@@ -101,6 +102,7 @@ public final class NodeMetrics implements AutoCloseable {
     clock = new TickingClock(wallMillis);
     registry =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, new PrometheusRegistry(), clock);
+    limits = new LimitCounts(registry);
     for (Call call : Call.values()) {
       calls.put(
           call,
@@ -130,11 +132,15 @@ public final class NodeMetrics implements AutoCloseable {
 
   public ShardMetrics shard(int shard) {
     return shards.computeIfAbsent(
-        shard, number -> new ShardMetrics(registry, number, freeHistograms.tryAcquire()));
+        shard, number -> new ShardMetrics(registry, limits, number, freeHistograms.tryAcquire()));
   }
 
   public Timer call(Call call) {
     return Objects.requireNonNull(calls.get(call));
+  }
+
+  public LimitCounts limits() {
+    return limits;
   }
 
   public void refused(Failure failure) {

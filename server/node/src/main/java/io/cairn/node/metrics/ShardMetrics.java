@@ -33,6 +33,7 @@ public final class ShardMetrics {
   };
 
   private final boolean hasOwnHistograms;
+  private final LimitCounts limits;
   private final Timer queue;
   private final Timer append;
   private final Timer sync;
@@ -55,7 +56,8 @@ public final class ShardMetrics {
   /**
    * @param hasOwnHistograms false to share them with other such shards
    */
-  ShardMetrics(MeterRegistry registry, int shard, boolean hasOwnHistograms) {
+  ShardMetrics(MeterRegistry registry, LimitCounts limits, int shard, boolean hasOwnHistograms) {
+    this.limits = limits;
     this.hasOwnHistograms = hasOwnHistograms;
     String number = Integer.toString(shard);
     String histograms = hasOwnHistograms ? number : "other";
@@ -113,6 +115,11 @@ public final class ShardMetrics {
             .tag("shard", histograms)
             .serviceLevelObjectives(1, 2, 4, 8)
             .register(registry);
+  }
+
+  /** Returns the counts of the whole node. */
+  public LimitCounts limits() {
+    return limits;
   }
 
   boolean hasOwnHistograms() {

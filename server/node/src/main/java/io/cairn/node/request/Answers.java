@@ -5,6 +5,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.Shard;
@@ -121,7 +122,13 @@ public final class Answers {
 
   public void refuseRead(Refusable caller, FailureStatus status) {
     metrics.refused(status.failure());
-    caller.fail(status);
+    Limit limit = Limit.causeOrNull(status);
+    if (limit == null) {
+      caller.fail(status);
+    } else {
+      metrics.limits().onRefusal(limit);
+      caller.fail(status.withMetadata(Map.of())); // or a node that forwards it would count it too
+    }
   }
 
   /**
@@ -132,12 +139,16 @@ public final class Answers {
     refuseRead(caller, status.withWriteOutcome(status.failure().writeOutcome()));
   }
 
+  /** Returns the refusal of a call that was shed on its way to the disk. */
+  public static FailureStatus shedRead(Limit limit) {
+    return limit.refusal("Too many reads wait for this node's disk: try again later.");
+  }
+
   public FailureStatus notAdmitted(Failure failure) {
-    return FailureStatus.ofRead(
-        failure,
-        failure == Failure.SHUTTING_DOWN
-            ? "The node is shutting down."
-            : "The node has "
+    return failure == Failure.SHUTTING_DOWN
+        ? FailureStatus.ofRead(failure, "The node is shutting down.")
+        : Limit.MAX_IN_FLIGHT.refusal(
+            "The node has "
                 + admission.inFlightBytes()
                 + " bytes of requests in flight; limits.max-in-flight is "
                 + admission.limitBytes()

@@ -3,6 +3,8 @@ package io.cairn.node.request;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.metrics.Limit;
+import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
@@ -33,13 +35,14 @@ public final class PipelinePath {
   }
 
   private final Gate gate;
+  private final LimitCounts limitCounts;
   private final Answers answers;
   private final NodeConfig.Limits limits;
   private final Set<PipelineStream> open = ConcurrentHashMap.newKeySet();
   private volatile boolean ending;
 
   public PipelinePath(Gate gate, Answers answers, NodeMetrics metrics, NodeConfig.Limits limits) {
-
+    limitCounts = metrics.limits();
     this.gate = gate;
     this.answers = answers;
     this.limits = limits;
@@ -89,6 +92,11 @@ public final class PipelinePath {
     PipelinedCall<?, ?> known = stream.table().callOrNull(operation);
     Call.Access access = known == null ? Call.Access.WRITE : known.call().access();
     answers.refuse(access, stream.refused(operation), status);
+  }
+
+  /** Counts an operation whose timeout passed before it could begin. */
+  void onLate() {
+    limitCounts.onRefusal(Limit.DEADLINE);
   }
 
   /** Answers operations that have timed out. Called regularly. */

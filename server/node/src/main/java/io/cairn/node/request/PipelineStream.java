@@ -6,6 +6,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
 import io.cairn.node.access.Origin;
 import io.cairn.node.access.Principals;
+import io.cairn.node.metrics.Limit;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineLimits;
 import io.cairn.v1.PipelineOperation;
@@ -174,13 +175,13 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
       path.refuse(
           operation,
           this,
-          FailureStatus.ofRead(
-              Failure.OVERLOADED,
+          Limit.MAX_PIPELINED.refusal(
               "This stream may have "
                   + limitBytes
                   + " bytes of operations unanswered, which is limits.max-pipelined of this"
                   + " node."));
     } else if (isLate(operation, nowNanos)) {
+      path.onLate();
       refused(operation).fail(LATE);
     } else {
       FailureStatus denied = origin == null ? null : origin.admitOrRefuse(operation);

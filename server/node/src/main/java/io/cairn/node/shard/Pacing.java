@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.metrics.Limit;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Guard;
@@ -35,23 +36,28 @@ final class Pacing {
   private boolean isSlowed;
 
   /**
+   * @param delays is told of each item that is held back
    * @param isInSyncFollower no writer waits for other followers, and they are to catch up
    */
   Pacing(
       long lagTimeoutMillis,
+      Consumer<Limit> delays,
       BooleanSupplier isInSyncFollower,
       Consumer<PendingWrite> answers,
       Consumer<Input.LogDurable> replica) {
     this.isInSyncFollower = isInSyncFollower;
     this.answers = answers;
     this.replica = replica;
-    confirmations = new Throttle<>(CONFIRMATION_NANOS, answers);
-    expiring = new Throttle<>(CONFIRMATION_NANOS, this::onLeftExpiring);
+    confirmations =
+        new Throttle<>(CONFIRMATION_NANOS, answers, () -> delays.accept(Limit.COMPACTION));
+    expiring =
+        new Throttle<>(CONFIRMATION_NANOS, this::onLeftExpiring, () -> delays.accept(Limit.EXPIRY));
     long staysInSyncMillis = lagTimeoutMillis / 4 - Shards.TICK_MILLIS;
     acknowledgements =
         new Throttle<>(
             TimeUnit.MILLISECONDS.toNanos(Math.min(ACKNOWLEDGEMENT_MILLIS, staysInSyncMillis)),
-            replica);
+            replica,
+            () -> delays.accept(Limit.COMPACTION));
   }
 
   void onComplete(Effect.CompleteWrite complete, PendingWrite write) {

@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.api.StandingQueue;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,11 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
 
   private @Nullable WriteResult result;
 
-  /** The bytes that the {@link WriteQueue} has charged for this write; 0 unless it is queued. */
+  /** Its place in the {@link WriteQueue}; null unless it is queued. */
+  @Nullable StandingQueue queue;
+
   int queuedBytes;
+  long ticket;
 
   protected PendingWrite(ReplyLane lane, long beganNanos) {
     super(lane, beganNanos);

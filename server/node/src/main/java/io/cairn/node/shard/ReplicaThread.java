@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.Worker;
@@ -101,6 +102,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     pacing =
         new Pacing(
             around.config().replication().lagTimeoutMillis(),
+            metrics.limits()::onDelay,
             () -> status.role() == Role.FOLLOWER && status.isr().contains(around.nodeId()),
             write -> {
               queue.leave(write, turnNanos);
@@ -158,9 +160,12 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   private void admit(Proposal proposal) {
     PendingWrite write = (PendingWrite) proposal.context();
-    if (queue.tryEnter(write, proposal.recordBytes(), turnNanos)) {
+    Limit limit =
+        queue.enterOrRefuse(write, proposal.consistency(), proposal.recordBytes(), turnNanos);
+    if (limit == null) {
       proposals.add(proposal);
     } else {
+      metrics.limits().onRefusal(limit);
       write.settle(new WriteResult.Refused(WriteResult.Refusal.OVERLOADED));
       answerLater(write);
     }
@@ -346,7 +351,25 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     PendingWrite write = (PendingWrite) complete.proposal().context();
     write.settle(complete.result());
     hasConfirmed |= complete.result() instanceof WriteResult.Confirmed;
+    if (complete.result() instanceof WriteResult.Refused refused) {
+      countRefusal(refused.reason(), complete.proposal());
+    }
     pacing.onComplete(complete, write);
+  }
+
+  private void countRefusal(WriteResult.Refusal reason, Proposal proposal) {
+    Limit limit =
+        switch (reason) {
+          case OVERLOADED ->
+              proposal.rangeDeletes() > 0 ? Limit.PENDING_CLEARS : Limit.MAX_UNAPPLIED;
+          case DISK_FULL -> Limit.DISK_RESERVE;
+          case PAUSED -> Limit.WRITE_PAUSE;
+          case LOCKED -> Limit.KEY_LOCK;
+          default -> null;
+        };
+    if (limit != null) {
+      metrics.limits().onRefusal(limit);
+    }
   }
 
   @Override
@@ -364,6 +387,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   @Override
   public void onFailRead(Effect.FailRead fail) {
     PendingRead read = (PendingRead) fail.barrier().context();
+    if (fail.reason() == WriteResult.Refusal.OVERLOADED) {
+      metrics.limits().onRefusal(Limit.MAX_WAITING_READS);
+    }
     read.refuse(fail.reason());
     answerLater(read);
   }

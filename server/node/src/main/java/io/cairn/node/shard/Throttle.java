@@ -35,10 +35,14 @@ final class Throttle<T> {
 
   private final long longestNanos;
   private final Consumer<T> out;
+  private final Runnable onDelayed;
   private final ArrayDeque<Held<T>> held = new ArrayDeque<>();
 
   /** 0 for no limit. */
   private double bytesPerSecond;
+
+  /** The number of items that were added since the last release. */
+  private int added;
 
   private double savedSeconds;
   private long savedAtNanos;
@@ -46,8 +50,10 @@ final class Throttle<T> {
   /**
    * @param longestNanos the longest time for which an item is held
    * @param out gets the items that may leave
+   * @param onDelayed runs once for each item that could not leave at once
    */
-  Throttle(long longestNanos, Consumer<T> out) {
+  Throttle(long longestNanos, Consumer<T> out, Runnable onDelayed) {
+    this.onDelayed = onDelayed;
     this.longestNanos = longestNanos;
     this.out = out;
   }
@@ -66,6 +72,7 @@ final class Throttle<T> {
 
   void add(T item, long bytes, long nowNanos) {
     held.add(new Held<>(item, bytes, nowNanos));
+    added++;
   }
 
   /** Lets the items leave that are due. Call it after adding items, and with each tick. */
@@ -91,9 +98,14 @@ final class Throttle<T> {
       savedSeconds = Math.max(-LONGEST_GAP_SECONDS, savedSeconds - first.bytes / bytesPerSecond);
       out.accept(first.item);
     }
+    for (int i = Math.min(added, held.size()); i > 0; i--) {
+      onDelayed.run();
+    }
+    added = 0;
   }
 
   void releaseAll() {
+    added = 0;
     for (Held<T> first = held.poll(); first != null; first = held.poll()) {
       out.accept(first.item);
     }

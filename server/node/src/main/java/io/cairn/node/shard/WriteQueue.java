@@ -1,97 +1,53 @@
 package io.cairn.node.shard;
 
-import java.util.concurrent.TimeUnit;
+import io.cairn.api.StandingQueue;
+import io.cairn.node.metrics.Limit;
+import io.cairn.replication.core.replica.Consistency;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Sheds load: refuses the writes that a shard would not confirm before their deadline. Without it,
- * every write of an overloaded shard would be carried out after its client had given up. The wait
- * is predicted from the bytes that are ahead, and the rate at which the last writes were confirmed.
- * Used by the thread that runs the replica.
+ * Applies the rule of {@link StandingQueue} to the writes that a shard has not answered yet. A
+ * write cannot be dropped once it has an offset, so it is judged when it arrives. Used by the
+ * thread that runs the replica.
  */
 final class WriteQueue {
-  /** So many writes always enter, so that the pace stays known. They share a few syncs. */
-  private static final int LEAST_WRITES = 16;
-
-  /** The part of its remaining time that a write may be expected to wait. */
-  private static final double WAITING_SHARE = 0.75;
-
-  /** The rate is measured over this time, and only while writes wait. */
-  private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
   /** Stands for the work of a write that does not depend on its size. */
   private static final int WRITE_BYTES = 512;
 
-  /**
-   * Caps the estimate at this multiple of the newest measurement, so that one pause is soon
-   * forgotten.
-   */
-  private static final int MOST_CAUTION = 4;
+  // Separate, because only STRONG writes wait for the followers.
+  private final StandingQueue strong = new StandingQueue();
+  private final StandingQueue eventual = new StandingQueue();
 
-  private int writes;
-  private long bytes;
-
-  private long windowStartNanos;
-  private long windowBytes;
-  private long windowShortestNanos;
-
-  /** 0 unless every write of the last window was slow: only then does a queue limit the rate. */
-  private double nanosPerByte;
-
-  /** Returns false if the write is to be refused. */
-  boolean tryEnter(PendingWrite write, int recordBytes, long nowNanos) {
-    long deadlineNanos = write.deadlineNanos();
-    if (deadlineNanos != Long.MAX_VALUE && isHopeless(deadlineNanos - nowNanos)) {
-      return false;
+  /** Admits a write. Returns null, or the limit by which it is refused. */
+  @Nullable Limit enterOrRefuse(
+      PendingWrite write, Consistency level, int recordBytes, long nowNanos) {
+    StandingQueue queue = level == Consistency.STRONG ? strong : eventual;
+    int bytes = WRITE_BYTES + recordBytes;
+    if (write.deadlineNanos() != Long.MAX_VALUE) {
+      long leftNanos = write.deadlineNanos() - nowNanos;
+      if (leftNanos <= 0) {
+        return Limit.DEADLINE;
+      }
+      if (queue.refuses(bytes, leftNanos)) {
+        return Limit.WRITE_QUEUE;
+      }
     }
-    if (writes == 0 && nowNanos - windowStartNanos > 5 * WINDOW_NANOS) {
-      nanosPerByte = 0;
-    }
-    write.queuedBytes = WRITE_BYTES + recordBytes;
-    writes++;
-    bytes += write.queuedBytes;
-
-    return true;
-  }
-
-  private boolean isHopeless(long leftNanos) {
-    return leftNanos <= 0
-        || (writes >= LEAST_WRITES && bytes * nanosPerByte > WAITING_SHARE * leftNanos);
+    write.queue = queue;
+    write.queuedBytes = bytes;
+    write.ticket = queue.enter(bytes);
+    return null;
   }
 
   void leave(PendingWrite write, long nowNanos) {
-    if (write.queuedBytes == 0) {
+    StandingQueue queue = write.queue;
+    if (queue == null) {
       return;
     }
-    writes--;
-    bytes -= write.queuedBytes;
+    write.queue = null;
     if (write.isConfirmed()) {
-      measure(write, nowNanos);
+      queue.onServed(write.queuedBytes, write.ticket, nowNanos - write.beganNanos(), nowNanos);
+    } else {
+      queue.onDropped(write.queuedBytes);
     }
-    write.queuedBytes = 0;
-    if (writes == 0) {
-      // A queue that keeps running empty completes no window, which could correct the estimate.
-      nanosPerByte /= 2;
-      windowBytes = 0;
-    }
-  }
-
-  private void measure(PendingWrite confirmed, long nowNanos) {
-    long passedNanos = nowNanos - windowStartNanos;
-    if (windowBytes > 0 && passedNanos >= WINDOW_NANOS) {
-      double measured = (double) passedNanos / windowBytes;
-      // A store takes writes in bursts, so a slow window is remembered for a while.
-      nanosPerByte =
-          windowShortestNanos < WINDOW_NANOS / 4
-              ? 0
-              : Math.max(
-                  measured, Math.min(MOST_CAUTION * measured, (3 * nanosPerByte + measured) / 4));
-      windowBytes = 0;
-    }
-    if (windowBytes == 0) {
-      windowStartNanos = nowNanos;
-      windowShortestNanos = Long.MAX_VALUE;
-    }
-    windowBytes += confirmed.queuedBytes;
-    windowShortestNanos = Math.min(windowShortestNanos, nowNanos - confirmed.beganNanos());
   }
 }

@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.cairn.node.metrics.Limit;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ class ThrottleTest {
   private static final int MIB = 1 << 20;
 
   private final List<Integer> out = new ArrayList<>();
-  private final Throttle<Integer> throttle = new Throttle<>(40 * TICK_NANOS, out::add);
+  private final Throttle<Integer> throttle = new Throttle<>(40 * TICK_NANOS, out::add, () -> {});
   private long nowNanos;
   private int added;
 
@@ -87,9 +88,14 @@ class ThrottleTest {
   @Test
   void aFollowerAcknowledgesLaterButInOrderAndInTimeToStayInSync() {
     AtomicBoolean isInSync = new AtomicBoolean(true);
+    List<Limit> delays = new ArrayList<>();
     Pacing pacing =
         new Pacing(
-            1_000, isInSync::get, write -> {}, told -> out.add((int) told.durableEndOffset()));
+            1_000,
+            delays::add,
+            isInSync::get,
+            write -> {},
+            told -> out.add((int) told.durableEndOffset()));
     pacing.release(150, 0);
     for (int offset = 1; offset <= 3; offset++) {
       pacing.onForLog(new Effect.Append(ApplierTest.record(offset - 1, MIB)));
@@ -99,6 +105,7 @@ class ThrottleTest {
     assertThat(out).containsExactly(1);
     pacing.release(150, 4 * TICK_NANOS);
     assertThat(out).containsExactly(1, 2);
+    assertThat(delays).containsExactly(Limit.COMPACTION, Limit.COMPACTION);
 
     isInSync.set(false);
     pacing.onDurable(new Input.LogDurable(0, 4, 0), 4 * TICK_NANOS);

@@ -2,16 +2,21 @@ package io.cairn.node.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.node.metrics.Limit;
+import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A shard that confirms ten writes in a millisecond, each after a least time, for 20 s. */
+/** A shard with group commit, which can confirm ten writes a millisecond, in simulated time. */
 class WriteQueueTest {
   private static final long MILLI = 1_000_000;
   private static final int MILLIS = 20_000;
@@ -19,80 +24,130 @@ class WriteQueueTest {
 
   private final WriteQueue queue = new WriteQueue();
   private final ReplyLane lane = new ReplyLane(Runnable::run);
+  private final Deque<OwnWrite> waiting = new ArrayDeque<>();
+  private int syncMillis = 5;
+  private int roundTripMillis;
+  private int pausedUntilMillis;
+  private int nowMillis;
   private int refused;
   private int inTime;
+  private int late;
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 10})
-  void anOverloadedShardWorksForClientsThatStillWait(int overload) {
-    run(overload * CAPACITY, 5, 1_000);
-    assertThat(inTime).isGreaterThan(MILLIS * CAPACITY * 8 / 10);
+  @CsvSource({"2,5,0", "3,1,0", "3,100,0", "3,100,100", "3,200,0", "10,5,0"})
+  void anOverloadedShardWorksForClientsThatStillWait(int overload, int sync, int roundTrip) {
+    syncMillis = sync;
+    roundTripMillis = roundTrip;
+    run(MILLIS, now -> offer(overload * CAPACITY, 100, 1_000));
+    assertThat(inTime).isGreaterThan(MILLIS * CAPACITY * 7 / 10);
+
+    late = 0;
+    run(MILLIS, now -> offer(overload * CAPACITY, 100, 1_000));
+    assertThat(late).as("writes that fail slowly, once the queue stands").isZero();
+  }
+
+  @Test
+  void patientWritesAndEventualOnesPassAStandingQueue() {
+    run(5_000, now -> offer(3 * CAPACITY, 100, 1_000));
+    offer(1_000, 100, 1_000);
+    assertThat(enter(write(1_000), Consistency.STRONG, 100)).isEqualTo(Limit.WRITE_QUEUE);
+    assertThat(enter(write(5_000), Consistency.STRONG, 100)).isNull();
+    assertThat(enter(write(1_000), Consistency.EVENTUAL, 100)).isNull();
+  }
+
+  @Test
+  void nothingIsRefusedOnceAnOverloadHasEnded() {
+    run(5_000, now -> offer(3 * CAPACITY, 100, 1_000));
+    run(2_000, now -> offer(1, 100, 1_000));
+    refused = 0;
+    offer(4_000, 100, 1_000);
+    assertThat(refused).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 60, 100})
+  void aBurstAfterATrickleIsNoOverload(int sync) {
+    syncMillis = sync;
+    roundTripMillis = sync;
+    run(
+        MILLIS,
+        now -> {
+          offer(now % 30 == 0 ? 1 : 0, 10, 1_000);
+          offer(now % 2_500 == 2_499 ? 100 : 0, 20_000, 1_000);
+        });
+    assertThat(refused).isZero();
   }
 
   @Test
   void aDistantMajorityIsNoOverload() {
-    run(CAPACITY / 2, 700, 1_000);
+    roundTripMillis = 700;
+    run(MILLIS, now -> offer(now % 1_000 == 999 ? 500 : CAPACITY / 2, 100, 1_000));
+    assertThat(refused).isZero();
+  }
+
+  @Test
+  void aPauseIsNoOverload() {
+    run(
+        MILLIS,
+        now -> {
+          pausedUntilMillis = now % 3_000 == 1_000 ? now + 800 : pausedUntilMillis;
+          offer(now % 50 == 0 ? 30 : 0, 100, 1_000);
+        });
     assertThat(refused).isZero();
   }
 
   @Test
   void aWriteWhoseDeadlineHasPassedIsNotCarriedOut() {
-    assertThat(queue.tryEnter(write(0, 1), 100, 2 * MILLI)).isFalse();
+    assertThat(enter(write(-1), Consistency.STRONG, 100)).isEqualTo(Limit.DEADLINE);
   }
 
-  @Test
-  void burstsAreTakenAgainSoonAfterAPause() {
-    List<OwnWrite> paused = enter(2, 0);
-    confirm(paused.subList(0, 1), 100 * MILLI);
-    confirm(paused.subList(1, 2), 900 * MILLI);
-
-    List<OwnWrite> burst = List.of();
-    for (long now = 1_000 * MILLI; now < 2_000 * MILLI; now += 50 * MILLI) {
-      burst = enter(300, now);
-      confirm(burst, now + 20 * MILLI);
-    }
-    assertThat(burst.size()).isEqualTo(300);
+  private @Nullable Limit enter(OwnWrite write, Consistency level, int bytes) {
+    return queue.enterOrRefuse(write, level, bytes, nowMillis * MILLI);
   }
 
-  private List<OwnWrite> enter(int count, long now) {
-    return Stream.generate(() -> write(now, 1_000))
-        .limit(count)
-        .filter(write -> queue.tryEnter(write, 100, now))
-        .toList();
+  private OwnWrite write(int deadlineMillis) {
+    return new OwnWrite(
+        lane, nowMillis * MILLI, (nowMillis + deadlineMillis) * MILLI, result -> {}, () -> {});
   }
 
-  private void confirm(List<OwnWrite> writes, long now) {
-    for (OwnWrite write : writes) {
-      write.settle(new WriteResult.Confirmed(1, false));
-      queue.leave(write, now);
+  private void offer(int count, int bytes, int deadlineMillis) {
+    for (int i = 0; i < count; i++) {
+      OwnWrite write = write(deadlineMillis);
+      if (enter(write, Consistency.STRONG, bytes) == null) {
+        waiting.add(write);
+      } else {
+        refused++;
+      }
     }
   }
 
-  private OwnWrite write(long nowNanos, int deadlineMillis) {
-    return new OwnWrite(lane, nowNanos, nowNanos + deadlineMillis * MILLI, result -> {}, () -> {});
+  private void run(int millis, IntConsumer clients) {
+    for (int end = nowMillis + millis; nowMillis < end; nowMillis++) {
+      clients.accept(nowMillis);
+      if (nowMillis % syncMillis == 0 && nowMillis >= pausedUntilMillis) {
+        takeGroup().forEach(this::confirm);
+      }
+    }
   }
 
-  private void run(int offered, int leastMillis, int deadlineMillis) {
-    Deque<OwnWrite> waiting = new ArrayDeque<>();
-    for (long now = 0; now < MILLIS * MILLI; now += MILLI) {
-      for (int i = 0; i < offered; i++) {
-        OwnWrite write = write(now, deadlineMillis);
-        if (queue.tryEnter(write, 100, now)) {
-          waiting.add(write);
-        } else {
-          refused++;
-        }
-      }
-      for (int i = 0;
-          i < CAPACITY
-              && !waiting.isEmpty()
-              && now - waiting.getFirst().beganNanos() >= leastMillis * MILLI;
-          i++) {
-        OwnWrite write = waiting.remove();
-        write.settle(new WriteResult.Confirmed(1, false));
-        queue.leave(write, now);
-        inTime += now <= write.deadlineNanos() ? 1 : 0;
-      }
+  private List<OwnWrite> takeGroup() {
+    long latestNanos = (nowMillis - syncMillis - roundTripMillis) * MILLI;
+    List<OwnWrite> group = new ArrayList<>();
+    while (group.size() < CAPACITY * syncMillis
+        && !waiting.isEmpty()
+        && waiting.getFirst().beganNanos() <= latestNanos) {
+      group.add(waiting.remove());
+    }
+    return group;
+  }
+
+  private void confirm(OwnWrite write) {
+    write.settle(new WriteResult.Confirmed(1, false));
+    queue.leave(write, nowMillis * MILLI);
+    if (nowMillis * MILLI <= write.deadlineNanos()) {
+      inTime++;
+    } else {
+      late++;
     }
   }
 }

@@ -87,7 +87,7 @@ public record Proposal(
     return guard == null ? Operation.memoryBytes(operation) : guard.memoryBytes();
   }
 
-  int rangeDeletes() {
+  public int rangeDeletes() {
     return guard == null
         ? Operation.isRangeDelete(operation) ? 1 : 0
         : (int) guard.largest().stream().filter(Operation::isRangeDelete).count();

@@ -2,6 +2,7 @@ package io.cairn.node.kv.commit;
 
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.Lookup;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.shard.OwnWrite;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
@@ -45,6 +46,9 @@ class ShardHost implements CommandHost {
   long deadlineNanos() {
     return Long.MAX_VALUE;
   }
+
+  /** Refuses the call instead of reading for it. Only a host with a deadline is asked to. */
+  void shed(Limit limit) {}
 
   /** Sends the answer that a result or a read may have led to. */
   void flush() {}
@@ -110,10 +114,19 @@ class ShardHost implements CommandHost {
             public void flush() {
               ShardHost.this.flush();
             }
-          },
-          deadlineNanos());
+
+            @Override
+            public long deadlineNanos() {
+              return ShardHost.this.deadlineNanos();
+            }
+
+            @Override
+            public void shed(Limit limit) {
+              ShardHost.this.shed(limit);
+            }
+          });
       return true;
-    } catch (RejectedExecutionException full) {
+    } catch (RejectedExecutionException closed) {
       return false;
     }
   }

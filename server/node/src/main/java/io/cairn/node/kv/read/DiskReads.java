@@ -1,28 +1,51 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.api.StandingQueue;
+import io.cairn.node.metrics.Limit;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads that may wait for the disk. A reader thread performs reads until none is left, and sends
  * their answers in groups. One wake-up per read and one message per answer would cost more than a
  * read from the system's file cache.
+ *
+ * <p>The queue sheds load by the rule of {@link StandingQueue}. It needs no limit of its own,
+ * because each call holds a share of the node's bytes in flight.
  */
 public final class DiskReads implements Executor {
 
-  /** A read, done on a reader thread. Neither method throws. */
+  /** A read, done on a reader thread. No method throws. */
   public interface DiskRead {
     void read();
 
     /** Sends the answer. */
     default void flush() {}
+
+    /** By {@link System#nanoTime}; {@link Long#MAX_VALUE} for a read that is never shed. */
+    default long deadlineNanos() {
+      return Long.MAX_VALUE;
+    }
+
+    /** Refuses the call. Runs instead of {@link #read}, on any thread. */
+    default void shed(Limit limit) {}
+
+    /** True if the call has ended, and has given its share back. Must not take a lock. */
+    default boolean isAbandoned() {
+      return false;
+    }
+  }
+
+  private record Waiting(DiskRead read, long sinceNanos, long ticket) {
+    boolean isLate(long nowNanos) {
+      return read.deadlineNanos() != Long.MAX_VALUE && read.deadlineNanos() - nowNanos <= 0;
+    }
   }
 
   /** The most answers that leave together. */
@@ -31,34 +54,29 @@ public final class DiskReads implements Executor {
   /** A group of answers is sent once its reads have taken this long, even if it is not full. */
   private static final long GROUP_NANOS = 200_000;
 
-  /** The average time of a read follows about so many of the last ones. */
-  private static final int AVERAGED_READS = 64;
+  /** A shorter queue is not searched for abandoned reads. */
+  private static final int FIRST_SWEEP = 1_024;
 
   private final Executor readers;
   private final int maxReaders;
-  private final int maxReads;
-  private final Queue<DiskRead> waiting = new ConcurrentLinkedQueue<>();
-
-  /** Reads that are not done yet. */
-  private final AtomicInteger reads = new AtomicInteger();
-
-  /** The number of reader threads that are running or scheduled. */
-  private final AtomicInteger atWork = new AtomicInteger();
 
   /** For each reader thread, when its group of reads began; 0 if the slot is free. */
   private final AtomicLongArray began;
 
-  /** Threads may overwrite each other's updates, which only makes the average slower. */
-  private volatile long readNanos;
+  // Guarded by this
+  private final Queue<Waiting> waiting = new ArrayDeque<>();
+  private final StandingQueue rule = new StandingQueue();
+  private int nextSweep = FIRST_SWEEP;
+
+  /** The number of reader threads that are running or scheduled. Guarded by this. */
+  private int atWork;
 
   /**
    * @param readers has a thread for each of {@code maxReaders} tasks
-   * @param maxReads reads that may be under way or wait; more are refused
    */
-  DiskReads(Executor readers, int maxReaders, int maxReads) {
+  DiskReads(Executor readers, int maxReaders) {
     this.readers = readers;
     this.maxReaders = maxReaders;
-    this.maxReads = maxReads;
     began = new AtomicLongArray(maxReaders);
   }
 
@@ -78,81 +96,91 @@ public final class DiskReads implements Executor {
   }
 
   /**
-   * Like {@link #add(DiskRead)}, but also refuses a read that would wait for more than half of its
-   * remaining time. In a longer queue, every read would be done just too late.
+   * Adds a read, or sheds it. Any thread.
    *
-   * @param deadlineNanos by {@link System#nanoTime}; {@link Long#MAX_VALUE} for none
-   */
-  public void add(DiskRead read, long deadlineNanos) {
-    long rounds = reads.get() / maxReaders;
-    if (deadlineNanos != Long.MAX_VALUE
-        && rounds > 0
-        && rounds * readNanos > (deadlineNanos - System.nanoTime()) / 2) {
-      throw new RejectedExecutionException("the read would wait too long for the disk");
-    }
-    add(read);
-  }
-
-  /**
-   * Adds a read. Any thread.
-   *
-   * @throws RejectedExecutionException if too many reads wait
+   * @throws java.util.concurrent.RejectedExecutionException if the readers have been shut down
    */
   public void add(DiskRead read) {
-    if (reads.incrementAndGet() > maxReads) {
-      reads.decrementAndGet();
-      throw new RejectedExecutionException("too many reads wait for the disk");
+    long nowNanos = System.nanoTime();
+    long deadlineNanos = read.deadlineNanos();
+    boolean isRefused;
+    boolean needsReader = false;
+    synchronized (this) {
+      isRefused = deadlineNanos != Long.MAX_VALUE && rule.refuses(1, deadlineNanos - nowNanos);
+      if (!isRefused) {
+        maybeSweep();
+        waiting.add(new Waiting(read, nowNanos, rule.enter(1)));
+        needsReader = atWork < maxReaders;
+        atWork += needsReader ? 1 : 0;
+      }
     }
-    waiting.add(read);
-    if (mayBegin()) {
+    if (isRefused) {
+      read.shed(Limit.READ_QUEUE);
+    } else if (needsReader) {
       readers.execute(this::readAll);
     }
   }
 
-  /**
-   * Increments the count of reader threads if there is work for another thread. Returns true if it
-   * did.
-   */
-  private boolean mayBegin() {
-    int now = atWork.get();
-    while (now < Math.min(maxReaders, reads.get())) {
-      if (atWork.compareAndSet(now, now + 1)) {
-        return true;
-      }
-      now = atWork.get();
+  /** Abandoned reads are charged to nobody, and would pile up behind a disk that hangs. */
+  private void maybeSweep() {
+    int length = waiting.size();
+    if (length >= nextSweep) {
+      waiting.removeIf(each -> each.read.isAbandoned());
+      rule.onDropped(length - waiting.size());
+      nextSweep = Math.max(FIRST_SWEEP, 2 * waiting.size());
     }
-    return false;
   }
 
   private void readAll() {
     List<DiskRead> done = new ArrayList<>(GROUP);
     do {
       long beganNanos = System.nanoTime();
-      long lastNanos = beganNanos;
+      long nowNanos = beganNanos;
       int slot = 0;
       while (!began.compareAndSet(slot, 0, beganNanos | 1)) {
         slot = (slot + 1) % maxReaders;
       }
-      for (DiskRead read = waiting.poll(); read != null; read = waiting.poll()) {
-        read.read();
-        reads.decrementAndGet();
-        done.add(read);
-        long nowNanos = System.nanoTime();
-        long average = readNanos;
-        readNanos = average + (nowNanos - lastNanos - average) / AVERAGED_READS;
-        lastNanos = nowNanos;
+      for (Waiting next = nextOrNull(nowNanos); next != null; next = nextOrNull(nowNanos)) {
+        if (next.isLate(nowNanos)) {
+          next.read.shed(Limit.DEADLINE);
+        } else {
+          next.read.read();
+        }
+        done.add(next.read);
+        nowNanos = System.nanoTime();
         if (done.size() == GROUP || nowNanos - beganNanos > GROUP_NANOS) {
           flush(done);
           beganNanos = System.nanoTime();
+          nowNanos = beganNanos;
           began.lazySet(slot, beganNanos | 1);
         }
       }
       flush(done);
       began.set(slot, 0);
-      atWork.decrementAndGet();
-      // Check the queue again: a read added just before the decrement may not have started a reader
-      // thread.
-    } while (!waiting.isEmpty() && mayBegin());
+    } while (!mayRest());
+  }
+
+  private synchronized @Nullable Waiting nextOrNull(long nowNanos) {
+    Waiting next = waiting.poll();
+    if (next == null) {
+      return null;
+    }
+    if (next.isLate(nowNanos) || next.read.isAbandoned()) {
+      rule.onDropped(1);
+    } else {
+      rule.onServed(1, next.ticket, Math.max(0, nowNanos - next.sinceNanos), nowNanos);
+    }
+    return next;
+  }
+
+  /** Ends the work of a reader thread, unless a read has arrived with its last answers. */
+  private synchronized boolean mayRest() {
+    if (!waiting.isEmpty()) {
+      return false;
+    }
+    atWork--;
+    nextSweep = FIRST_SWEEP;
+    return true;
   }
 
   private static void flush(List<DiskRead> done) {

@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
@@ -162,11 +163,43 @@ public final class MultiGetCall {
       return;
     }
     try {
-      readers.add(() -> read(readers), caller.deadlineNanos());
-    } catch (RejectedExecutionException full) {
-      refuse(
-          FailureStatus.ofRead(
-              Failure.OVERLOADED, "All reader threads are busy: try again later."));
+      readers.add(new AllKeys(readers));
+    } catch (RejectedExecutionException closed) {
+      refuse(answers.notAdmitted(Failure.SHUTTING_DOWN));
+    }
+  }
+
+  /** The call's place in the queue of the reader threads. */
+  private final class AllKeys implements DiskReads.DiskRead {
+    private final DiskReads readers;
+
+    AllKeys(DiskReads readers) {
+      this.readers = readers;
+    }
+
+    @Override
+    public void read() {
+      MultiGetCall.this.read(readers);
+    }
+
+    @Override
+    public long deadlineNanos() {
+      return caller.deadlineNanos();
+    }
+
+    @Override
+    public void shed(Limit limit) {
+      refuse(Answers.shedRead(limit));
+    }
+
+    @Override
+    public void flush() {
+      caller.flush();
+    }
+
+    @Override
+    public boolean isAbandoned() {
+      return caller.isGone();
     }
   }
 

@@ -51,8 +51,8 @@ final class OverdueKeys {
   void delete(List<Key> keys, ReplicaStatus.Due overdue, Consumer<@Nullable FailureStatus> then) {
     try {
       readers.execute(() -> propose(keys, overdue, then));
-    } catch (RejectedExecutionException full) {
-      then.accept(answers.of(WriteResult.Refusal.OVERLOADED, shard));
+    } catch (RejectedExecutionException closed) {
+      then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
     }
   }
 

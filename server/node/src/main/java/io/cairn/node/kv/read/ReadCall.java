@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
@@ -198,12 +199,12 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       }
       StoredRecord record = shard.store().getCached(key);
       if (record != null && record.isNotCached()) {
-        diskReads.add(this, caller.deadlineNanos());
+        diskReads.add(this);
       } else {
         onStored(record);
       }
-    } catch (RejectedExecutionException full) {
-      onRefused(WriteResult.Refusal.OVERLOADED);
+    } catch (RejectedExecutionException closed) {
+      onRefused(WriteResult.Refusal.NOT_SERVING);
     } catch (RuntimeException failed) {
       fail(failed);
     }
@@ -254,6 +255,21 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     } catch (RuntimeException failed) {
       fail(failed);
     }
+  }
+
+  @Override
+  public long deadlineNanos() {
+    return caller.deadlineNanos();
+  }
+
+  @Override
+  public void shed(Limit limit) {
+    answers.refuseRead(caller, Answers.shedRead(limit));
+  }
+
+  @Override
+  public boolean isAbandoned() {
+    return caller.isGone();
   }
 
   private void onStored(@Nullable StoredRecord record) {

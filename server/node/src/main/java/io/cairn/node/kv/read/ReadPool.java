@@ -12,12 +12,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Threads for reads that may wait for the disk. Reads of single keys, reads of several keys, and
- * scans have separate threads, so that a get never waits for the others. A full queue refuses
- * requests.
+ * scans have separate threads, so that a get never waits for the others.
  */
 public final class ReadPool implements AutoCloseable {
-  private static final int WAITING_READS_PER_THREAD = 256;
-
   private final ThreadPoolExecutor readers;
   private final ThreadPoolExecutor multiReaders;
   private final ThreadPoolExecutor scanners;
@@ -27,11 +24,10 @@ public final class ReadPool implements AutoCloseable {
 
   public ReadPool(NodeConfig config, FailStop failStop) {
     int threads = config.storage().readThreads();
-    int waitingReads = threads * WAITING_READS_PER_THREAD;
     readers = pool(NodeThread.factory("cairn-read-%d", failStop), threads, threads);
-    diskReads = new DiskReads(readers, threads, waitingReads);
-    multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, waitingReads);
-    multiReads = new DiskReads(multiReaders, threads, threads + waitingReads);
+    diskReads = new DiskReads(readers, threads);
+    multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, threads);
+    multiReads = new DiskReads(multiReaders, threads);
     // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
     // one for the scan that lost it.
     scanners =
@@ -51,7 +47,7 @@ public final class ReadPool implements AutoCloseable {
     return diskReads;
   }
 
-  /** Runs reads of several keys, and requests for the status. */
+  /** Runs reads of several keys. */
   public DiskReads multiReaders() {
     return multiReads;
   }

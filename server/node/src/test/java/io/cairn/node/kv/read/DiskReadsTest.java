@@ -1,14 +1,13 @@
 package io.cairn.node.kv.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.node.metrics.Limit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +17,7 @@ class DiskReadsTest {
 
   @Test
   void answersOfReadsThatHaveGatheredLeaveTogether() {
-    DiskReads reads = new DiskReads(readers::add, 1, 10);
+    DiskReads reads = new DiskReads(readers::add, 1);
     reads.add(new Read("a", () -> reads.add(new Read("c", () -> {}))));
     reads.add(new Read("b", () -> {}));
 
@@ -32,7 +31,7 @@ class DiskReadsTest {
 
   @Test
   void eachReadHasAReaderAsLongAsThereAreSome() {
-    DiskReads reads = new DiskReads(readers::add, 2, 10);
+    DiskReads reads = new DiskReads(readers::add, 2);
     for (String name : List.of("a", "b", "c")) {
       reads.add(new Read(name, () -> {}));
     }
@@ -48,7 +47,7 @@ class DiskReadsTest {
 
   @Test
   void aReadThatComesWithTheLastAnswersIsDone() {
-    DiskReads reads = new DiskReads(readers::add, 1, 10);
+    DiskReads reads = new DiskReads(readers::add, 1);
     Read last =
         new Read("a", () -> {}) {
           @Override
@@ -67,37 +66,61 @@ class DiskReadsTest {
 
   @Test
   void aReadCountsAsWaitingWhileItLasts() {
-    DiskReads reads = new DiskReads(readers::add, 2, 10);
+    DiskReads reads = new DiskReads(readers::add, 2);
     reads.add(new Read("a", () -> await().until(() -> reads.waitMillis() > 0)));
     readers.remove().run();
     assertThat(reads.waitMillis()).isZero();
   }
 
   @Test
-  void moreReadsThanMayWaitAreRefused() {
-    DiskReads reads = new DiskReads(readers::add, 1, 2);
-    reads.add(new Read("a", () -> {}));
-    reads.add(new Read("b", () -> {}));
-
-    assertThatThrownBy(() -> reads.add(new Read("c", () -> {})))
-        .isInstanceOf(RejectedExecutionException.class);
-
+  void aBurstWaitsForItsTurn() {
+    DiskReads reads = new DiskReads(readers::add, 1);
+    for (int i = 0; i < 5_000; i++) {
+      reads.add(within("a", TimeUnit.HOURS.toNanos(1)));
+    }
     readers.remove().run();
-    reads.add(new Read("d", () -> {}));
-    readers.remove().run();
-    assertThat(done).contains("read a", "read b", "read d").doesNotContain("read c");
+    assertThat(done).filteredOn("read a"::equals).hasSize(5_000);
   }
 
   @Test
-  void aReadThatWouldComeTooLateIsRefused() {
-    DiskReads reads = new DiskReads(readers::add, 1, 10);
-    reads.add(new Read("a", () -> {}));
-    long passed = System.nanoTime() - 1_000;
-    assertThatThrownBy(() -> reads.add(new Read("b", () -> {}), passed))
-        .isInstanceOf(RejectedExecutionException.class);
-    reads.add(new Read("c", () -> {}), passed + TimeUnit.HOURS.toNanos(1));
+  void aReadWhoseDeadlineHasPassedIsNotDone() {
+    DiskReads reads = new DiskReads(readers::add, 1);
+    reads.add(within("a", -1));
+    reads.add(within("b", TimeUnit.HOURS.toNanos(1)));
     readers.remove().run();
-    assertThat(done).contains("read c").doesNotContain("read b");
+    assertThat(done).containsExactlyInAnyOrder("shed a DEADLINE", "flush a", "read b", "flush b");
+  }
+
+  @Test
+  void abandonedReadsDoNotPileUpBehindADiskThatHangs() {
+    DiskReads reads = new DiskReads(readers::add, 1);
+    reads.add(new Read("a", () -> {}));
+    for (int i = 0; i < 10_000; i++) {
+      reads.add(
+          new Read("gone", () -> {}) {
+            @Override
+            public boolean isAbandoned() {
+              return true;
+            }
+          });
+    }
+    readers.remove().run();
+    assertThat(done).contains("read a").filteredOn("read gone"::equals).hasSizeLessThan(1_024);
+  }
+
+  private Read within(String name, long nanos) {
+    long deadlineNanos = System.nanoTime() + nanos;
+    return new Read(name, () -> {}) {
+      @Override
+      public long deadlineNanos() {
+        return deadlineNanos;
+      }
+
+      @Override
+      public void shed(Limit limit) {
+        done.add("shed " + name + " " + limit);
+      }
+    };
   }
 
   private class Read implements DiskReads.DiskRead {

@@ -1,0 +1,87 @@
+package io.cairn.api;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The rule by which nodes and clients shed load. Without it, an overloaded queue would serve every
+ * call just after its deadline. It observes one queue, and is not thread-safe.
+ *
+ * <p>As in CoDel, the evidence of overload is the <i>shortest</i> wait of an interval: a burst or a
+ * pause makes some calls wait long, but only a standing queue makes all of them wait. No call is
+ * refused until that wait exceeds half of the call's own time. From then on, a call enters only
+ * behind as much work as the queue has really just served in three quarters of that time.
+ *
+ * <p>Both shares apply to the time that is left beyond the latency without a queue, such as an
+ * fsync and a round trip, because refusing calls would not shorten that latency.
+ */
+public final class StandingQueue {
+  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The work in the queue, and all work that was ever served, in the unit of the calls' sizes. */
+  private long length;
+
+  private long served;
+
+  /** The shortest wait since the queue was empty; {@link Long#MAX_VALUE} until a call is served. */
+  private long latencyNanos = Long.MAX_VALUE;
+
+  private long intervalStartNanos;
+  private long intervalShortestNanos;
+
+  /** The shortest wait since the previous interval began; 0 during the first interval. */
+  private long standingNanos;
+
+  /** The wait of the call that was served last, and the work that was served during that wait. */
+  private long lastWaitNanos;
+
+  private long lastServed;
+
+  /**
+   * True if a call that arrives now is to be refused.
+   *
+   * @param leftNanos the time until its deadline
+   */
+  public boolean refuses(long size, long leftNanos) {
+    long fixedNanos = Math.min(latencyNanos, leftNanos / 2);
+    long spareNanos = leftNanos - fixedNanos;
+    return standingNanos > Math.max(0, fixedNanos + spareNanos / 2)
+        && (double) (length + size) * lastWaitNanos > (fixedNanos + 0.75 * spareNanos) * lastServed;
+  }
+
+  /** Adds a call. Returns its ticket for {@link #onServed}. */
+  public long enter(long size) {
+    length += size;
+    return served;
+  }
+
+  /** Removes a call whose turn has come, after it has waited this long. */
+  public void onServed(long size, long ticket, long waitNanos, long nowNanos) {
+    served += size;
+    lastWaitNanos = waitNanos;
+    lastServed = served - ticket;
+    if (latencyNanos == Long.MAX_VALUE) {
+      beginInterval(nowNanos);
+    } else if (nowNanos - intervalStartNanos >= INTERVAL_NANOS) {
+      standingNanos = intervalShortestNanos;
+      beginInterval(nowNanos);
+    }
+    latencyNanos = Math.min(latencyNanos, waitNanos);
+    intervalShortestNanos = Math.min(intervalShortestNanos, waitNanos);
+    standingNanos = Math.min(standingNanos, waitNanos);
+    onDropped(size);
+  }
+
+  private void beginInterval(long nowNanos) {
+    intervalStartNanos = nowNanos;
+    intervalShortestNanos = Long.MAX_VALUE;
+  }
+
+  /** Removes a call that was not served. An empty queue forgets all evidence. */
+  public void onDropped(long size) {
+    length -= size;
+    if (length == 0) {
+      latencyNanos = Long.MAX_VALUE;
+      standingNanos = 0;
+    }
+  }
+}
