@@ -2,6 +2,7 @@ package io.cairn.node;
 
 import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
 import io.cairn.node.request.PartialRequests;
@@ -49,9 +50,10 @@ final class NettyTransport implements Transport {
   }
 
   @Override
-  public void start(List<BindableService> services, Security security) throws IOException {
+  public void start(List<BindableService> services, Security security, LimitCounts counts)
+      throws IOException {
     Access access = security.access();
-    PartialRequests partial = new PartialRequests(Runtime.getRuntime().maxMemory());
+    PartialRequests partial = new PartialRequests(Runtime.getRuntime().maxMemory(), counts);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 config.network().listen().resolve(), TlsFiles.ofClientPort(security.tlsOrNull()))

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.thread.FailStop;
 import io.grpc.BindableService;
@@ -19,7 +20,7 @@ final class NoNetwork implements Transport {
   }
 
   @Override
-  public void start(List<BindableService> services, Security security) {}
+  public void start(List<BindableService> services, Security security, LimitCounts counts) {}
 
   @Override
   public int port() {

@@ -132,7 +132,8 @@ final class NodeServices {
             moments,
             feed.forwarding(forwarder),
             service),
-        security);
+        security,
+        metrics.limits());
     return new Started(commits, service);
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.upkeep.FileBudget;
 import io.grpc.BindableService;
@@ -19,7 +20,8 @@ interface Transport {
    *
    * @throws IOException when the address cannot be used
    */
-  void start(List<BindableService> services, Security security) throws IOException;
+  void start(List<BindableService> services, Security security, LimitCounts counts)
+      throws IOException;
 
   /** The port on which it listens; 0 if it uses none. */
   int port();

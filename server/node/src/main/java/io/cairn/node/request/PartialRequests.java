@@ -2,6 +2,8 @@ package io.cairn.node.request;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.Limit;
+import io.cairn.node.metrics.LimitCounts;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -37,12 +39,14 @@ public final class PartialRequests extends ServerStreamTracer.Factory implements
           .findAny()
           .orElseThrow();
   private final long networkBytes;
+  private final LimitCounts counts;
   private final AtomicLong allBytes = new AtomicLong();
 
   /**
    * @param networkBytes the limit of all network buffers
    */
-  public PartialRequests(long networkBytes) {
+  public PartialRequests(long networkBytes, LimitCounts counts) {
+    this.counts = counts;
     this.networkBytes = networkBytes;
   }
 
@@ -107,6 +111,7 @@ public final class PartialRequests extends ServerStreamTracer.Factory implements
       long otherBytes = allBytes.addAndGet(more) - countedBytes;
       if (bytes > more && !hasRoomBeside(otherBytes)) { // a first frame may be all
         isRefused = true;
+        counts.onRefusal(Limit.PARTIAL_REQUESTS);
         end();
         StatusRuntimeException failure = TOO_MANY.toException();
         waiting.close(failure.getStatus(), failure.getTrailers());

@@ -8,6 +8,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.write.KeySource;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
@@ -345,6 +346,11 @@ public final class CommandCalls {
     @Override
     long deadlineNanos() {
       return caller.deadlineNanos();
+    }
+
+    @Override
+    void shed(Limit limit) {
+      fail(Answers.shedRead(limit));
     }
 
     @Override
