@@ -11,6 +11,7 @@ import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusRequest;
+import io.cairn.v1.StatusResponse;
 import io.cairn.v1.TransferLeadership;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
@@ -37,9 +38,9 @@ import java.util.stream.IntStream;
  * "N/...", and one more shard begins at {@link #IDLE_SHARD}. Questions go to the management
  * addresses.
  */
-final class HostedCluster {
-  static final int CLIENT_PORT = 7400;
-  static final int PEER_PORT = 7401;
+public final class HostedCluster {
+  public static final int CLIENT_PORT = 7400;
+  public static final int PEER_PORT = 7401;
   static final int METADATA_PORT = 7402;
   private static final int HTTP_PORT = 7480;
 
@@ -53,11 +54,30 @@ final class HostedCluster {
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final ChannelCredentials credentials;
 
+  /** Sets up the machine of a node. */
+  public interface Machines {
+    /** Returns the command that starts the node on its host. It may change the settings. */
+    Program install(int id, Map<String, String> settings) throws IOException;
+  }
+
   /** Starts the nodes, and returns at once. */
   HostedCluster(Options options) throws IOException {
-    ids = IntStream.rangeClosed(1, options.nodes()).boxed().toList();
-    credentials = options.hasTls() ? newAuthority() : InsecureChannelCredentials.create();
-    Map<String, String> environment = Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", javaOptions());
+    this(
+        options.nodes(),
+        options.hasTls(),
+        options.folder(),
+        (id, settings) -> {
+          Program program =
+              () -> new ProcessBuilder(Hosts.on(id, options.cairn().toString(), "start"));
+          return program.with(
+              Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", javaOptions(options.nodes())));
+        });
+  }
+
+  /** Starts the nodes on machines of the caller's choice, and returns at once. */
+  public HostedCluster(int size, boolean hasTls, Path logs, Machines machines) throws IOException {
+    ids = IntStream.rangeClosed(1, size).boxed().toList();
+    credentials = hasTls ? newAuthority() : InsecureChannelCredentials.create();
     for (int id : ids) {
       Map<String, String> settings =
           new TreeMap<>(LocalNodes.single(id, data(id), "0.0.0.0:" + CLIENT_PORT));
@@ -67,13 +87,9 @@ final class HostedCluster {
           "cluster.members",
           list(ids, each -> each + "=" + Hosts.name(each) + ":" + PEER_PORT + "/" + METADATA_PORT));
       settings.put("split-keys", list(besides(1), Object::toString) + "," + IDLE_SHARD);
-      settings.putAll(options.hasTls() ? newCertificate(id) : Map.of("insecure", "true"));
-      Program program = () -> new ProcessBuilder(Hosts.on(id, options.cairn().toString(), "start"));
-      nodes.add(
-          new LocalNode(
-              program.with(environment),
-              settings,
-              options.folder().resolve("node-" + id + ".log")));
+      settings.putAll(hasTls ? newCertificate(id) : Map.of("insecure", "true"));
+      Program program = machines.install(id, settings);
+      nodes.add(new LocalNode(program, settings, logs.resolve("node-" + id + ".log")));
       channels.add(
           Grpc.newChannelBuilderForAddress(Hosts.managementAddress(id), CLIENT_PORT, credentials)
               .directExecutor()
@@ -86,8 +102,8 @@ final class HostedCluster {
    * The hosts share one machine, and pools sized for all of it would compete with each other. Each
    * node is told of twice its share of the processors, because the nodes are not equally busy.
    */
-  private String javaOptions() {
-    int processors = (int) Math.ceil(2.0 * Runtime.getRuntime().availableProcessors() / ids.size());
+  private static String javaOptions(int size) {
+    int processors = (int) Math.ceil(2.0 * Runtime.getRuntime().availableProcessors() / size);
     return String.join(" ", Hosts.JAVA_OPTIONS) + " -XX:ActiveProcessorCount=" + processors;
   }
 
@@ -131,7 +147,7 @@ final class HostedCluster {
     return Hosts.MEMORY.resolve("data-" + id);
   }
 
-  List<Integer> ids() {
+  public List<Integer> ids() {
     return ids;
   }
 
@@ -139,7 +155,7 @@ final class HostedCluster {
     return ids.stream().filter(other -> other != id).toList();
   }
 
-  LocalNode node(int id) {
+  public LocalNode node(int id) {
     return nodes.get(id - 1);
   }
 
@@ -159,9 +175,22 @@ final class HostedCluster {
         .orElse(DescribeResponse.getDefaultInstance());
   }
 
+  /** Returns a new connection from the client's host, on which gRPC retries nothing. */
+  public ManagedChannel connect(int id) {
+    return Grpc.newChannelBuilderForAddress(Hosts.name(id), CLIENT_PORT, credentials)
+        .disableRetry()
+        .directExecutor()
+        .build();
+  }
+
+  /** Returns nothing if the node does not answer. */
+  public Optional<StatusResponse> status(int id) {
+    return ask(id, stub -> stub.status(StatusRequest.getDefaultInstance()));
+  }
+
   /** Returns an empty status if the node does not answer, or has no such replica. */
   ShardStatus replica(int id, int shard) {
-    return ask(id, stub -> stub.status(StatusRequest.getDefaultInstance())).stream()
+    return status(id).stream()
         .flatMap(status -> status.getShardsList().stream())
         .filter(replica -> replica.getShard() == shard)
         .findFirst()
@@ -190,7 +219,7 @@ final class HostedCluster {
   }
 
   /** Returns the HTTP status of a probe such as "/readyz"; 0 without an answer. */
-  static int probe(int id, String path) {
+  public static int probe(int id, String path) {
     URI uri = URI.create("http://" + Hosts.managementAddress(id) + ":" + HTTP_PORT + path);
     try {
       HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();

@@ -17,8 +17,8 @@ import java.util.TreeMap;
  * {@link #CLIENT}. Each host also has a management address, which no fault affects, so that the run
  * can observe a node that nobody else reaches.
  */
-final class Hosts {
-  static final int CLIENT = 100;
+public final class Hosts {
+  public static final int CLIENT = 100;
   static final int ROUTER = 254;
 
   /** A private file system in memory. With the data in it, the disk does not affect the figures. */
@@ -30,13 +30,13 @@ final class Hosts {
    * For every JVM on a host. The optimizing compiler would compete for the few processors, and the
    * files of performance data are named by process ids, which repeat in other namespaces.
    */
-  static final List<String> JAVA_OPTIONS =
+  public static final List<String> JAVA_OPTIONS =
       List.of("-Djdk.net.hosts.file=" + NAMES, "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
 
   private final Map<Integer, String> addresses = new TreeMap<>();
 
   /** Sets up the router, the client's host, and the hosts from 1 to {@code count}. */
-  Hosts(int count) throws IOException {
+  public Hosts(int count) throws IOException {
     run(CLIENT, "mount -n -t tmpfs none " + MEMORY, "ip netns add " + name(ROUTER));
     run(
         ROUTER,
@@ -101,12 +101,12 @@ final class Hosts {
     return "10.9.1." + host;
   }
 
-  static String name(int host) {
+  public static String name(int host) {
     return "n" + host;
   }
 
   /** Returns a command that runs these words on a host. */
-  static List<String> on(int host, String... words) {
+  public static List<String> on(int host, String... words) {
     List<String> command = new ArrayList<>();
     if (host != CLIENT) {
       command.addAll(List.of("nsenter", "--net=/run/netns/" + name(host)));

@@ -7,12 +7,12 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /** A point in time, in seconds of the monotonic clock. */
-record Moment(double seconds) {
-  static Moment now() {
+public record Moment(double seconds) {
+  public static Moment now() {
     return new Moment(System.nanoTime() / 1e9);
   }
 
-  Moment plus(double moreSeconds) {
+  public Moment plus(double moreSeconds) {
     return new Moment(seconds + moreSeconds);
   }
 
@@ -24,11 +24,11 @@ record Moment(double seconds) {
     return seconds > other.seconds;
   }
 
-  double ageSeconds() {
+  public double ageSeconds() {
     return now().secondsAfter(this);
   }
 
-  void await() {
+  public void await() {
     Waits.pauseMillis((long) (-1_000 * ageSeconds()));
   }
 

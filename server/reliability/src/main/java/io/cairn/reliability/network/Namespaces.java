@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Starts a {@link NetworkRun} as the first process of new namespaces for the network, mounts and
- * processes. However the run ends, the kernel then removes all that it has set up. Needs root.
+ * Starts a run such as {@link NetworkRun} as the first process of new namespaces for the network,
+ * mounts and processes. However the run ends, the kernel then removes all that it has set up. Needs
+ * root.
  */
 public final class Namespaces {
   private static final String OUTER_MOUNTS = "cairn.outer.mounts";
@@ -20,11 +21,11 @@ public final class Namespaces {
 
   /** Takes the arguments of {@link Options#parse}. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    System.exit(run(List.of(arguments), System.out::println));
+    System.exit(run(NetworkRun.class, List.of(arguments), System.out::println));
   }
 
   /** Returns the run's exit code. */
-  static int run(List<String> arguments, Consumer<String> lines)
+  public static int run(Class<?> main, List<String> arguments, Consumer<String> lines)
       throws IOException, InterruptedException {
     List<String> command =
         new ArrayList<>(
@@ -33,8 +34,7 @@ public final class Namespaces {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(Hosts.JAVA_OPTIONS);
     command.addAll(List.of("-Xmx2g", "-XX:+UseSerialGC", "-D" + OUTER_MOUNTS + "=" + mounts()));
-    command.addAll(
-        List.of("-cp", System.getProperty("java.class.path"), NetworkRun.class.getName()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     command.addAll(arguments);
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     try (BufferedReader output = process.inputReader()) {
@@ -45,8 +45,16 @@ public final class Namespaces {
     }
   }
 
-  /** Checks that {@link #run} has started this process, and makes it end with that caller. */
-  static void bindToCaller() throws IOException {
+  /**
+   * Checks that {@link #run} has started this process, and makes it end with that caller. An
+   * uncaught exception in any thread ends it with exit code 2.
+   */
+  public static void bindToCaller() throws IOException {
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, failure) -> {
+          failure.printStackTrace();
+          Runtime.getRuntime().halt(2);
+        });
     if (System.getProperty(OUTER_MOUNTS, mounts()).equals(mounts())) {
       throw new IllegalStateException(
           "The run would change this machine's network. Start it through Namespaces.");

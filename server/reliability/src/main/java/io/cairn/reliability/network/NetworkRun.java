@@ -16,11 +16,6 @@ public final class NetworkRun {
 
   /** Exits with 0 if all cases have passed, with 1 if not, and with 2 if the run broke off. */
   public static void main(String[] arguments) {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          failure.printStackTrace();
-          Runtime.getRuntime().halt(2);
-        });
     try {
       Namespaces.bindToCaller();
       System.exit(run(Options.parse(List.of(arguments))) ? 0 : 1);

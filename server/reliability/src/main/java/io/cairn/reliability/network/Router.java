@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The faults between {@link Hosts}. They happen in the router, so a sender gets no local error. */
-final class Router {
+public final class Router {
   private static final Pattern CONNECTION =
       Pattern.compile("(10\\.9\\.0\\.\\d+)]?:(\\d+) +\\S*(10\\.9\\.0\\.\\d+)]?:(\\d+)");
   private static final Pattern SENT = Pattern.compile("Sent (\\d+) bytes");
@@ -40,7 +40,7 @@ final class Router {
     }
   }
 
-  Router(Hosts hosts) throws IOException {
+  public Router(Hosts hosts) throws IOException {
     this.hosts = hosts;
     relay = Hosts.MEMORY.resolve("delay");
     try (InputStream source = Router.class.getResourceAsStream("delay.c")) {
@@ -49,7 +49,21 @@ final class Router {
     run(
         "cc -O -o " + relay + " " + relay + ".c",
         "nft add table ip net",
-        "nft 'add chain ip net faults { type filter hook forward priority 0; }'");
+        "nft 'add chain ip net faults { type filter hook forward priority 0; }'",
+        "nft 'add set ip net closed { type ipv4_addr . inet_service; }'",
+        "nft 'add chain ip net gates { type filter hook forward priority 0; }'",
+        "nft 'add rule ip net gates ip daddr . tcp dport @closed tcp flags syn"
+            + " reject with tcp reset'");
+  }
+
+  /** Refuses new connections to a port, as a load balancer without a healthy backend does. */
+  public void close(int host, int port) {
+    run("nft 'add element ip net closed { " + hosts.address(host) + " . " + port + " }'");
+  }
+
+  /** Opens a port that is closed. */
+  public void open(int host, int port) {
+    run("nft 'delete element ip net closed { " + hosts.address(host) + " . " + port + " }'");
   }
 
   /** Applies a rule of nftables, such as "tcp dport 7401 drop", in one direction. */
@@ -110,7 +124,8 @@ final class Router {
   }
 
   /** Lengthens the round trips between two groups. */
-  void delay(List<Integer> some, List<Integer> others, int roundTripMillis) throws IOException {
+  public void delay(List<Integer> some, List<Integer> others, int roundTripMillis)
+      throws IOException {
     divert(some, others, roundTripMillis);
     if (!some.equals(others)) {
       divert(others, some, roundTripMillis);

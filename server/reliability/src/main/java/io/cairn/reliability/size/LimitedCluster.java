@@ -3,6 +3,7 @@ package io.cairn.reliability.size;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.client.CairnClient;
+import io.cairn.reliability.Cgroup;
 import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
@@ -28,12 +29,9 @@ final class LimitedCluster implements AutoCloseable {
   static final int MEMORY_MIB = 512;
   static final Duration PATIENCE = Duration.ofMinutes(20);
 
-  private static final Path CGROUPS = Path.of("/sys/fs/cgroup");
-  private static final boolean IS_UNIFIED = Files.exists(CGROUPS.resolve("cgroup.controllers"));
-
   private final Path cairn;
   private final LocalCluster cluster;
-  private final List<Path> groups = new ArrayList<>();
+  private final List<Cgroup> groups = new ArrayList<>();
   private final List<String> metricsAddresses = new ArrayList<>();
 
   LimitedCluster(Path cairn, Path folder) throws IOException {
@@ -44,15 +42,12 @@ final class LimitedCluster implements AutoCloseable {
   void start(int nodes, String splitKeys) throws IOException {
     Path folder = cluster.folder();
     for (Map<String, String> settings : LocalNodes.cluster("sized", nodes, folder, Map.of())) {
-      Path group =
-          CGROUPS.resolve(IS_UNIFIED ? "" : "memory").resolve("cairn-" + UUID.randomUUID());
-      groups.add(Files.createDirectory(group));
-      Files.writeString(
-          group.resolve(IS_UNIFIED ? "memory.max" : "memory.limit_in_bytes"), MEMORY_MIB + "M");
+      Cgroup group = new Cgroup("cairn-" + UUID.randomUUID());
+      groups.add(group);
+      group.create(MEMORY_MIB, 0);
       metricsAddresses.add(LocalNodes.freeAddress());
       settings.put("metrics-listen", metricsAddresses.get(groups.size() - 1));
-      String enter = "echo $$ >" + group + "/cgroup.procs && exec \"$0\" \"$@\"";
-      Program limited = () -> new ProcessBuilder("sh", "-c", enter, cairn.toString(), "start");
+      Program limited = group.running(List.of(cairn.toString(), "start"));
       Map<String, String> environment = Map.of("CAIRN_CDS", "use", "CAIRN_SPLIT_KEYS", splitKeys);
       cluster.add(
           new LocalNode(
@@ -152,8 +147,8 @@ final class LimitedCluster implements AutoCloseable {
   @Override
   public void close() throws IOException {
     cluster.close();
-    for (Path group : groups) {
-      Files.delete(group);
+    for (Cgroup group : groups) {
+      group.delete();
     }
   }
 }

@@ -25,6 +25,7 @@ class NetworkFaultsIT {
 
     int exitCode =
         Namespaces.run(
+            NetworkRun.class,
             List.of("../cli/target/cairn/bin/cairn", folder.toString(), cases, "untimed"),
             printed::add);
 
