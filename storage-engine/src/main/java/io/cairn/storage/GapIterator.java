@@ -102,6 +102,22 @@ final class GapIterator implements AutoCloseable {
     return Objects.requireNonNull(stretch).iterator;
   }
 
+  /**
+   * Closes RocksDB's iterator, which keeps the write buffers and table files of its first moment.
+   * The next step continues behind the current key, in the same snapshot.
+   */
+  void unpin() {
+    if (stretch != null && current().isValid()) {
+      byte[] key = current().key();
+      if (reverse) {
+        end = key;
+      } else {
+        start = GapList.after(key);
+      }
+    }
+    closeStretch();
+  }
+
   private boolean stepInStretch() throws RocksDBException {
     if (reverse) {
       current().prev();

@@ -54,6 +54,11 @@ public interface KeyValueStore extends AutoCloseable {
     return scan(range);
   }
 
+  /** Returns the cursors that hold a snapshot now. */
+  default List<OpenCursor> openCursors() {
+    return List.of();
+  }
+
   /**
    * Returns the next {@link Deadline}s (key expiries) up to and including {@code untilMillis},
    * earliest first.

@@ -1,12 +1,13 @@
 package io.cairn.storage;
 
 import java.util.Arrays;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /** Reads the records of a snapshot, and reports the {@link Gaps} that it meets. */
-final class RocksDbCursor implements StoreCursor {
+final class RocksDbCursor implements StoreCursor, OpenCursor {
   private static final int FIRST_KEY_BYTES = 256;
   private static final int FIRST_VALUE_BYTES = 4096;
 
@@ -22,7 +23,13 @@ final class RocksDbCursor implements StoreCursor {
   private final byte[] lowerBound;
   private final byte[] upperBound;
   private final long appliedOffset;
+  private final long writtenBeforeBytes;
   private final GapIterator keys;
+
+  /** Held while {@link #keys} is used, because the store's owner may reach in between two steps. */
+  private final ReentrantLock inUse = new ReentrantLock();
+
+  private boolean wasRead;
 
   /** Doubles with each gap, so that a long scan does not stop at thousands of small ones. */
   private long leastGapKeys = LEAST_GAP_KEYS;
@@ -48,6 +55,7 @@ final class RocksDbCursor implements StoreCursor {
     this.usesCaches = usesCaches;
     lowerBound = StoreFormat.lowerBound(range.start());
     upperBound = StoreFormat.upperBound(range.end());
+    writtenBeforeBytes = handles.writtenBytes();
     keys = new GapIterator(handles, lowerBound, upperBound, reverse, usesCaches);
     try {
       appliedOffset = keys.readAppliedOffset();
@@ -61,18 +69,21 @@ final class RocksDbCursor implements StoreCursor {
   @Override
   public boolean next() {
     handles.enter();
+    inUse.lock();
     try {
-      if (freed) {
-        throw new StoreClosedException("the cursor is closed");
-      }
       if (failure != null) {
         throw failure;
       }
+      if (freed) {
+        throw new StoreClosedException("the cursor is closed");
+      }
+      wasRead = true;
       return !ended && step();
     } catch (RocksDBException e) {
       failure = handles.errors.of("scan", e);
       throw failure;
     } finally {
+      inUse.unlock();
       handles.exit();
     }
   }
@@ -150,14 +161,71 @@ final class RocksDbCursor implements StoreCursor {
     return appliedOffset;
   }
 
+  @Override
+  public long writtenSinceBytes() {
+    return handles.writtenBytes() - writtenBeforeBytes;
+  }
+
+  @Override
+  public boolean unpin() {
+    if (!tryReachIn()) {
+      return true;
+    }
+    try {
+      keys.unpin();
+      boolean read = wasRead;
+      wasRead = false;
+      return read;
+    } finally {
+      inUse.unlock();
+      handles.exit();
+    }
+  }
+
+  @Override
+  public boolean revoke() {
+    if (!tryReachIn()) {
+      return false;
+    }
+    try {
+      if (!freed && failure == null) {
+        failure =
+            new StoreException(
+                StoreException.Category.BUSY,
+                "this slow read kept too much overwritten data on disk, and has lost its snapshot");
+      }
+      handles.remove(this);
+      free();
+      return true;
+    } finally {
+      inUse.unlock();
+      handles.exit();
+    }
+  }
+
+  /** Returns false if the store is closed, or if the cursor is in a step. */
+  private boolean tryReachIn() {
+    if (!handles.tryEnter()) {
+      return false;
+    }
+    if (inUse.tryLock()) {
+      return true;
+    }
+    handles.exit();
+    return false;
+  }
+
   /** Does nothing if the store is closed, because closing the store also closes its cursors. */
   @Override
   public void close() {
     if (handles.tryEnter()) {
+      inUse.lock();
       try {
+        failure = null;
         handles.remove(this);
         free();
       } finally {
+        inUse.unlock();
         handles.exit();
       }
     }

@@ -126,6 +126,11 @@ public final class RocksDbStore implements KeyValueStore {
     return scan(range, false);
   }
 
+  @Override
+  public List<OpenCursor> openCursors() {
+    return handles.cursors();
+  }
+
   private StoreCursor scan(ScanRange range, boolean fillsCache) {
     handles.enter();
     try {

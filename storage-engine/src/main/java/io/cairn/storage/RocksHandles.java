@@ -54,6 +54,9 @@ final class RocksHandles {
   /** Held during each write. */
   final Object writing = new Object();
 
+  /** The size of all batches since the store was opened. Changed only during a write. */
+  private volatile long writtenBytes;
+
   private final CloseGuard guard;
   private final long cacheBytes;
   private boolean isPartitioned; // guarded by this
@@ -211,6 +214,7 @@ final class RocksHandles {
         gaps.beforeWrite(batch);
         synchronized (writing) {
           db.write(writeOptions, nativeBatch);
+          writtenBytes = writtenBytes + batch.sizeBytes();
         }
         isWritten = true;
       } finally {
@@ -313,6 +317,14 @@ final class RocksHandles {
 
   void remove(RocksDbCursor cursor) {
     cursors.remove(cursor);
+  }
+
+  List<OpenCursor> cursors() {
+    return List.copyOf(cursors);
+  }
+
+  long writtenBytes() {
+    return writtenBytes;
   }
 
   /**

@@ -74,6 +74,8 @@ public final class Upkeep {
 
     Reclaimer reclaimer = new Reclaimer();
     TidyTurns tidyTurns = new TidyTurns();
+    SlowCursors cursors = new SlowCursors();
+    long reserveBytes = config.log().diskReserveBytes();
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
     return List.of(
@@ -84,6 +86,11 @@ public final class Upkeep {
         new Chore(On.DAMAGE, 200, 5, shards.damage()::collect),
         new Chore(On.WATCHDOG, watchMillis, 4, disk::checkSyncs),
         new Chore(On.USAGE, 1_000, 3, this::measure),
+        new Chore(
+            On.USAGE,
+            SlowCursors.CHECK_MILLIS,
+            15,
+            () -> cursors.check(stores(), freeBytes() - reserveBytes)),
         new Chore(On.UPKEEP, 500, 10, () -> keyCounts.update(shards.held())),
         new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
         new Chore(On.UPKEEP, 5_000, 1, directory.setAside()::look),

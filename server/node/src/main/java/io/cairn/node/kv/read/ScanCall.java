@@ -12,6 +12,7 @@ import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.ScanRange;
+import io.cairn.storage.StoreException;
 import io.cairn.v1.Seen;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * An open scan. It reads one shard after the other, in key order. It uses a scan thread only while
  * the client takes messages. So a slow client costs a slot in {@link OpenScans} and a snapshot, but
  * no thread, and only the {@linkplain ScanMemory memory} of one message. If another scan needs the
- * slot, the slow scan loses it. The scan runs in short tasks, called turns, which never overlap.
+ * slot, the slow scan loses it, and so with a snapshot that keeps too much on disk. The scan runs
+ * in short tasks, called turns, which never overlap.
  */
 final class ScanCall {
 
@@ -58,6 +60,16 @@ final class ScanCall {
       FailureStatus.ofRead(
           Failure.NOT_LEADER,
           "The range has several shards: let the node forward the scan, or call Moments/Open first.");
+
+  /** Why a scan ends whose snapshot the node has taken away. */
+  static final String KEPT_TOO_MUCH =
+      "It was read so slowly that it kept too much overwritten data on the node's disk.";
+
+  static final FailureStatus REVOKED =
+      FailureStatus.ofRead(
+          Failure.OVERLOADED,
+          "This scan was read so slowly that it kept too much overwritten data on the node's disk:"
+              + " continue after its last key, and close scans that you do not read to their end.");
 
   private final Supplier<ShardTable> table;
   private final Selection selection;
@@ -242,7 +254,7 @@ final class ScanCall {
     try {
       more = step();
     } catch (RuntimeException failed) {
-      refuse(answers.ofUnread(failed));
+      refuse(isRevoked(failed) ? REVOKED : answers.ofUnread(failed));
     }
     if (ended) {
       // The scan's slot in OpenScans may belong to another scan by now, so it must never be
@@ -256,6 +268,11 @@ final class ScanCall {
     if (more || asked.addAndGet(-seen) != 0) {
       schedule();
     }
+  }
+
+  private static boolean isRevoked(RuntimeException failed) {
+    return failed instanceof StoreException store
+        && store.category() == StoreException.Category.BUSY;
   }
 
   /** Returns true if there is more to do at once. */

@@ -105,7 +105,7 @@ public abstract class ScanSink<R> implements Refusable {
         ? FailureStatus.momentLost(
             failure.equals(ScanCall.placeLost())
                 ? "It was not read for a second or more, and another scan needed its place."
-                : failure.message())
+                : failure.equals(ScanCall.REVOKED) ? ScanCall.KEPT_TOO_MUCH : failure.message())
         : failure;
   }
 

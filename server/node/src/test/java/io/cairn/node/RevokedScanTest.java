@@ -1,0 +1,95 @@
+package io.cairn.node;
+
+import static io.cairn.node.TestNodes.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.shard.Engines;
+import io.cairn.replication.core.placement.Placement;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.v1.Consistency;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PutRequest;
+import io.cairn.v1.ScanRequest;
+import io.cairn.v1.ScanResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the client of a scan learns when the node needs the disk space of its snapshot. */
+class RevokedScanTest {
+  @TempDir Path directory;
+  private final List<KeyValueStore> stores = new CopyOnWriteArrayList<>();
+
+  @Test
+  void aScanMayContinueAndASnapshotReadIsLost() throws InterruptedException {
+    try (CairnNode node =
+        CairnNode.start(
+            TestNodes.config(directory, Map.of()),
+            NettyTransport::new,
+            (opened, config) -> reportingNoRoom(new DiskEngines(opened, config)))) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
+              .usePlaintext()
+              .flowControlWindow(64 << 10)
+              .build();
+      try {
+        KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
+        PutRequest.Builder put =
+            PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[128 << 10]));
+        for (int key = 0; key < 12; key++) {
+          kv.put(put.setKey(bytes("k" + key)).build());
+        }
+        Iterator<ScanResponse> scan = begin(kv, Consistency.CONSISTENCY_STRONG);
+        Iterator<ScanResponse> moment = begin(kv, Consistency.CONSISTENCY_ONE_MOMENT);
+        assertThat(stores.get(0).openCursors()).hasSizeGreaterThanOrEqualTo(2);
+
+        kv.put(put.build());
+        await().until(() -> stores.get(0).openCursors().isEmpty());
+
+        FailureStatus ofScan = TestNodes.failureOf(() -> scan.forEachRemaining(message -> {}));
+        assertThat(ofScan.failure()).isEqualTo(Failure.OVERLOADED);
+        assertThat(ofScan.message()).contains("overwritten data", "continue after its last key");
+        FailureStatus ofMoment = TestNodes.failureOf(() -> moment.forEachRemaining(message -> {}));
+        assertThat(ofMoment.failure()).isEqualTo(Failure.MOMENT_LOST);
+        assertThat(ofMoment.message()).contains("overwritten data").doesNotContain("last key");
+      } finally {
+        TestNodes.close(channel);
+      }
+    }
+  }
+
+  private static Iterator<ScanResponse> begin(KvGrpc.KvBlockingStub kv, Consistency consistency) {
+    Iterator<ScanResponse> scan =
+        kv.scan(ScanRequest.newBuilder().setConsistency(consistency).build());
+    scan.next();
+    return scan;
+  }
+
+  /** The log measures the disk itself, so it still takes puts. */
+  private Engines reportingNoRoom(Engines real) {
+    return (Engines)
+        Proxy.newProxyInstance(
+            Engines.class.getClassLoader(),
+            new Class<?>[] {Engines.class},
+            (proxy, method, arguments) -> {
+              Object result = method.invoke(real, arguments);
+              if (result instanceof KeyValueStore store) {
+                stores.add(store);
+              }
+              return result instanceof Placement.Disk disk
+                  ? new Placement.Disk(disk.totalBytes(), 0)
+                  : result;
+            });
+  }
+}

@@ -1,0 +1,26 @@
+package io.cairn.storage;
+
+/**
+ * An open {@link StoreCursor} as the store's owner sees it, who can take back what a slow reader
+ * holds. Any thread; no method waits for the reader.
+ */
+public interface OpenCursor {
+  /** Returns the bytes that were applied to the store since the cursor was opened. */
+  long writtenSinceBytes();
+
+  /**
+   * Frees the write buffers, table files and cached blocks that the cursor has pinned. The cursor
+   * keeps its snapshot, and its next step costs a seek. Does nothing during a step.
+   *
+   * @return true if the cursor was read since the last call
+   */
+  boolean unpin();
+
+  /**
+   * Takes the snapshot away, so that compactions can drop the values that only this cursor sees.
+   * Its further steps throw a {@link StoreException} of the category {@code BUSY}.
+   *
+   * @return false if the cursor is in a step, and keeps its snapshot until the next call
+   */
+  boolean revoke();
+}
