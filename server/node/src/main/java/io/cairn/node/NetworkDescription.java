@@ -24,9 +24,7 @@ final class NetworkDescription {
         network
             .addLinksBuilder()
             .setPeer(link.peer())
-            .setState(
-                state(
-                    link.state(), links.aside().get(link.peer()) == StandAside.Reason.BROKEN_LINK))
+            .setState(state(link.state(), links.closed().contains(link.peer())))
             .setRoundTripMicros(
                 link.state() == LinkReport.State.UNREACHABLE ? 0 : link.roundTripMicros())
             .setLosses(link.losses())

@@ -2,14 +2,16 @@ package io.cairn.node.cluster;
 
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Tells the health probes whether this node is in contact with its cluster. A short loss of contact
  * does not count, or every failover would take all nodes out of a load balancer at once. The node
- * asks at every tick, so a loss is timed from its beginning. Thread-safe.
+ * asks at every tick, so a loss is timed from its beginning.
+ *
+ * <p>Whether the node's own client port is reached must not count, because a probe may be what
+ * opens that port. Thread-safe.
  */
 final class Contact {
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -42,10 +44,6 @@ final class Contact {
     boolean lacksLeader = leaders.isLost(canForward, nowNanos);
     if (majority.isLost(links.reachesMajority(), nowNanos)) {
       return List.of("This node does not reach a majority of the members.");
-    }
-    if (links.aside().get(self) == StandAside.Reason.BROKEN_LINK
-        && LinkReport.isClosedToClients(self, links.reports().values())) {
-      return List.of("No other node reaches the client port of this one.");
     }
     return lacksLeader ? List.of("This node does not reach the leaders of all shards.") : List.of();
   }

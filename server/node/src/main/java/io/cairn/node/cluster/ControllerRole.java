@@ -166,6 +166,9 @@ final class ControllerRole {
         placement.onFollowing(from.nodeId(), ends, metadata);
       }
     }
+    if (standAside().isClosedToClients(from.nodeId())) {
+      placement.avoidAsLeader(from.nodeId());
+    }
     if (from.nodeId() == self) {
       quorum.standAside(standAside().yieldsControl(self));
     }

@@ -4,12 +4,14 @@ import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The links of the cluster, as one node sees them.
  *
  * @param reports the recent report of each node that is heard, this one included
  * @param aside the running nodes that stand aside
+ * @param closed the nodes that lead nothing because nobody reaches their client port
  * @param metadataPorts by member of the metadata quorum
  * @param hearsController true if this node is the controller, or has heard it in the last seconds
  * @param reachesMajority true if this node reaches a majority of the members, counting itself
@@ -17,16 +19,18 @@ import java.util.Map;
 public record LinkStatus(
     Map<Integer, LinkReport> reports,
     Map<Integer, StandAside.Reason> aside,
+    Set<Integer> closed,
     Map<Integer, Integer> metadataPorts,
     boolean hearsController,
     boolean reachesMajority) {
 
   /** The status of a standalone node. */
-  public static final LinkStatus ALONE = new LinkStatus(Map.of(), Map.of(), Map.of(), true, true);
+  public static final LinkStatus ALONE =
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true);
 
   /** The status of a node that has not measured its links yet. */
   public static final LinkStatus UNKNOWN =
-      new LinkStatus(Map.of(), Map.of(), Map.of(), false, false);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false);
 
   /** Returns the nodes that this node does not reach, although others do. */
   public List<Integer> reachedOnlyByOthers(int self) {

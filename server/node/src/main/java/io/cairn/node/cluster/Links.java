@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -206,7 +207,24 @@ final class Links {
             .count();
     boolean reachesMajority = 2 * (reached + (members.contains(self) ? 1 : 0)) > members.size();
     status =
-        new LinkStatus(view.reports(), aside, ports, now < hearsControllerUntil, reachesMajority);
+        new LinkStatus(
+            view.reports(),
+            aside,
+            closedToClients(),
+            ports,
+            now < hearsControllerUntil,
+            reachesMajority);
+  }
+
+  private Set<Integer> closedToClients() {
+    Set<Integer> closed = new TreeSet<>(nodes.keySet());
+    closed.removeIf(nodeId -> !standAside.isClosedToClients(nodeId));
+    for (int nodeId : closed) {
+      if (!status.closed().contains(nodeId)) {
+        LOG.info("Node {} leads no shards until other nodes reach its client port", nodeId);
+      }
+    }
+    return closed;
   }
 
   private boolean runs(NodeMetadata node, LinkView view) {

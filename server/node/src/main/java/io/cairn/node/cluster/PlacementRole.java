@@ -154,8 +154,13 @@ final class PlacementRole {
 
   /** Gives the node no leaders and no replicas, until its next report. */
   void avoid(int nodeId) {
-    full.add(nodeId);
+    avoidAsLeader(nodeId);
     disks.put(nodeId, Usage.UNKNOWN.disk());
+  }
+
+  /** Gives the node no leaders, until its next report. */
+  void avoidAsLeader(int nodeId) {
+    full.add(nodeId);
   }
 
   /**

@@ -7,6 +7,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -14,11 +15,12 @@ import org.junit.jupiter.api.Test;
 class ContactTest {
   private static final ClusterMetadata METADATA =
       ReadinessTest.metadata(true, ReadinessTest.shard(2, 2, 3));
-  private static final LinkStatus WELL = new LinkStatus(Map.of(), Map.of(), Map.of(), true, true);
+  private static final LinkStatus WELL =
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true);
   private static final LinkStatus ELECTING =
-      new LinkStatus(Map.of(), Map.of(), Map.of(), false, true);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, true);
   private static final LinkStatus ISOLATED =
-      new LinkStatus(Map.of(), Map.of(), Map.of(), false, false);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false);
 
   private final Contact contact = new Contact();
 
@@ -56,11 +58,28 @@ class ContactTest {
     assertThat(at(23, broken(2, 1))).isEqualTo("cut off, outdated");
   }
 
+  @Test
+  void aClosedClientPortFailsNoProbe() {
+    LinkReport.Link link = new LinkReport.Link(1, LinkReport.State.CLIENT_UNREACHABLE, 0, 0, false);
+    LinkReport report = new LinkReport(List.of(link), true, false, 0);
+    LinkStatus closed =
+        new LinkStatus(
+            Map.of(2, report, 3, report),
+            Map.of(1, StandAside.Reason.BROKEN_LINK),
+            Set.of(1),
+            Map.of(),
+            true,
+            true);
+    at(0, closed);
+    assertThat(at(60, closed)).isEqualTo("serves");
+  }
+
   private static LinkStatus broken(int peer, int aside) {
     LinkReport.Link link = new LinkReport.Link(peer, LinkReport.State.UNREACHABLE, 0, 0, false);
     return new LinkStatus(
         Map.of(1, new LinkReport(List.of(link), true, false, 0)),
         Map.of(aside, StandAside.Reason.BROKEN_LINK),
+        Set.of(),
         Map.of(),
         true,
         true);

@@ -85,7 +85,8 @@ final class BadLinks {
     probations.forEach(
         (nodeId, probation) -> {
           probation.faultTicks = probation.fault == null ? 0 : probation.faultTicks + ticks;
-          if (isCutOff(nodeId) || closed.contains(nodeId)) {
+          probation.closedTicks = closed.contains(nodeId) ? probation.closedTicks + ticks : 0;
+          if (isCutOff(nodeId)) {
             probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
           } else if (!quick.isEmpty() && !quick.contains(nodeId) && !view.maySlowOthers(nodeId)) {
             probation.onOutside(
@@ -229,6 +230,12 @@ final class BadLinks {
     return probation == null || probation.fault == null ? 0 : probation.faultTicks;
   }
 
+  /** Returns how long nobody has reached the client port of the node; 0 if somebody does. */
+  long closedTicks(int nodeId) {
+    Probation probation = probations.get(nodeId);
+    return probation == null ? 0 : probation.closedTicks;
+  }
+
   /** True if the node is outside the set right now, if only for a moment so far. */
   boolean isOutside(int nodeId) {
     return outsideTicks(nodeId) > 0;
@@ -257,6 +264,7 @@ final class BadLinks {
     private long insideTicks;
     private long quietTicks;
     private long faultTicks;
+    private long closedTicks;
 
     Probation(ProcessId process) {
       this.process = process;

@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 
 /**
  * Decides for the controller which nodes have failed and which are back. It also takes the
- * leadership from nodes that have a full disk or {@linkplain StandAside stand aside}, if another
- * replica can lead. A decision is a guess; a wrong one costs an election, but never data. Reports
- * about processes that are not registered are ignored.
+ * leadership from nodes that have a full disk or a closed client port, or {@linkplain StandAside
+ * stand aside}, if another replica can lead. A decision is a guess; a wrong one costs an election,
+ * but never data. Reports about processes that are not registered are ignored.
  *
  * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
  * hints (reports of a suspected failure) that it receives. Time is in ticks, and passes only while
@@ -226,7 +226,7 @@ public final class FailureDetector {
     List<MetadataChange> changes = new ArrayList<>();
     boolean hearsMajority = hearsMajority();
     for (WatchedProcess process : processes.values()) {
-      process.mustLeave = standAside.mustLeave(process.node.nodeId(), this::mayTakeOver);
+      process.mustLeave = standAside.mustLeave(process.node.nodeId(), this::isSound);
       if (process.mustBeFailed() && (hearsMajority || process.leaving) && process.maybePropose()) {
         changes.add(process.failed(knownEnds()));
       } else if (process.mayBeReady() && process.maybePropose()) {
@@ -281,9 +281,9 @@ public final class FailureDetector {
     }
   }
 
-  private boolean mayTakeOver(int nodeId) {
+  private boolean isSound(int nodeId) {
     WatchedProcess process = processes.get(nodeId);
-    return process != null && process.mayTakeOver();
+    return process != null && process.isSound();
   }
 
   private boolean maybeProposeLeader(ShardMetadata shard) {
@@ -295,7 +295,7 @@ public final class FailureDetector {
     return true;
   }
 
-  /** If the leader has a full disk or stands aside, a fit in-sync replica leads instead. */
+  /** If the leader is unfit to lead, a fit in-sync replica leads instead. */
   private void maybeHandOver(ShardMetadata shard, List<MetadataChange> changes) {
     WatchedProcess leader = processes.get(shard.leader());
     if (leader == null
@@ -458,11 +458,19 @@ public final class FailureDetector {
     }
 
     boolean isUnfit() {
+      return isImpaired() || standAside.isClosedToClients(node.nodeId());
+    }
+
+    private boolean isImpaired() {
       return diskFull || standAside.standsAside(node.nodeId());
     }
 
+    boolean isSound() {
+      return node.alive() && ready && !isImpaired() && !isInDoubt();
+    }
+
     boolean mayTakeOver() {
-      return node.alive() && ready && !isUnfit() && !isInDoubt();
+      return isSound() && !isUnfit();
     }
 
     LogEnd endOf(int shard) {

@@ -92,6 +92,14 @@ public final class StandAside {
   }
 
   /**
+   * True if the node should not lead, because nobody reaches its client port. It does not stand
+   * aside: it replicates as well as any node, and its address may open only once it is in sync.
+   */
+  public boolean isClosedToClients(int nodeId) {
+    return links.closedTicks(nodeId) >= timeoutTicks();
+  }
+
+  /**
    * True if the node should leave the controller's role to another. A controller that still reaches
    * the others first moves its shards: an election would delay those changes, and fail because of
    * them.
@@ -99,7 +107,8 @@ public final class StandAside {
   public boolean yieldsControl(int nodeId) {
     return disks.isAtFault(nodeId)
         || isCutOff(nodeId)
-        || links.faultTicks(nodeId) >= 2L * timeoutTicks();
+        || links.faultTicks(nodeId) >= 2L * timeoutTicks()
+        || links.closedTicks(nodeId) >= 3L * timeoutTicks();
   }
 
   /** True if the node stands aside, or will if its links stay as they are. */
@@ -183,9 +192,9 @@ public final class StandAside {
    * True if a node that is alive should count as failed. Each shard in whose ISR it is must keep
    * enough in-sync replicas for STRONG writes.
    *
-   * @param mayTakeOver accepts the nodes that run, and are fit to lead
+   * @param isSound accepts the nodes that run, and neither stand aside nor have a full disk
    */
-  boolean mustLeave(int nodeId, IntPredicate mayTakeOver) {
+  boolean mustLeave(int nodeId, IntPredicate isSound) {
     return standsAside(nodeId)
         && isDispensable(nodeId)
         && metadata.shards().values().stream()
@@ -194,7 +203,7 @@ public final class StandAside {
                 shard ->
                     shard.isr().stream()
                             .filter(member -> metadata.isChecked(shard, member))
-                            .filter(member -> mayTakeOver.test(member.nodeId()))
+                            .filter(member -> isSound.test(member.nodeId()))
                             .count()
                         >= metadata.minInsyncReplicas(shard.replicas().size()));
   }

@@ -15,12 +15,14 @@ import org.junit.jupiter.api.Test;
 class BadLinksTest {
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
-  private final StandAside rule = new StandAside(20);
+  private final MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
+  private final FailureDetector detector = new FailureDetector(20, 4);
+  private final StandAside rule = detector.standAside();
   private int distant;
 
   @BeforeEach
   void knowTheCluster() {
-    rule.onMetadata(MetadataFixture.ofNodesWithShard(3).metadata);
+    detector.onController(cluster.metadata);
   }
 
   @Test
@@ -45,9 +47,33 @@ class BadLinksTest {
 
   @Test
   void aClosedClientPortCountsOnlyIfTheOthersAreOpen() {
-    assertThat(asideAfter(9, clientPorts((from, to) -> true))).isEmpty();
-    assertThat(asideAfter(9, clientPorts((from, to) -> from == 3))).isEmpty();
-    assertThat(asideAfter(2, clientPorts((from, to) -> to == 3))).containsExactly(3);
+    ShardMetadata before = cluster.shard();
+    assertThat(aliveAfter(9, clientPorts((from, to) -> true))).isEqualTo(NODES);
+    assertThat(aliveAfter(9, clientPorts((from, to) -> from == 3))).isEqualTo(NODES);
+    assertThat(cluster.shard()).isEqualTo(before);
+  }
+
+  @Test
+  void aClosedClientPortCostsTheLeadershipButNotThePlaceInTheIsr() {
+    assertThat(aliveAfter(2, clientPorts((from, to) -> to == 1))).isEqualTo(NODES);
+    assertThat(cluster.shard().leader()).isNotEqualTo(1);
+    assertThat(cluster.isr()).containsExactlyInAnyOrderElementsOf(NODES);
+    assertThat(asideAfter(9, clientPorts((from, to) -> to == 1))).isEmpty();
+    assertThat(rule.yieldsControl(1)).isTrue();
+
+    asideAfter(1, clientPorts((from, to) -> false));
+    assertThat(rule.yieldsControl(1)).isFalse();
+  }
+
+  /** Its address may open only once it is ready, as that of a Kubernetes Service does. */
+  @Test
+  void aNodeThatRestartsBehindAClosedClientPortIsTakenIn() {
+    cluster.fail(3);
+    cluster.apply(cluster.register(3, 3, 2));
+    detector.onMetadata(cluster.metadata);
+    asideAfter(30, clientPorts((from, to) -> to == 3));
+
+    assertThat(aliveAfter(1, clientPorts((from, to) -> to == 3))).isEqualTo(NODES);
   }
 
   private static BiFunction<Integer, Integer, Link> clientPorts(
@@ -68,7 +94,6 @@ class BadLinksTest {
   /** Otherwise the writes under way would be committed with one copy, and end with BELOW_LEVEL. */
   @Test
   void aLeaderWaitsAWhileForTheReplicaThatCanStepIn() {
-    MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
     cluster.apply(cluster.alterIsr(1, 3));
     cluster.fail(3);
     rule.onMetadata(cluster.metadata);
@@ -91,7 +116,6 @@ class BadLinksTest {
 
   @Test
   void aNodeThatStoodAsideIsNotTheFirstToReplaceTheController() {
-    MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
     NodeMetadata far = MetadataFixture.node(cluster.metadata, 1);
     cluster.apply(new NodeChange.Failed(1, far.storeId(), far.incarnation(), List.of()));
     rule.onMetadata(cluster.metadata);
@@ -128,13 +152,30 @@ class BadLinksTest {
 
   private List<Integer> asideAfter(int seconds, BiFunction<Integer, Integer, Link> network) {
     for (int tick = 0; tick < 20 * seconds; tick++) {
-      for (int from : NODES) {
-        List<Link> links =
-            NODES.stream().filter(to -> to != from).map(to -> network.apply(from, to)).toList();
-        rule.view().onReport(from, new LinkReport(links, true, from == distant, 0));
-      }
-      rule.tick(1, new StandAside.Quorum(1, NODES));
+      tick(network);
     }
     return NODES.stream().filter(rule::standsAside).toList();
+  }
+
+  /** Lets the controller act as well, and returns the nodes that count as alive afterwards. */
+  private List<Integer> aliveAfter(int seconds, BiFunction<Integer, Integer, Link> network) {
+    for (int tick = 0; tick < 20 * seconds; tick++) {
+      tick(network);
+      for (NodeMetadata node : cluster.metadata.nodes().values()) {
+        detector.onHeartbeat(node.nodeId(), node.storeId(), node.incarnation(), true, List.of(), 0);
+      }
+      detector.tick().forEach(cluster::apply);
+      detector.onMetadata(cluster.metadata);
+    }
+    return NODES.stream().filter(node -> BadLinks.isAlive(node, cluster.metadata)).toList();
+  }
+
+  private void tick(BiFunction<Integer, Integer, Link> network) {
+    for (int from : NODES) {
+      List<Link> links =
+          NODES.stream().filter(to -> to != from).map(to -> network.apply(from, to)).toList();
+      rule.view().onReport(from, new LinkReport(links, true, from == distant, 0));
+    }
+    rule.tick(1, new StandAside.Quorum(1, NODES));
   }
 }
