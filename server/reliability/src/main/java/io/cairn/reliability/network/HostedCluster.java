@@ -70,7 +70,7 @@ public final class HostedCluster {
           Program program =
               () -> new ProcessBuilder(Hosts.on(id, options.cairn().toString(), "start"));
           return program.with(
-              Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", javaOptions(options.nodes())));
+              Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", String.join(" ", Hosts.JAVA_OPTIONS)));
         });
   }
 
@@ -96,15 +96,6 @@ public final class HostedCluster {
               .build());
     }
     nodes.forEach(LocalNode::launch);
-  }
-
-  /**
-   * The hosts share one machine, and pools sized for all of it would compete with each other. Each
-   * node is told of twice its share of the processors, because the nodes are not equally busy.
-   */
-  private static String javaOptions(int size) {
-    int processors = (int) Math.ceil(2.0 * Runtime.getRuntime().availableProcessors() / size);
-    return String.join(" ", Hosts.JAVA_OPTIONS) + " -XX:ActiveProcessorCount=" + processors;
   }
 
   private static ChannelCredentials newAuthority() throws IOException {

@@ -16,7 +16,6 @@ record Site(
     Roles roles,
     SteadyLoad load,
     Writes writes) {
-  private static final Duration PATIENCE = Duration.ofSeconds(8);
 
   static Site start(Options options) throws IOException {
     Files.createDirectories(options.folder());
@@ -36,11 +35,6 @@ record Site(
   /** Waits until the cluster is well, the leaders are spread, and all calls work. */
   void settle() {
     cluster.ids().forEach(id -> cluster.node(id).launch());
-    // A restart ends a node's quiet period. A long run instead checks that nodes return by
-    // themselves.
-    if (options.holdSeconds() == 0 && !Waits.until(PATIENCE, 200, roles::isWell)) {
-      restart(Roles.failed(roles.newest()));
-    }
     roles.awaitWell();
     cluster.ids().forEach(roles::lead);
     roles.awaitWell();
