@@ -60,8 +60,8 @@
 # The node's failure domain, such as its rack or data centre. A shard's replicas are placed in different zones where possible. Empty: no zone.
 #cluster.zone: ""
 
-# Keeps this node in sync however slow its links are, so that every STRONG write waits for it. For a replica at another site.
-#cluster.distant: false
+# For a node at another site. True: it stays in sync however slow its links are, so every STRONG write waits for it. False: it replicates asynchronously while they are slow. Empty: it stays in sync if the other in-sync replicas would all be in one other cluster.zone.
+#cluster.distant: ""
 
 # How long a node may be silent before it is considered failed and its shards fail over. Extended up to 8 times for nodes with hundreds of shards.
 # 200ms to 10m

@@ -20,6 +20,12 @@ final class NetworkDescription {
     links.aside().forEach((nodeId, reason) -> network.putAside(nodeId, reason(reason)));
     LinkReport own = links.reports().get(self);
     if (own != null) {
+      LinkReport.Stalls stalls = links.stalls(self, System.nanoTime());
+      network
+          .setNotDistant(own.distant() == LinkReport.Distant.FALSE)
+          .setThreadWaitMicros(stalls.waitMicros())
+          .setStalled(stalls.isStalled())
+          .setPauseMillis(stalls.pauseMillis());
       for (LinkReport.Link link : own.links()) {
         network
             .addLinksBuilder()

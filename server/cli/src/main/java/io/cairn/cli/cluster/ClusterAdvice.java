@@ -1,5 +1,8 @@
 package io.cairn.cli.cluster;
 
+import io.cairn.cli.shell.Units;
+import io.cairn.v1.NetworkStatus;
+import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.StatusResponse;
@@ -22,6 +25,11 @@ import java.util.stream.Collectors;
  * restarts.
  */
 final class ClusterAdvice {
+
+  /** A pause of this length can cause a failover. */
+  private static final long LONG_PAUSE_MILLIS = 1_000;
+
+  private static final long LONG_WAIT_MICROS = 50_000;
 
   private ClusterAdvice() {}
 
@@ -80,7 +88,42 @@ final class ClusterAdvice {
     view.statuses().values().stream()
         .map(StatusResponse::getPlacementObstaclesList)
         .forEach(advice::addAll);
+    new TreeMap<>(view.statuses())
+        .forEach((nodeId, status) -> adviseOnDelays(view, nodeId, status, advice));
     return advice;
+  }
+
+  private static void adviseOnDelays(
+      ClusterView view, int nodeId, StatusResponse status, List<String> advice) {
+    NetworkStatus network = status.getNetwork();
+    if (status.getHealth() == NodeHealth.NODE_HEALTH_FAILED) {
+      return; // it has stopped measuring
+    }
+    if (network.getPauseMillis() >= LONG_PAUSE_MILLIS) {
+      advice.add(pause(nodeId, network));
+    }
+    if (network.getThreadWaitMicros() >= LONG_WAIT_MICROS) {
+      advice.add(
+          String.format(
+              Locale.ROOT,
+              "Node %d is short of CPU: work often waits %d ms for a thread. Check its CPU limit and the load of its machine.",
+              nodeId,
+              network.getThreadWaitMicros() / 1_000));
+    }
+    if (view.links().isAsynchronous(nodeId)) {
+      advice.add(
+          "Node "
+              + nodeId
+              + " replicates asynchronously, because it is far away and has cluster.distant: false. It may lack the newest STRONG writes.");
+    }
+  }
+
+  static String pause(int nodeId, NetworkStatus network) {
+    return String.format(
+        Locale.ROOT,
+        "Node %d was paused for %s within the last minute. Look for long garbage collections, a CPU limit, swapping or a suspended VM.",
+        nodeId,
+        Units.millis(network.getPauseMillis()));
   }
 
   /** Nodes differ for a while when a file is replaced on one after the other. */

@@ -19,10 +19,13 @@ record ClusterLinks(ClusterView view) {
   /** Among the links of a node that is slow, those with a shorter round trip are not the cause. */
   private static final long SLOW_MICROS = 5_000;
 
+  /** An asynchronous replica keeps up while it lags by less than this, as for /readyz. */
+  private static final long LAG_MILLIS = 20_000;
+
   /** The condition of a link, the worst last. */
   enum Quality {
     UP,
-    /** One of the nodes does not seem to run, which is not the link's fault. */
+    /** One of the nodes does not seem to run, or was paused, which is not the link's fault. */
     DOWN,
     SLOW,
     LOSSY,
@@ -93,21 +96,40 @@ record ClusterLinks(ClusterView view) {
     if (link.getState() != LinkState.LINK_STATE_UP) {
       return runs(from) && runs(link.getPeer()) ? Quality.BROKEN : Quality.DOWN;
     }
-    boolean hasSlowEnd =
-        asideOrNull(from) == AsideReason.ASIDE_REASON_SLOW_LINK
-            || asideOrNull(link.getPeer()) == AsideReason.ASIDE_REASON_SLOW_LINK;
+    boolean hasSlowEnd = isSlowByAccident(from) || isSlowByAccident(link.getPeer());
     if (hasSlowEnd && link.getRoundTripMicros() >= SLOW_MICROS && link.getLosses() < MANY_LOSSES) {
       return Quality.SLOW;
     }
     return link.getLosses() >= (hasSlowEnd ? 1 : MANY_LOSSES) ? Quality.LOSSY : Quality.UP;
   }
 
-  /** True if this command or another node hears the node, unless it is starting or stopping. */
+  private boolean isSlowByAccident(int nodeId) {
+    return asideOrNull(nodeId) == AsideReason.ASIDE_REASON_SLOW_LINK && !isAsynchronous(nodeId);
+  }
+
+  /**
+   * True if the node stands aside for its distance, as the operator has chosen, and keeps up with
+   * its leaders.
+   */
+  boolean isAsynchronous(int nodeId) {
+    StatusResponse own = view.statuses().get(nodeId);
+    return own != null
+        && own.getNetwork().getNotDistant()
+        && asideOrNull(nodeId) == AsideReason.ASIDE_REASON_SLOW_LINK
+        && own.getNetwork().getLinksList().stream().allMatch(link -> link.getLosses() < MANY_LOSSES)
+        && view.followers().stream()
+            .map(ClusterView.Follower::status)
+            .filter(follower -> follower.getNodeId() == nodeId)
+            .allMatch(follower -> follower.getConnected() && follower.getLagMillis() < LAG_MILLIS);
+  }
+
+  /** True if this command or another node hears the node, unless it starts, stops or stalls. */
   private boolean runs(int nodeId) {
     StatusResponse own = view.statuses().get(nodeId);
     if (own != null) {
-      return own.getHealth() == NodeHealth.NODE_HEALTH_SERVING
-          || own.getHealth() == NodeHealth.NODE_HEALTH_READ_ONLY;
+      return (own.getHealth() == NodeHealth.NODE_HEALTH_SERVING
+              || own.getHealth() == NodeHealth.NODE_HEALTH_READ_ONLY)
+          && (!own.getNetwork().getStalled() || asideOrNull(nodeId) != null);
     }
     return asideOrNull(nodeId) != null
         || view.statuses().values().stream()

@@ -153,7 +153,7 @@ final class ClusterProblems {
     String silence = view.silent().get(nodeId);
     String name = "Node " + nodeId;
     String aside = view.asideOrNull(node);
-    if (aside != null) {
+    if (aside != null && !view.links().isAsynchronous(nodeId)) {
       report(nodeId, Kind.STANDS_ASIDE, name + " stands aside because of a " + aside + ".");
     }
     if (status == null) {
@@ -169,6 +169,8 @@ final class ClusterProblems {
           nodeId,
           kindOf(status.getHealth()),
           name + " is " + ClusterView.word(status.getHealth()) + ".");
+    } else if (!node.getAlive() && aside == null && status.getNetwork().getStalled()) {
+      report(nodeId, ClusterAdvice.pause(nodeId, status.getNetwork()));
     }
     if (!node.getAlive() && aside == null) {
       report(
@@ -275,6 +277,7 @@ final class ClusterProblems {
         }
       }
     }
+    behind.keySet().removeIf(view.links()::isAsynchronous);
     behind.forEach(
         (nodeId, shards) ->
             report(new Finding(nodeId, Kind.NOT_IN_SYNC, notInSync(nodeId, shards)), shards));

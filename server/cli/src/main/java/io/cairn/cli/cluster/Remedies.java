@@ -26,7 +26,7 @@ final class Remedies {
       case LOSSY_LINK ->
           "Look for a bad cable or interface, or a congested link, between these hosts.";
       case SLOW_LINK ->
-          "Check the node's network. To keep a distant node in sync, start it with cluster.distant: true.";
+          "Check the node's network. If it is meant to be far away, restart it with cluster.distant: true to keep it in sync, or with cluster.distant: false to let it replicate asynchronously.";
       case STANDS_ASIDE ->
           "Leave it running. It returns by itself once the cause has stayed away for a while.";
       case READ_ONLY -> "Free space on its disk. It recovers by itself.";

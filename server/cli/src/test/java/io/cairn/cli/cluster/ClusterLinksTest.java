@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.v1.AsideReason;
 import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.NodeLink;
 import io.cairn.v1.StatusResponse;
@@ -149,6 +150,53 @@ class ClusterLinksTest {
     assertThat(problem())
         .startsWith("A round trip between node 3 and nodes 1, 2 takes up to 101 ms.")
         .contains("cluster.distant");
+  }
+
+  @Test
+  void aFarNodeIsAProblemUntilTheOperatorHasChosen() {
+    start(3);
+    agreed.getShardsBuilder(0).addReplicas(3);
+    node(3).addShardsBuilder().setRole("FOLLOWER");
+    FollowerStatus.Builder follower =
+        node(1).getShardsBuilder(0).addFollowersBuilder().setNodeId(3).setConnected(true);
+    link(1, 3).setRoundTripMicros(100_000);
+    standAside(3, ASIDE_REASON_SLOW_LINK);
+    assertThat(problem()).contains("cluster.distant: true", "cluster.distant: false");
+
+    node(3).getNetworkBuilder().setNotDistant(true);
+    link(1, 3).setLosses(1);
+    assertThat(screen(false))
+        .startsWith("All is well.")
+        .contains("Node 3 replicates asynchronously");
+
+    follower.setLagMillis(60_000);
+    assertThat(problem()).contains("node 3 is not in sync");
+    follower.setLagMillis(0);
+    link(3, 1).setLosses(8);
+    assertThat(problem()).startsWith("Packets are lost");
+  }
+
+  @Test
+  void aPauseIsNamedInsteadOfTheLinks() {
+    start(3);
+    link(1, 3).setState(LINK_STATE_UNREACHABLE);
+    link(2, 3).setState(LINK_STATE_UNHEARD);
+    agreed.getNodesBuilder(2).setAlive(false);
+    node(3).getNetworkBuilder().setStalled(true).setPauseMillis(3_000);
+    assertThat(problem()).startsWith("Node 3 was paused for 3");
+    assertThat(screen(false)).doesNotContain("broken", "firewalls");
+  }
+
+  @Test
+  void aPastPauseAndAShortageOfCpuAreAdvice() {
+    start(3);
+    node(1).getNetworkBuilder().setThreadWaitMicros(5_000).setPauseMillis(600);
+    node(2).getNetworkBuilder().setThreadWaitMicros(80_000);
+    node(3).getNetworkBuilder().setPauseMillis(3_000);
+    assertThat(screen(false))
+        .startsWith("All is well.")
+        .contains("Node 2 is short of CPU", "Node 3 was paused for 3")
+        .doesNotContain("Node 1 ");
   }
 
   @Test

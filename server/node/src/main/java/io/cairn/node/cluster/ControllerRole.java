@@ -157,7 +157,7 @@ final class ControllerRole {
       firstStarts.put(from.nodeId(), heartbeat.firstStarts());
     }
     placement.onReport(from.nodeId(), heartbeat, metadata);
-    placement.onSite(from.nodeId(), standAside().view().isDistant(from.nodeId()));
+    placement.onSite(from.nodeId(), standAside().isDistant(from.nodeId()));
     detector.sickDisks().onReport(from.nodeId(), heartbeat.disk());
     boolean standsAside = detector.standAside().standsAside(from.nodeId());
     if (standsAside) {

@@ -1,10 +1,13 @@
 package io.cairn.node.cluster;
 
 import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.link.LinkReport.Stalls;
+import io.cairn.replication.core.link.StallMeter;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The links of the cluster, as one node sees them.
@@ -15,6 +18,7 @@ import java.util.Set;
  * @param metadataPorts by member of the metadata quorum
  * @param hearsController true if this node is the controller, or has heard it in the last seconds
  * @param reachesMajority true if this node reaches a majority of the members, counting itself
+ * @param measuredNanos the time of the measurements, on the monotonic clock
  */
 public record LinkStatus(
     Map<Integer, LinkReport> reports,
@@ -22,15 +26,32 @@ public record LinkStatus(
     Set<Integer> closed,
     Map<Integer, Integer> metadataPorts,
     boolean hearsController,
-    boolean reachesMajority) {
+    boolean reachesMajority,
+    long measuredNanos) {
 
   /** The status of a standalone node. */
   public static final LinkStatus ALONE =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true, 0);
 
   /** The status of a node that has not measured its links yet. */
   public static final LinkStatus UNKNOWN =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false, 0);
+
+  /**
+   * Returns the stalls of this node. Right after a pause, a caller may get here before the thread
+   * that measures, and the age of the measurements then shows the pause.
+   */
+  public Stalls stalls(int self, long nowNanos) {
+    LinkReport own = reports.get(self);
+    if (own == null) {
+      return Stalls.NONE;
+    }
+    long ageMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos - measuredNanos);
+    Stalls known = own.stalls();
+    return ageMillis < StallMeter.PAUSE_MILLIS
+        ? known
+        : new Stalls(known.waitMicros(), ageMillis, Math.max(ageMillis, known.pauseMillis()));
+  }
 
   /** Returns the nodes that this node does not reach, although others do. */
   public List<Integer> reachedOnlyByOthers(int self) {

@@ -5,17 +5,21 @@ import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.link.LinkReport.Stalls;
 import io.cairn.replication.core.link.LinkView;
+import io.cairn.replication.core.link.StallMeter;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,16 +47,24 @@ final class Links {
   /** Long enough for TCP to repeat a lost SYN. */
   private static final long CLIENT_PORT_MILLIS = 1_200;
 
+  private final ProcessId process;
   private final int self;
   private final NodeConfig.Cluster config;
   private final PeerNetwork network;
   private final MetadataQuorum quorum;
   private final StandAside standAside;
   private final Rest rest;
+  private final StallMeter stallMeter = new StallMeter();
 
-  private LinkReport sent = new LinkReport(List.of(), false, false, 0);
+  private LinkReport sent = new LinkReport(List.of(), 0);
   private long sentBytesPerSecond;
+  private Stalls stalls = Stalls.NONE;
   private long now;
+  private long tickedNanos;
+
+  /** The longest delay of a tick since the last probe. */
+  private long lateNanos;
+
   private long probedAt;
   private long reportedAt;
   private long portsCheckedAt;
@@ -61,13 +73,14 @@ final class Links {
   private volatile LinkStatus status = LinkStatus.UNKNOWN;
 
   Links(
-      int self,
+      ProcessId process,
       NodeConfig.Cluster config,
       PeerNetwork network,
       MetadataQuorum quorum,
       StandAside standAside,
       Rest rest) {
-    this.self = self;
+    this.process = process;
+    self = process.nodeId();
     this.config = config;
     this.network = network;
     this.quorum = quorum;
@@ -99,6 +112,10 @@ final class Links {
    * @param ticks the time that has passed, without pauses of this process
    */
   void tick(int ticks, ClusterMetadata metadata) {
+    long nowNanos = System.nanoTime();
+    long dueNanos = tickedNanos + TimeUnit.MILLISECONDS.toNanos(ticks * Shards.TICK_MILLIS);
+    lateNanos = now == 0 ? 0 : Math.max(lateNanos, nowNanos - dueNanos);
+    tickedNanos = nowNanos;
     now += ticks;
     int elapsed = (int) (now - probedAt);
     if (elapsed < Heartbeats.TICKS_PER_HEARTBEAT) {
@@ -106,6 +123,7 @@ final class Links {
       return;
     }
     probedAt = now;
+    measureStalls();
     network.tick(elapsed);
     nodes = metadata.nodes();
     maybeCheckClientPorts();
@@ -129,6 +147,16 @@ final class Links {
     standAside.tick(elapsed, new StandAside.Quorum(quorum.controllerOrNone(), members));
     onHeartbeat(self);
     publish(own, members, metadata);
+  }
+
+  private void measureStalls() {
+    long waitNanos = Math.max(lateNanos, network.takeLoopWaitNanos());
+    stalls = stallMeter.onWait(TimeUnit.NANOSECONDS.toMillis(tickedNanos), waitNanos / 1_000);
+    long lateMillis = TimeUnit.NANOSECONDS.toMillis(lateNanos);
+    if (lateMillis >= standAside.timeoutTicks() * Shards.TICK_MILLIS) {
+      LOG.info("This node was paused for {} ms", lateMillis);
+    }
+    lateNanos = 0;
   }
 
   private void maybeCheckClientPorts() {
@@ -167,7 +195,8 @@ final class Links {
                         ? link.withClosedClientPort()
                         : link)
             .toList();
-    LinkReport own = new LinkReport(links, quorum.isVoting(), config.distant(), sentBytesPerSecond);
+    LinkReport own =
+        new LinkReport(links, quorum.isVoting(), config.distant(), sentBytesPerSecond, stalls);
     view.onReport(self, own);
     return own;
   }
@@ -186,7 +215,7 @@ final class Links {
       int nodeId = node.nodeId();
       StandAside.Reason reason = standAside.reasonOrNull(nodeId);
       StandAside.Reason before = status.aside().get(nodeId);
-      if (reason != null && (nodeId == self || runs(node, view))) {
+      if (reason != null && runs(node)) {
         aside.put(nodeId, reason);
         if (reason != before) {
           LOG.warn(
@@ -213,7 +242,8 @@ final class Links {
             closedToClients(),
             ports,
             now < hearsControllerUntil,
-            reachesMajority);
+            reachesMajority,
+            tickedNanos);
   }
 
   private Set<Integer> closedToClients() {
@@ -227,10 +257,10 @@ final class Links {
     return closed;
   }
 
-  private boolean runs(NodeMetadata node, LinkView view) {
-    return view.isRunning(node.nodeId())
-        && !view.hasJustStopped(node.nodeId())
-        && !network.isReplaced(node.process());
+  private boolean runs(NodeMetadata node) {
+    return node.nodeId() == self
+        ? node.process().equals(process)
+        : standAside.isKnownToRun(node.nodeId()) && !network.isReplaced(node.process());
   }
 
   private static String figures(LinkReport report) {

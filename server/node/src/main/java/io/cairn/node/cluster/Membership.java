@@ -139,7 +139,7 @@ final class Membership {
     links =
         cluster == null || network == null
             ? null
-            : new Links(self.nodeId(), cluster, network, quorum, controllerRole.standAside(), rest);
+            : new Links(self, cluster, network, quorum, controllerRole.standAside(), rest);
     enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::propose);
   }
 

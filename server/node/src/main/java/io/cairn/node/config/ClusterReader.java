@@ -1,5 +1,6 @@
 package io.cairn.node.config;
 
+import io.cairn.replication.core.link.LinkReport.Distant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -73,7 +74,14 @@ final class ClusterReader {
           Settings.PEER_LISTEN, "must have the port that the other nodes find in cluster.members");
     }
     return new NodeConfig.Cluster(
-        name, members, peerListen, reader.text(Settings.ZONE), reader.flag(Settings.DISTANT));
+        name, members, peerListen, reader.text(Settings.ZONE), distant(reader));
+  }
+
+  private static Distant distant(ConfigReader reader) {
+    if (reader.text(Settings.DISTANT).isEmpty()) {
+      return Distant.UNSET;
+    }
+    return reader.flag(Settings.DISTANT) ? Distant.TRUE : Distant.FALSE;
   }
 
   /** The gRPC inside of Ratis cannot call such a host. */

@@ -1,5 +1,6 @@
 package io.cairn.node.config;
 
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import java.nio.file.Path;
@@ -69,10 +70,13 @@ public record NodeConfig(
    * @param members the nodes that agree on the metadata
    * @param peerListen address at which other nodes call this one
    * @param zone the node's failure domain, such as its rack; empty for none
-   * @param distant true if the node stays in sync however slow its links are
    */
   public record Cluster(
-      String name, List<Member> members, Address peerListen, String zone, boolean distant) {
+      String name,
+      List<Member> members,
+      Address peerListen,
+      String zone,
+      LinkReport.Distant distant) {
     public Cluster {
       members = List.copyOf(members);
     }

@@ -148,9 +148,11 @@ public final class Settings {
       text(
           "cluster.distant",
           Kind.SWITCH,
-          "false",
-          "Keeps this node in sync however slow its links are, so that every STRONG"
-              + " write waits for it. For a replica at another site.");
+          "",
+          "For a node at another site. True: it stays in sync however slow its links are, so"
+              + " every STRONG write waits for it. False: it replicates asynchronously while they"
+              + " are slow. Empty: it stays in sync if the other in-sync replicas would all be in"
+              + " one other cluster.zone.");
 
   public static final Setting FAILURE_TIMEOUT =
       duration(

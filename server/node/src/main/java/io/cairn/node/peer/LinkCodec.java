@@ -2,7 +2,9 @@ package io.cairn.node.peer;
 
 import io.cairn.peer.v1.Probe;
 import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.link.LinkReport.Distant;
 import io.cairn.replication.core.link.LinkReport.Link;
+import io.cairn.replication.core.link.LinkReport.Stalls;
 import io.cairn.replication.core.link.LinkReport.State;
 
 /** Converts a {@link LinkReport} to and from its message. */
@@ -14,7 +16,11 @@ public final class LinkCodec {
     Probe.Report.Builder wire =
         Probe.Report.newBuilder()
             .setVotes(report.votes())
-            .setDistant(report.distant())
+            .setDistant(report.distant() == Distant.TRUE)
+            .setNotDistant(report.distant() == Distant.FALSE)
+            .setThreadWaitMicros(report.stalls().waitMicros())
+            .setStalledMillis(report.stalls().stalledMillis())
+            .setPauseMillis(report.stalls().pauseMillis())
             .setSentBytesPerSecond(report.sentBytesPerSecond());
     for (Link link : report.links()) {
       wire.addLinks(
@@ -42,8 +48,9 @@ public final class LinkCodec {
     return new LinkReport(
         wire.getLinksList().stream().map(LinkCodec::decode).toList(),
         wire.getVotes(),
-        wire.getDistant(),
-        wire.getSentBytesPerSecond());
+        wire.getDistant() ? Distant.TRUE : wire.getNotDistant() ? Distant.FALSE : Distant.UNSET,
+        wire.getSentBytesPerSecond(),
+        new Stalls(wire.getThreadWaitMicros(), wire.getStalledMillis(), wire.getPauseMillis()));
   }
 
   private static Link decode(Probe.Link wire) {

@@ -74,6 +74,9 @@ final class PeerLink implements AutoCloseable {
   private long measuredIncarnation;
   private long attempts;
   private boolean isDrainPlanned;
+  private boolean isLoopAwaited;
+  private long loopAwaitedNanos;
+  private long longestLoopWaitNanos;
   private boolean closed;
   private boolean hasLoggedOutage;
 
@@ -198,12 +201,28 @@ final class PeerLink implements AutoCloseable {
           withMarker && probe.hasReport() ? open.control.connection().segmentBytes() : 0;
       probe.setPadding(PADDING.substring(0, Math.min(fullBytes, PADDING.size())));
       long sentNanos = System.nanoTime();
-      loop.execute(() -> tellMeter(link -> link.onBusy((System.nanoTime() - sentNanos) / 1_000)));
+      if (!isLoopAwaited) {
+        isLoopAwaited = true;
+        loopAwaitedNanos = sentNanos;
+        loop.execute(this::onLoopReached);
+      }
       open.control.send(PeerMessage.newBuilder().setProbe(probe.setSentNanos(sentNanos)).build());
       if (withMarker && open.maybeMark()) {
         wakeLoop();
       }
     }
+  }
+
+  private synchronized void onLoopReached() {
+    longestLoopWaitNanos = takeLoopWaitNanos();
+    isLoopAwaited = false;
+  }
+
+  /** Returns the longest time that a probe has waited for the loop since the last call. */
+  synchronized long takeLoopWaitNanos() {
+    long longest = longestLoopWaitNanos;
+    longestLoopWaitNanos = 0;
+    return isLoopAwaited ? Math.max(longest, System.nanoTime() - loopAwaitedNanos) : longest;
   }
 
   synchronized void probeIfLossy() {

@@ -16,11 +16,11 @@ class ContactTest {
   private static final ClusterMetadata METADATA =
       ReadinessTest.metadata(true, ReadinessTest.shard(2, 2, 3));
   private static final LinkStatus WELL =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true, 0);
   private static final LinkStatus ELECTING =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, true);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, true, 0);
   private static final LinkStatus ISOLATED =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false, 0);
 
   private final Contact contact = new Contact();
 
@@ -61,7 +61,7 @@ class ContactTest {
   @Test
   void aClosedClientPortFailsNoProbe() {
     LinkReport.Link link = new LinkReport.Link(1, LinkReport.State.CLIENT_UNREACHABLE, 0, 0, false);
-    LinkReport report = new LinkReport(List.of(link), true, false, 0);
+    LinkReport report = new LinkReport(List.of(link), 0);
     LinkStatus closed =
         new LinkStatus(
             Map.of(2, report, 3, report),
@@ -69,7 +69,8 @@ class ContactTest {
             Set.of(1),
             Map.of(),
             true,
-            true);
+            true,
+            0);
     at(0, closed);
     assertThat(at(60, closed)).isEqualTo("serves");
   }
@@ -77,11 +78,12 @@ class ContactTest {
   private static LinkStatus broken(int peer, int aside) {
     LinkReport.Link link = new LinkReport.Link(peer, LinkReport.State.UNREACHABLE, 0, 0, false);
     return new LinkStatus(
-        Map.of(1, new LinkReport(List.of(link), true, false, 0)),
+        Map.of(1, new LinkReport(List.of(link), 0)),
         Map.of(aside, StandAside.Reason.BROKEN_LINK),
         Set.of(),
         Map.of(),
         true,
-        true);
+        true,
+        0);
   }
 }

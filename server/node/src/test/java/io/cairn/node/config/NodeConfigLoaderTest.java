@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
+import io.cairn.replication.core.link.LinkReport.Distant;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -233,6 +234,15 @@ class NodeConfigLoaderTest {
   private static String clientAddress(Map<String, String> flags) {
     return String.valueOf(
         NodeConfigLoader.load(flags, Map.of(), null).config().clientAddressOrNull(7400));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', UNSET", "false, FALSE", "true, TRUE"})
+  void distantDiffersFromItsDefaultWhicheverWayItIsSet(String text, Distant expected) {
+    Map<String, String> flags = text.isEmpty() ? ofCluster() : ofCluster("cluster.distant", text);
+    assertThat(NodeConfigLoader.load(flags, Map.of(), null).config().cluster())
+        .extracting(NodeConfig.Cluster::distant)
+        .isEqualTo(expected);
   }
 
   @Test

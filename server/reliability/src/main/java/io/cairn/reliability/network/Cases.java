@@ -29,6 +29,7 @@ final class Cases {
     for (int millis : List.of(0, 2, 30, 60)) {
       all.put("latency-" + millis, HealthyLinks.latency(millis));
     }
+    addBoth("paused", HealthyLinks::paused);
     addPort("peer", HostedCluster.PEER_PORT);
     addPort("metadata", HostedCluster.METADATA_PORT);
     addPort("client", HostedCluster.CLIENT_PORT);

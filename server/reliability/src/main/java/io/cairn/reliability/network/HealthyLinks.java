@@ -5,6 +5,8 @@ import java.util.List;
 
 /** Cases in which no link is worse than another, so no node may stand aside. */
 final class HealthyLinks {
+  private static final int PAUSE_SECONDS = 3;
+
   private HealthyLinks() {}
 
   /** Runs first, and judges the nodes' logs from their first line. */
@@ -29,6 +31,16 @@ final class HealthyLinks {
       }
       trial.expectNobodyAside();
     };
+  }
+
+  /** The node counts as failed while it is silent, but its links are not to blame. */
+  static void paused(Site site, Trial trial, int victim) {
+    trial.begin("node " + victim + " pauses for " + PAUSE_SECONDS + " s");
+    site.cluster().node(victim).pause();
+    trial.start().plus(PAUSE_SECONDS).await();
+    site.cluster().node(victim).resume();
+    trial.expectService();
+    trial.expectNoLinkBlamed();
   }
 
   static void fullLoad(Site site, Trial trial) {

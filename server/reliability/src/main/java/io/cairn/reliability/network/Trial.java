@@ -137,8 +137,12 @@ final class Trial {
   }
 
   void expectNobodyAside() {
-    expectNone("nodes that stood aside", aside());
+    expectNoLinkBlamed();
     expectNone("nodes that counted as failed", failed());
+  }
+
+  void expectNoLinkBlamed() {
+    expectNone("nodes that stood aside", aside());
   }
 
   private Set<Integer> aside() {

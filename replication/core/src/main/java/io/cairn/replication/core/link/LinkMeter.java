@@ -34,16 +34,12 @@ public final class LinkMeter {
 
   private static final int SHORTEST_UNHEARD_TICKS = 40;
 
-  /** An echo waits for a busy thread about so many times, at both ends together. */
-  private static final int WAITS_PER_ECHO = 4;
-
   private static final long NONE = Long.MAX_VALUE;
 
   private final int peer;
   private final long[] samples = new long[SAMPLES];
   private long sampleCount;
   private long roundTripMicros;
-  private long busyMicros;
 
   /** The ticks of the recent losses, oldest first. */
   private final Deque<Long> losses = new ArrayDeque<>();
@@ -130,20 +126,10 @@ public final class LinkMeter {
     if (retransmitted && micros >= roundTripMicros + LATE_MICROS) {
       losses.add(now);
     }
-    boolean isOwnDelay = sampleCount > 0 && micros - roundTripMicros < WAITS_PER_ECHO * busyMicros;
-    samples[(int) (sampleCount++ % SAMPLES)] =
-        isOwnDelay ? Math.min(micros, roundTripMicros) : micros;
+    samples[(int) (sampleCount++ % SAMPLES)] = micros;
     long[] sorted = Arrays.copyOf(samples, (int) Math.min(sampleCount, SAMPLES));
     Arrays.sort(sorted);
     roundTripMicros = Math.max(1, sorted[(sorted.length - 1) / 4]);
-  }
-
-  /**
-   * Notes how long a probe has waited for the thread that sends it. A starved process is quick now
-   * and then, so a long wait counts for some seconds.
-   */
-  public void onBusy(long micros) {
-    busyMicros = Math.max(micros, busyMicros * 7 / 8);
   }
 
   public void onMarkerEcho() {

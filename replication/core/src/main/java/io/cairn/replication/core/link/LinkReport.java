@@ -4,18 +4,48 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A node's measurements of its links to the other nodes.
+ * A node's measurements of its links to the other nodes, and of its own stalls.
  *
  * @param votes true if the node runs as a member of the metadata quorum, so that its metadata port
  *     should answer
- * @param distant true if the operator wants the node in sync however slow its links are
  * @param sentBytesPerSecond the rate at which it sends records and snapshots, to all nodes together
  */
 public record LinkReport(
-    List<Link> links, boolean votes, boolean distant, long sentBytesPerSecond) {
+    List<Link> links, boolean votes, Distant distant, long sentBytesPerSecond, Stalls stalls) {
 
   public LinkReport {
     links = List.copyOf(links);
+  }
+
+  /** Creates the report of a voter that has default settings, and never stalls. */
+  public LinkReport(List<Link> links, long sentBytesPerSecond) {
+    this(links, true, Distant.UNSET, sentBytesPerSecond, Stalls.NONE);
+  }
+
+  /** The node's setting {@code cluster.distant}. */
+  public enum Distant {
+    /** The node stays in sync however slow its links are. */
+    TRUE,
+    /** Slow links make the node stand aside, whatever its zone. */
+    FALSE,
+    /** The node stays in sync if the other in-sync replicas would all be in one other zone. */
+    UNSET
+  }
+
+  /**
+   * The delays within the node's own process; see {@link StallMeter}.
+   *
+   * @param waitMicros the time that work has often had to wait for a thread in the last seconds
+   * @param stalledMillis the time since a pause began, if it or a later one has only just ended;
+   *     otherwise 0
+   * @param pauseMillis the longest pause of the last minute; 0 if there was none
+   */
+  public record Stalls(long waitMicros, long stalledMillis, long pauseMillis) {
+    public static final Stalls NONE = new Stalls(0, 0, 0);
+
+    public boolean isStalled() {
+      return stalledMillis > 0;
+    }
   }
 
   /** The state of a link, as the reporter sees it. */
@@ -65,9 +95,15 @@ public record LinkReport(
     return closed >= 2;
   }
 
-  /** True if a link's state or backlog differs, which the other nodes should learn at once. */
+  /**
+   * True if a stall, or a link's state or backlog, differs, which the other nodes should learn at
+   * once.
+   */
   public boolean hasNewsSince(LinkReport earlier) {
-    boolean differs = links.size() != earlier.links.size() || votes != earlier.votes;
+    boolean differs =
+        links.size() != earlier.links.size()
+            || votes != earlier.votes
+            || stalls.isStalled() != earlier.stalls.isStalled();
     for (int i = 0; i < links.size() && !differs; i++) {
       Link link = links.get(i);
       Link before = earlier.links.get(i);

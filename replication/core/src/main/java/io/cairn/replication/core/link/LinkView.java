@@ -1,5 +1,6 @@
 package io.cairn.replication.core.link;
 
+import io.cairn.replication.core.link.LinkReport.Distant;
 import io.cairn.replication.core.link.LinkReport.Link;
 import io.cairn.replication.core.link.LinkReport.State;
 import java.util.Collection;
@@ -19,6 +20,7 @@ public final class LinkView {
   /** Each node sends its report to all others at least this often. */
   public static final int TICKS_PER_REPORT = 10;
 
+  private static final int TICK_MILLIS = 50;
   private static final int EXPIRY_TICKS = 4 * TICKS_PER_REPORT;
 
   /** The time in which the other members must find a member that has begun to vote. */
@@ -28,6 +30,12 @@ public final class LinkView {
    * A loss stalls a connection for about 200 ms, and the probes see only a sample of the losses.
    */
   private static final long MICROS_PER_LOSS = 5_000;
+
+  /** The losses of a good long-distance link stay below this penalty, plus its round trip. */
+  private static final long LOSSY_MICROS = 10 * MICROS_PER_LOSS;
+
+  /** An echo waits for a thread about so many times at each end of a link. */
+  private static final int WAITS_PER_ECHO = 2;
 
   /** From this rate on, a node's own records may fill the queues of its network. */
   private static final long BULK_BYTES_PER_SECOND = 2 << 20;
@@ -77,10 +85,17 @@ public final class LinkView {
     return entries.containsKey(nodeId);
   }
 
-  /** True if the operator has said that the node is at another site. */
-  public boolean isDistant(int nodeId) {
+  public Distant distant(int nodeId) {
     Entry entry = entries.get(nodeId);
-    return entry != null && entry.report.distant();
+    return entry == null ? Distant.UNSET : entry.report.distant();
+  }
+
+  /** Returns the time since the node's process began to pause; 0 unless it has just resumed. */
+  public long stalledTicks(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry == null || !entry.report.stalls().isStalled()
+        ? 0
+        : entry.report.stalls().stalledMillis() / TICK_MILLIS + now - entry.at;
   }
 
   /** True if the node reported until some seconds ago, and its next report should have come. */
@@ -155,36 +170,58 @@ public final class LinkView {
     return !isOverdue(peer) && entry.byPeer.containsKey(self) && !doubted.contains(peer);
   }
 
-  /** Returns the round trip between two nodes plus a penalty for losses; 0 if it is unknown. */
+  /**
+   * Returns the delay for which the network between two nodes is certainly to blame: their round
+   * trip without the waits for their own threads, plus a penalty for losses. 0 if it is unknown.
+   */
   public long delayMicros(int a, int b) {
-    return delayMicros(a, b, MICROS_PER_LOSS);
+    return leastRoundTripMicros(a, b) + losses(a, b) * MICROS_PER_LOSS;
   }
 
   /** The same with more weight on losses, whose count varies, for a link that must prove itself. */
   public long cautiousDelayMicros(int a, int b) {
-    return delayMicros(a, b, MICROS_PER_LOSS * 3 / 2);
+    return leastRoundTripMicros(a, b) + losses(a, b) * MICROS_PER_LOSS * 3 / 2;
   }
 
-  private long delayMicros(int a, int b, long microsPerLoss) {
-    long roundTrip = Long.MAX_VALUE;
-    long losses = 0;
-    for (Link link : new @Nullable Link[] {linkOrNull(a, b), linkOrNull(b, a)}) {
-      if (link != null && link.roundTripMicros() > 0) {
-        roundTrip = Math.min(roundTrip, link.roundTripMicros());
-        losses += link.losses();
-      }
-    }
-    return roundTrip == Long.MAX_VALUE ? 0 : roundTrip + losses * microsPerLoss;
+  /** True if losses delay the link far more than its length does. */
+  public boolean isLossy(int a, int b) {
+    return losses(a, b) * MICROS_PER_LOSS >= leastRoundTripMicros(a, b) + LOSSY_MICROS;
+  }
+
+  private long leastRoundTripMicros(int a, int b) {
+    long out = roundTripMicros(a, b);
+    long back = roundTripMicros(b, a);
+    long measured = out == 0 || back == 0 ? out + back : Math.min(out, back);
+    return Math.max(0, measured - WAITS_PER_ECHO * (waitMicros(a) + waitMicros(b)));
+  }
+
+  private long roundTripMicros(int from, int to) {
+    Link link = linkOrNull(from, to);
+    return link == null ? 0 : link.roundTripMicros();
+  }
+
+  private long waitMicros(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry == null ? 0 : entry.report.stalls().waitMicros();
+  }
+
+  private int losses(int a, int b) {
+    return losses(linkOrNull(a, b)) + losses(linkOrNull(b, a));
+  }
+
+  private static int losses(@Nullable Link link) {
+    return link == null || link.roundTripMicros() == 0 ? 0 : link.losses();
   }
 
   /**
    * Returns the delay within which a node reaches enough others to form a majority of these nodes
-   * with them, or {@link Long#MAX_VALUE} if too few of its links are measured.
+   * with them, or {@link Long#MAX_VALUE} if too few of its links are measured. Other links are
+   * judged against it, so it errs on the long side, as {@link #delayMicros} errs on the short one.
    */
   public long majorityDelayMicros(int nodeId, Collection<Integer> nodes) {
     return nodes.stream()
         .filter(other -> other != nodeId && !isBroken(nodeId, other))
-        .mapToLong(other -> delayMicros(nodeId, other))
+        .mapToLong(other -> longestDelayMicros(nodeId, other))
         .filter(delay -> delay > 0)
         .sorted()
         .skip(Math.max(0, nodes.size() / 2 - 1))
@@ -192,23 +229,22 @@ public final class LinkView {
         .orElse(Long.MAX_VALUE);
   }
 
+  private long longestDelayMicros(int a, int b) {
+    return Math.max(roundTripMicros(a, b), roundTripMicros(b, a)) + losses(a, b) * MICROS_PER_LOSS;
+  }
+
   /**
-   * True if slow links are no reason to move work away from the node. Either the operator wants it
-   * in sync, or it sends far more than any other node: the delay is then probably its own queue,
-   * which would move with its leaders.
+   * True if the node sends far more than any other. The delay of its links is then probably its own
+   * queue, which would move with its leaders.
    */
-  public boolean maySlowOthers(int nodeId) {
+  public boolean sendsMost(int nodeId) {
     Entry entry = entries.get(nodeId);
-    if (entry == null) {
-      return false;
-    }
-    long sent = entry.report.sentBytesPerSecond();
-    return entry.report.distant()
-        || (sent >= BULK_BYTES_PER_SECOND
-            && entries.values().stream()
-                    .filter(other -> 2 * other.report.sentBytesPerSecond() > sent)
-                    .count()
-                == 1);
+    long sent = entry == null ? 0 : entry.report.sentBytesPerSecond();
+    return sent >= BULK_BYTES_PER_SECOND
+        && entries.values().stream()
+                .filter(other -> 2 * other.report.sentBytesPerSecond() > sent)
+                .count()
+            == 1;
   }
 
   private @Nullable Link linkOrNull(int from, int to) {

@@ -14,12 +14,16 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the links of the nodes, as {@link SickDisks} compares their disks. A node is at fault
  * once it has been outside the {@link HealthySet} for a while. It is cleared after a quiet period,
- * which grows with each relapse of its process. Not thread-safe.
+ * which grows with each relapse of its process. A node is not blamed for what its own start or a
+ * pause of its process explains. Not thread-safe.
  */
 final class BadLinks {
 
@@ -41,6 +45,9 @@ final class BadLinks {
   private static final int RELAPSE_TICKS = 2_400;
 
   private static final int SLOW_AFTER_TICKS = 40;
+
+  /** The time that a new process may take to connect. It gets no work meanwhile. */
+  private static final int STARTING_TICKS = 200;
 
   private final LinkView view;
   private final SickDisks disks;
@@ -84,11 +91,21 @@ final class BadLinks {
     Set<Integer> closed = closedToClients(quorum.members());
     probations.forEach(
         (nodeId, probation) -> {
-          probation.faultTicks = probation.fault == null ? 0 : probation.faultTicks + ticks;
+          boolean isQuick = quick.isEmpty() || quick.contains(nodeId);
+          probation.tick(ticks, isAlive(nodeId, metadata));
           probation.closedTicks = closed.contains(nodeId) ? probation.closedTicks + ticks : 0;
+          boolean runs = view.isRunning(nodeId) && !view.hasJustStopped(nodeId);
+          probation.runningTicks = runs ? probation.runningTicks + ticks : 0;
+          probation.isDistant =
+              switch (view.distant(nodeId)) {
+                case TRUE -> true;
+                case FALSE -> false;
+                case UNSET -> !isQuick && isSecondZone(nodeId, quick, metadata);
+              };
+          probation.onStalled(view.stalledTicks(nodeId));
           if (isCutOff(nodeId)) {
             probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
-          } else if (!quick.isEmpty() && !quick.contains(nodeId) && !view.maySlowOthers(nodeId)) {
+          } else if (!isQuick && !probation.isDistant && !view.sendsMost(nodeId)) {
             probation.onOutside(
                 Reason.SLOW_LINK, ticks, Math.max(SLOW_AFTER_TICKS, 2 * timeoutTicks));
           } else {
@@ -96,6 +113,34 @@ final class BadLinks {
           }
         });
     recallWhereNeeded(quorum.members());
+  }
+
+  /**
+   * True if the node is merely far away, and a write that waited only for the quick nodes would not
+   * survive the loss of their zone. The whole cluster is looked at as well as each shard, because a
+   * node that stands aside gets no replicas.
+   */
+  private boolean isSecondZone(int nodeId, Set<Integer> quick, ClusterMetadata metadata) {
+    if (quick.stream().anyMatch(other -> view.isLossy(nodeId, other))) {
+      return false;
+    }
+    Set<String> own = zones(Stream.of(nodeId), metadata);
+    Predicate<Stream<Integer>> areInOneOtherZone =
+        nodes -> {
+          Set<String> zones = zones(nodes.filter(quick::contains), metadata);
+          return zones.size() == 1 && !zones.equals(own);
+        };
+    return areInOneOtherZone.test(quick.stream())
+        || metadata.shards().values().stream()
+            .filter(shard -> shard.involves(nodeId))
+            .anyMatch(shard -> areInOneOtherZone.test(shard.isr().stream().map(IsrMember::nodeId)));
+  }
+
+  private static Set<String> zones(Stream<Integer> nodes, ClusterMetadata metadata) {
+    return nodes
+        .flatMap(nodeId -> Stream.ofNullable(metadata.nodes().get(nodeId)))
+        .map(node -> node.place().zone())
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /**
@@ -230,6 +275,18 @@ final class BadLinks {
     return probation == null || probation.fault == null ? 0 : probation.faultTicks;
   }
 
+  /** True if the node stays in sync however slow its links are. */
+  boolean isDistant(int nodeId) {
+    Probation probation = probations.get(nodeId);
+    return probation != null && probation.isDistant;
+  }
+
+  /** Returns how long the node has reported or answered without a break. */
+  long runningTicks(int nodeId) {
+    Probation probation = probations.get(nodeId);
+    return probation == null ? 0 : probation.runningTicks;
+  }
+
   /** Returns how long nobody has reached the client port of the node; 0 if somebody does. */
   long closedTicks(int nodeId) {
     Probation probation = probations.get(nodeId);
@@ -265,14 +322,38 @@ final class BadLinks {
     private long quietTicks;
     private long faultTicks;
     private long closedTicks;
+    private long runningTicks;
+    private boolean isDistant;
+
+    /** The time since the process was last inside the set and without a fault. */
+    private long troubleTicks;
+
+    private long startingTicks = STARTING_TICKS;
+    private boolean isExcused;
 
     Probation(ProcessId process) {
       this.process = process;
     }
 
+    void tick(int ticks, boolean isAlive) {
+      faultTicks = fault == null ? 0 : faultTicks + ticks;
+      troubleTicks = fault == null && outsideTicks == 0 ? 0 : troubleTicks + ticks;
+      startingTicks = isAlive ? 0 : Math.max(0, startingTicks - ticks);
+    }
+
+    /** A paused process looks cut off, until it resumes and says since when it was paused. */
+    void onStalled(long stalledTicks) {
+      isExcused = stalledTicks > troubleTicks;
+      if (isExcused && fault != null) {
+        fault = null;
+        faults--;
+        quietTicks = 0;
+      }
+    }
+
     void onOutside(Reason reason, int ticks, int limitTicks) {
       outsideTicks += ticks;
-      if (outsideTicks >= limitTicks) {
+      if (outsideTicks >= limitTicks && startingTicks == 0 && !isExcused) {
         faults = fault == null ? Math.min(faults + 1, QUIET_TICKS.size()) : faults;
         fault = reason;
         quietTicks = Math.max(quietTicks, Math.min(outsideTicks, LONG_FAULT_TICKS));

@@ -92,6 +92,20 @@ public final class StandAside {
   }
 
   /**
+   * True if the node runs, so that operators should hear why it stands aside. One that answers
+   * after a silence first gets the time to report that it was only paused.
+   */
+  public boolean isKnownToRun(int nodeId) {
+    boolean hasJustReported = view.hasReport(nodeId) && !view.isOverdue(nodeId);
+    return links.runningTicks(nodeId) > (hasJustReported ? 0 : 2L * timeoutTicks());
+  }
+
+  /** True if the node is at another site, and stays in sync however slow its links are. */
+  public boolean isDistant(int nodeId) {
+    return links.isDistant(nodeId);
+  }
+
+  /**
    * True if the node should not lead, because nobody reaches its client port. It does not stand
    * aside: it replicates as well as any node, and its address may open only once it is in sync.
    */

@@ -30,15 +30,6 @@ class LinkMeterTest {
   }
 
   @Test
-  void aDelayThatTheOwnThreadExplainsIsNoSlowLink() {
-    meter.onBusy(15_000);
-    echoes(16, 50_000);
-    assertThat(link().roundTripMicros()).isEqualTo(300);
-    echoes(16, 150_000);
-    assertThat(link().roundTripMicros()).isEqualTo(150_000);
-  }
-
-  @Test
   void onlyARetransmissionThatDelaysAnEchoIsALoss() {
     meter.onEcho(400, true);
     meter.onEcho(200_000, true);

@@ -3,9 +3,13 @@ package io.cairn.replication.core.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.link.LinkReport.Distant;
 import io.cairn.replication.core.link.LinkReport.Link;
+import io.cairn.replication.core.link.LinkReport.Stalls;
 import io.cairn.replication.core.link.LinkReport.State;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,7 +22,11 @@ class BadLinksTest {
   private final MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
   private final FailureDetector detector = new FailureDetector(20, 4);
   private final StandAside rule = detector.standAside();
-  private int distant;
+  private final Map<Integer, Stalls> stalls = new HashMap<>();
+  private Distant thirdIsDistant = Distant.UNSET;
+
+  /** The node that sends no reports. */
+  private int silent;
 
   @BeforeEach
   void knowTheCluster() {
@@ -32,10 +40,122 @@ class BadLinksTest {
 
   @Test
   void aFarNodeStandsAsideUnlessItIsMeantToBeDistant() {
-    distant = 3;
+    thirdIsDistant = Distant.TRUE;
     assertThat(asideAfter(60, third(State.UP, 100, 0))).isEmpty();
-    distant = 0;
+    thirdIsDistant = Distant.UNSET;
     assertThat(asideAfter(3, third(State.UP, 100, 0))).containsExactly(3);
+  }
+
+  @Test
+  void latencyNeverLeavesTheInSyncReplicasInOneZoneUnlessTheOperatorSaysSo() {
+    restartInZones("a", "a", "b");
+    assertThat(asideAfter(60, third(State.UP, 100, 0))).isEmpty();
+    assertThat(asideAfter(60, third(State.UP, 100, 2))).as("rare losses").isEmpty();
+    thirdIsDistant = Distant.FALSE;
+    assertThat(asideAfter(3, third(State.UP, 100, 0))).containsExactly(3);
+  }
+
+  @Test
+  void aFarNodeStandsAsideOnlyWhileTwoZonesAreInSyncWithoutIt() {
+    restartInZones("a", "b", "c");
+    assertThat(asideAfter(3, third(State.UP, 100, 0))).containsExactly(3);
+
+    cluster.apply(cluster.alterIsr(cluster.shard().leader()));
+    detector.onMetadata(cluster.metadata);
+    assertThat(asideAfter(6, third(State.UP, 100, 0))).isEmpty();
+  }
+
+  /** Otherwise it would get no replicas, and so never be needed. */
+  @Test
+  void theFirstNodeOfASecondZoneDoesNotStandAsideForLackOfReplicas() {
+    cluster.metadata = MetadataFixture.ofNodes(3).metadata;
+    cluster.apply(new ReplicaChange.CreateShard(MetadataFixture.SHARD, List.of(1, 2), 0));
+    restartInZones("a", "a", "b");
+    assertThat(asideAfter(60, third(State.UP, 100, 0))).isEmpty();
+  }
+
+  @Test
+  void aZoneDoesNotExcuseALossyOrBrokenLink() {
+    restartInZones("a", "a", "b");
+    assertThat(asideAfter(3, third(State.UP, 1, 10))).containsExactly(3);
+    assertThat(asideAfter(6, third(State.UP, 100, 0))).isEmpty();
+    assertThat(asideAfter(2, third(State.UNREACHABLE, 100, 0))).containsExactly(3);
+  }
+
+  private void restartInZones(String... zones) {
+    for (int id : NODES) {
+      NodeChange.Register plain = cluster.register(id, id, 2);
+      cluster.apply(
+          new NodeChange.Register(
+              id,
+              plain.storeId(),
+              2,
+              plain.endpoints(),
+              plain.seenVersion(),
+              plain.release(),
+              zones[id - 1],
+              true));
+      cluster.ready(id);
+    }
+    detector.onMetadata(cluster.metadata);
+    aliveAfter(20, third(State.UP, 1, 0));
+    cluster.apply(cluster.alterIsr(cluster.shard().replicas().toArray(Integer[]::new)));
+    detector.onMetadata(cluster.metadata);
+  }
+
+  @Test
+  void aPauseIsNoBrokenLink() {
+    asideAfter(1, third(State.UP, 1, 0));
+    silent = 3;
+    asideAfter(3, third(State.UNREACHABLE, 1, 0));
+
+    tick(third(State.UP, 1, 0));
+    assertThat(rule.isKnownToRun(3)).as("it answers, but has not reported yet").isFalse();
+
+    silent = 0;
+    stalls.put(3, new Stalls(0, 4_000, 4_000));
+    tick(third(State.UP, 1, 0));
+    assertThat(rule.standsAside(3)).isFalse();
+    assertThat(rule.isKnownToRun(3)).isTrue();
+  }
+
+  @Test
+  void aPauseDoesNotExcuseALinkThatBrokeBeforeIt() {
+    assertThat(asideAfter(5, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+    stalls.put(3, new Stalls(0, 1_000, 1_000));
+    assertThat(asideAfter(1, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+  }
+
+  @Test
+  void aDelayThatTheThreadsOfEitherEndExplainIsNoSlowLink() {
+    stalls.put(3, new Stalls(45_000, 0, 0));
+    assertThat(asideAfter(60, third(State.UP, 100, 0))).isEmpty();
+    assertThat(asideAfter(3, third(State.UP, 200, 0))).containsExactly(3);
+  }
+
+  @Test
+  void busyNodesDoNotMakeAnEqualLinkSeemSlow() {
+    stalls.put(1, new Stalls(45_000, 0, 0));
+    assertThat(asideAfter(60, (from, to) -> new Link(to, State.UP, 100_000, 0, false))).isEmpty();
+  }
+
+  /** A node at rest probes less often, and so notices a change later. */
+  @Test
+  void aNodeWithOldMeasurementsDoesNotMakeAnEqualLinkSeemSlow() {
+    assertThat(
+            asideAfter(6, (from, to) -> new Link(to, State.UP, from == 1 ? 300 : 60_000, 0, false)))
+        .isEmpty();
+  }
+
+  @Test
+  void aNodeThatIsStillConnectingAfterItsStartIsNotBlamedYet() {
+    cluster.fail(3);
+    cluster.apply(cluster.register(3, 3, 2));
+    detector.onMetadata(cluster.metadata);
+
+    assertThat(aliveAfter(5, third(State.UNREACHABLE, 1, 0))).containsExactly(1, 2);
+    assertThat(rule.standsAside(3)).isFalse();
+    assertThat(asideAfter(6, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
   }
 
   @Test
@@ -174,7 +294,13 @@ class BadLinksTest {
     for (int from : NODES) {
       List<Link> links =
           NODES.stream().filter(to -> to != from).map(to -> network.apply(from, to)).toList();
-      rule.view().onReport(from, new LinkReport(links, true, from == distant, 0));
+      Distant distant = from == 3 ? thirdIsDistant : Distant.UNSET;
+      if (from != silent) {
+        rule.view()
+            .onReport(
+                from,
+                new LinkReport(links, true, distant, 0, stalls.getOrDefault(from, Stalls.NONE)));
+      }
     }
     rule.tick(1, new StandAside.Quorum(1, NODES));
   }

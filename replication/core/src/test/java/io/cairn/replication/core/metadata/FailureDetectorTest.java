@@ -250,7 +250,7 @@ class FailureDetectorTest {
   @Test
   void aControllerThatMissesMostReportsFailsNobody() {
     StandAside links = detector.standAside();
-    LinkReport report = new LinkReport(List.of(), true, false, 0);
+    LinkReport report = new LinkReport(List.of(), 0);
     links.view().onReport(2, report);
     links.tick(60, new StandAside.Quorum(1, List.of(1, 2, 3)));
     assertThat(ticksWith(2 * TIMEOUT_TICKS, 1, 2)).isEmpty();

@@ -60,7 +60,7 @@ public final class ClusterMember implements Wiring {
 
   private final Map<Integer, Integer> heartbeatsBehind = new TreeMap<>();
   private ClusterMetadata metadata = ClusterMetadata.empty();
-  private LinkReport reported = new LinkReport(List.of(), true, false, 0);
+  private LinkReport reported = new LinkReport(List.of(), 0);
   private long ticks;
   private long sentBytes;
   private long sentBytesPerSecond;
@@ -166,7 +166,7 @@ public final class ClusterMember implements Wiring {
 
       measured.add(link.meter.report(standAside.timeoutTicks(), quorum.reaches(link.peer)));
     }
-    LinkReport report = new LinkReport(measured, true, false, sentBytesPerSecond);
+    LinkReport report = new LinkReport(measured, sentBytesPerSecond);
     standAside.view().onReport(self, report);
     return report;
   }

@@ -1,0 +1,62 @@
+package io.cairn.replication.core.link;
+
+import io.cairn.replication.core.link.LinkReport.Stalls;
+import java.util.Arrays;
+
+/**
+ * Measures how long work waits for the threads of this process. A garbage collection, a CPU quota
+ * or a busy machine delays echoes just as a bad link does, and only the process itself can tell
+ * which it was. Not thread-safe.
+ */
+public final class StallMeter {
+
+  /** A wait of this length is a pause. Shorter ones cannot make a link seem broken. */
+  public static final long PAUSE_MILLIS = 500;
+
+  /** After a pause, the links need this long to answer again, or to reconnect. */
+  private static final long RECOVERY_MILLIS = 3_000;
+
+  private static final long MEMORY_MILLIS = 60_000;
+
+  /** More than a {@link LinkMeter} has, so that waits are remembered as long as their echoes. */
+  private static final int SAMPLES = 32;
+
+  private final long[] samples = new long[SAMPLES];
+  private long sampleCount;
+  private long stalledSinceMillis;
+  private long stalledUntilMillis = Long.MIN_VALUE;
+  private long longestMillis;
+  private long longestUntilMillis = Long.MIN_VALUE;
+
+  /**
+   * Notes the longest wait since the last call, and returns the stalls as of now.
+   *
+   * @param nowMillis on a monotonic clock, which also runs during a pause
+   */
+  public Stalls onWait(long nowMillis, long waitMicros) {
+    samples[(int) (sampleCount++ % SAMPLES)] = waitMicros;
+    longestMillis = nowMillis < longestUntilMillis ? longestMillis : 0;
+    long waitMillis = waitMicros / 1_000;
+    if (waitMillis >= PAUSE_MILLIS) {
+      long beganMillis = nowMillis - waitMillis;
+      stalledSinceMillis =
+          beganMillis < stalledUntilMillis
+              ? Math.min(stalledSinceMillis, beganMillis)
+              : beganMillis;
+      stalledUntilMillis = nowMillis + RECOVERY_MILLIS;
+      if (waitMillis >= longestMillis) {
+        longestMillis = waitMillis;
+        longestUntilMillis = nowMillis + MEMORY_MILLIS;
+      }
+    }
+    long stalledMillis = nowMillis < stalledUntilMillis ? nowMillis - stalledSinceMillis : 0;
+    return new Stalls(upperQuartileMicros(), stalledMillis, longestMillis);
+  }
+
+  /** At least a quarter of the echoes meet no longer wait, and those make the round trip. */
+  private long upperQuartileMicros() {
+    long[] sorted = Arrays.copyOf(samples, (int) Math.min(sampleCount, SAMPLES));
+    Arrays.sort(sorted);
+    return sorted[3 * sorted.length / 4];
+  }
+}
