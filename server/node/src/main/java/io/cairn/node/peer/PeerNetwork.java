@@ -284,6 +284,11 @@ public final class PeerNetwork implements AutoCloseable {
         + links.values().stream().mapToLong(PeerLink::takeSentBytes).sum();
   }
 
+  /** Returns the longest time that a probe has waited for an event loop since the last call. */
+  public long takeLoopWaitNanos() {
+    return links.values().stream().mapToLong(PeerLink::takeLoopWaitNanos).max().orElse(0);
+  }
+
   public ClientPorts clientPorts() {
     return clientPorts;
   }
