@@ -44,6 +44,7 @@ final class FailingEngines implements Engines {
   private volatile long wallAheadMillis;
   private volatile Runnable onDeadlines = () -> {};
   private volatile @Nullable LogSpace space;
+  private volatile boolean isShort;
   private final AtomicInteger snapshotsToFail = new AtomicInteger();
   private volatile boolean noInodes;
   private final Set<String> estimators = ConcurrentHashMap.newKeySet();
@@ -189,6 +190,11 @@ final class FailingEngines implements Engines {
     space = planted;
   }
 
+  /** Makes the logs report that space is getting low, while they still take puts. */
+  void plantShortage() {
+    isShort = true;
+  }
+
   /** Makes the logs find the disk full after this number of records, without warning. */
   void leaveSpaceFor(long records) {
     appendsWithSpace.set(records);
@@ -278,8 +284,8 @@ final class FailingEngines implements Engines {
               if (method.getName().equals("space") && planted != null) {
                 return planted;
               }
-              if (method.getName().equals("isShortOfSpace") && planted != null) {
-                return planted != LogSpace.AVAILABLE;
+              if (method.getName().equals("isShortOfSpace") && (isShort || planted != null)) {
+                return isShort || planted != LogSpace.AVAILABLE;
               }
               if (port == KeyValueStore.class && method.getName().equals("close")) {
                 openStores.decrementAndGet();

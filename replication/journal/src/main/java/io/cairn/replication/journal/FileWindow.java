@@ -25,7 +25,9 @@ final class FileWindow implements AutoCloseable {
   private final Path file;
 
   /** Null if the file is missing. See {@link #openRemains}. */
-  private final @Nullable FileChannel channel;
+  private @Nullable FileChannel channel;
+
+  private boolean isReleased;
 
   private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
   private long start;
@@ -77,7 +79,24 @@ final class FileWindow implements AutoCloseable {
   }
 
   long fileBytes() throws IOException {
-    return channel == null ? 0 : channel.size();
+    FileChannel open = channelOrNull();
+    return open == null ? 0 : open.size();
+  }
+
+  /** Closes the file, and keeps the buffer. A read beyond the buffer opens the file again. */
+  void release() throws IOException {
+    if (channel != null && !isReleased) {
+      isReleased = true;
+      channel.close();
+    }
+  }
+
+  private @Nullable FileChannel channelOrNull() throws IOException {
+    if (isReleased) {
+      channel = DurableFiles.open(file, StandardOpenOption.READ);
+      isReleased = false;
+    }
+    return channel;
   }
 
   void forget() {
@@ -150,10 +169,11 @@ final class FileWindow implements AutoCloseable {
   }
 
   private void read() throws IOException {
+    FileChannel open = channelOrNull();
     try {
-      while (channel != null
+      while (open != null
           && buffer.hasRemaining()
-          && channel.read(buffer, start + buffer.position()) >= 0) {}
+          && open.read(buffer, start + buffer.position()) >= 0) {}
     } catch (ClosedChannelException interrupted) {
       throw interrupted;
     } catch (IOException failed) {

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
-/** Reads recent records from memory and older ones from the segments' files. */
+/**
+ * Reads recent records from memory and older ones from the segments' files. No file stays open
+ * between two calls, because a stalled watch would then keep a trimmed segment on the disk.
+ */
 final class LogReader implements ReplicaLog.Reader {
   private final ChronicleLog log;
   private final LogFailure failure;
@@ -108,6 +111,9 @@ final class LogReader implements ReplicaLog.Reader {
       LogRecord record = nextFrom(at);
       while (record.endOffset() <= nextOffset) {
         record = nextFrom(at);
+      }
+      if (window != null) {
+        window.release();
       }
       return record;
     } catch (NoSuchFileException e) {

@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Segments follow one another, and are read, trimmed and deleted. */
@@ -61,6 +63,26 @@ final class SegmentsTest {
     assertThat(directories()).hasSizeGreaterThan(4);
     try (ChronicleLog log = open(TestLogs.SMALL)) {
       assertThat(TestLogs.read(log, 0)).hasSize(200);
+    }
+  }
+
+  /** An open file would keep its space after a trim, for as long as a watch is stalled. */
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aReaderThatPausesHasNoFileOpen() throws IOException {
+    try (ChronicleLog log = open(TestLogs.SMALL)) {
+      for (int i = 0; i < 200; i++) {
+        TestLogs.append(log, 5_000);
+      }
+    }
+    try (ChronicleLog log = open(TestLogs.SMALL);
+        ReplicaLog.Reader reader = log.readFiles(0)) {
+      Path first = log.segments().get(0).directory().toRealPath();
+      assertThat(reader.nextOrNull()).isNotNull();
+
+      for (Path descriptor : DurableFiles.list(Path.of("/proc/self/fd"))) {
+        assertThat(descriptor.toFile().getCanonicalPath()).doesNotStartWith(first.toString());
+      }
     }
   }
 

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** The reasons why a shard's log must not be trimmed. Any thread may use it. */
+/** The copies of a store for which its log keeps records. Any thread may use it. */
 final class LogPins {
   private final List<Pin> pins = new CopyOnWriteArrayList<>();
 
@@ -14,18 +14,36 @@ final class LogPins {
     return pin;
   }
 
-  /** True if there is none left. Forgets those that have expired. */
-  boolean isEmpty() {
+  /** Returns the first offset that the log must keep. Forgets the pins that have expired. */
+  long heldOffset(boolean isShortOfSpace) {
+    long held = Long.MAX_VALUE;
+    if (pins.isEmpty()) {
+      return held;
+    }
     long now = System.nanoTime();
     pins.removeIf(pin -> pin.isOver(now));
-    return pins.isEmpty();
+    for (Pin pin : pins) {
+      long offset = pin.offset;
+      if (offset == Pin.WHOLE_LOG) {
+        return 0;
+      }
+      held = isShortOfSpace ? held : Math.min(held, offset);
+    }
+    return held;
   }
 
   private static final class Pin implements Shard.LogPin {
     private static final long FOR_RECEIVER_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long WHOLE_LOG = -1;
 
+    private volatile long offset = WHOLE_LOG;
     private volatile boolean closed;
     private volatile long keptUntilNanos = System.nanoTime();
+
+    @Override
+    public void onCopied(long appliedOffset) {
+      offset = appliedOffset;
+    }
 
     @Override
     public void keepForReceiver() {

@@ -184,8 +184,11 @@ public final class Shard {
    */
   public record Copy(long appliedOffset, int previousCrc, long previousEpoch) {}
 
-  /** Prevents the log from being trimmed until this pin is closed. */
+  /** Keeps the whole log while the store is copied, and then the records that follow the copy. */
   public interface LogPin extends AutoCloseable {
+
+    /** From now on keeps only the records from this offset, and none while space is short. */
+    void onCopied(long appliedOffset);
 
     /** Keeps the log for a while longer, even after this pin is closed. */
     void keepForReceiver();

@@ -70,8 +70,8 @@ final class ShardLog implements Effect.LogHandler {
   /** The number of truncations ({@link #cuts}) before the group that is being appended. */
   private int cutsReported;
 
-  /** This replica no longer needs the records below this offset. */
-  private volatile long neededOffset;
+  /** The replica's newest word on the records that may be deleted. */
+  private volatile Effect.TrimLog unneeded = new Effect.TrimLog(0);
 
   /** True if the first pending log operation is being retried after it found the disk full. */
   private boolean isRetry;
@@ -177,7 +177,7 @@ final class ShardLog implements Effect.LogHandler {
   private boolean isQuick() {
     long bytes = 0;
     for (int i = 0; i < effects.size(); i++) {
-      if (effects.get(i) instanceof Effect.TrimLog trim && !log.canTrim(trim.beforeOffset())) {
+      if (effects.get(i) instanceof Effect.TrimLog trim && !log.canTrim(trimOffset(trim))) {
         continue; // the retry window moves on with each tick, and seldom frees a file
       }
       if (!(effects.get(i) instanceof Effect.Append append) || !log.isQuick(append.record())) {
@@ -306,7 +306,7 @@ final class ShardLog implements Effect.LogHandler {
   void maybeWakeIdle() {
     boolean isDue =
         log.space() != reportedSpace
-            || (log.canTrim(neededOffset) && pins.isEmpty())
+            || log.canTrim(trimOffset(unneeded))
             || mayRest()
             || hasFailed();
     if (isDue && !hasGivenUp) {
@@ -411,17 +411,21 @@ final class ShardLog implements Effect.LogHandler {
 
   @Override
   public void onTrimLog(Effect.TrimLog trim) {
-    neededOffset = trim.beforeOffset();
+    unneeded = trim;
     maybeTrim();
   }
 
   private void maybeTrim() {
-    if (pins.isEmpty()) {
-      log.trim(neededOffset);
-    }
+    log.trim(trimOffset(unneeded));
   }
 
-  /** Prevents the log from being trimmed. Any thread. */
+  /** While space is short, nothing outside the ISR holds the log: no follower, and no copy. */
+  private long trimOffset(Effect.TrimLog trim) {
+    boolean isShort = log.isShortOfSpace();
+    return Math.min(trim.beforeOffset(isShort), pins.heldOffset(isShort));
+  }
+
+  /** Keeps records for a copy of the store. Any thread. */
   Shard.LogPin pin() {
     return pins.add();
   }

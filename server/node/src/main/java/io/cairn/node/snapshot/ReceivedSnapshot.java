@@ -4,6 +4,7 @@ import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.History;
+import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
@@ -14,12 +15,16 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -56,12 +61,22 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   private final Path directory;
   private final Check check;
+
+  /** The files of which the current copy has sent a chunk. */
   private final Set<String> files = new HashSet<>();
+
+  /** The files on disk that a later copy may reuse, by name. */
+  private final Map<String, Content> contents = new TreeMap<>();
+
+  private static final class Content {
+    final CRC32C crc = new CRC32C();
+    long bytes;
+  }
+
   private @Nullable String id;
   private @Nullable Position position;
   private @Nullable String openName;
   private @Nullable FileChannel open;
-  private long receivedBytes;
   private String description = "";
 
   /** Deletes what an earlier copy left in the directory. Needs no free space. */
@@ -71,25 +86,52 @@ public final class ReceivedSnapshot implements AutoCloseable {
     DurableFiles.delete(directory);
   }
 
-  private void startOver() throws IOException {
+  private void startOver(Collection<String> reused) throws IOException {
     close();
+    id = null;
     files.clear();
-    receivedBytes = 0;
     openName = null;
-    DurableFiles.delete(directory);
-    DurableFiles.createDirectory(directory.resolve("store"));
+    contents.keySet().retainAll(reused);
+    Path store = directory.resolve("store");
+    if (contents.isEmpty()) {
+      DurableFiles.delete(directory);
+      DurableFiles.createDirectory(store);
+      return;
+    }
+    try (Stream<Path> all = Files.walk(store)) {
+      for (Path file : all.filter(Files::isRegularFile).toList()) {
+        if (!contents.containsKey(store.relativize(file).toString())) {
+          DurableFiles.delete(file);
+        }
+      }
+    }
   }
 
   /**
    * Starts the copy with this id. A copy that was interrupted continues at {@link #fileOrNull} and
    * {@link #fileOffset}; any other starts from its beginning.
+   *
+   * @param reused those of the {@link #receivedFiles} that a new copy continues
    */
-  public void begin(String snapshotId, Position known) throws IOException {
+  public void begin(String snapshotId, Position known, Collection<String> reused)
+      throws IOException {
     if (!snapshotId.equals(id) || open == null) {
-      startOver();
+      startOver(reused);
       id = snapshotId;
     }
     position = known;
+  }
+
+  List<ReceivedFile> receivedFiles() {
+    return contents.entrySet().stream()
+        .map(
+            file ->
+                ReceivedFile.newBuilder()
+                    .setName(file.getKey())
+                    .setBytes(file.getValue().bytes)
+                    .setCrc((int) file.getValue().crc.getValue())
+                    .build())
+        .toList();
   }
 
   /** Notes what {@link #successorOrNull} needs. */
@@ -99,7 +141,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   /** The size of all that has arrived of the current copy. */
   long receivedBytes() {
-    return receivedBytes;
+    return contents.values().stream().mapToLong(content -> content.bytes).sum();
   }
 
   /** The id of the copy that has begun, or null. */
@@ -134,8 +176,11 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (channel.size() != offset) {
       throw new IOException("a part of " + file + " is missing");
     }
+    Content content = contents.computeIfAbsent(file, name -> new Content());
     while (data.hasRemaining()) {
-      receivedBytes += channel.write(data);
+      int from = data.position();
+      content.bytes += channel.write(data);
+      content.crc.update(data.duplicate().limit(data.position()).position(from));
     }
   }
 
@@ -148,7 +193,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     }
     DurableFiles.createUnforcedDirectory(path.resolveSibling(""));
     FileChannel channel =
-        DurableFiles.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        DurableFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     open = channel;
     openName = file;
     return channel;
@@ -160,6 +205,9 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (channel != null) {
       try (channel) {
         channel.force(true);
+      } catch (IOException lost) {
+        contents.clear(); // the disk may not have what was written
+        throw lost;
       }
     }
   }
@@ -171,6 +219,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
    */
   public void complete(int fileCount) throws IOException {
     closeFile();
+    contents.clear(); // if the copy is refused, nothing of it is trusted
     Position known = position;
     if (known == null || fileCount != files.size()) {
       throw new IOException(files.size() + " files came instead of " + fileCount);

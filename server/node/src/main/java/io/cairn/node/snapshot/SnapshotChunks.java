@@ -2,6 +2,7 @@ package io.cairn.node.snapshot;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.files.DurableFiles;
+import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
@@ -11,7 +12,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -21,20 +24,54 @@ final class SnapshotChunks implements AutoCloseable {
 
   private final Path directory;
   private final List<String> files;
+  private final Map<String, Long> reusedBytes;
   private int next;
   private long offset;
   private @Nullable FileChannel open;
 
   /**
    * @param files below the directory, in the order in which they are sent
+   * @param reusedBytes by file, the bytes at its beginning that the receiver already has
    * @param from index of the file that is sent next
-   * @param offset number of bytes of that file that have been sent
    */
-  SnapshotChunks(Path directory, List<String> files, int from, long offset) {
+  SnapshotChunks(Path directory, List<String> files, Map<String, Long> reusedBytes, int from) {
     this.directory = directory;
     this.files = files;
-    this.next = from;
-    this.offset = offset;
+    this.reusedBytes = reusedBytes;
+    moveTo(from);
+  }
+
+  private void moveTo(int index) {
+    next = index;
+    offset = index < files.size() ? reusedBytes.getOrDefault(files.get(index), 0L) : 0;
+  }
+
+  /** Returns the length of each received file with which the copy's file of that name begins. */
+  static Map<String, Long> reusable(Path directory, List<String> files, List<ReceivedFile> received)
+      throws IOException {
+    Map<String, Long> reusable = new HashMap<>();
+    for (ReceivedFile file : received) {
+      if (files.contains(file.getName()) && beginsWith(directory.resolve(file.getName()), file)) {
+        reusable.put(file.getName(), file.getBytes());
+      }
+    }
+    return reusable;
+  }
+
+  private static boolean beginsWith(Path path, ReceivedFile received) throws IOException {
+    if (received.getBytes() <= 0 || received.getBytes() > Files.size(path)) {
+      return false;
+    }
+    CRC32C crc = new CRC32C();
+    ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
+    try (FileChannel channel = DurableFiles.open(path, StandardOpenOption.READ)) {
+      for (long at = 0; at < received.getBytes(); at += buffer.limit()) {
+        buffer.clear().limit((int) Math.min(CHUNK_BYTES, received.getBytes() - at));
+        fill(channel, received.getName(), buffer, at);
+        crc.update(buffer.flip());
+      }
+    }
+    return (int) crc.getValue() == received.getCrc();
   }
 
   /**
@@ -43,7 +80,8 @@ final class SnapshotChunks implements AutoCloseable {
    * @param files as for the constructor
    */
   static @Nullable SnapshotChunks restOrNull(
-      Path directory, List<String> files, String file, long offset) throws IOException {
+      Path directory, List<String> files, Map<String, Long> reusedBytes, String file, long offset)
+      throws IOException {
     int index = files.indexOf(file);
     if (index < 0) {
       return null;
@@ -52,12 +90,15 @@ final class SnapshotChunks implements AutoCloseable {
     if (offset < 0 || offset > size) {
       return null;
     }
-    return offset == size
-        ? new SnapshotChunks(directory, files, index + 1, 0)
-        : new SnapshotChunks(directory, files, index, offset);
+    if (offset == size) {
+      return new SnapshotChunks(directory, files, reusedBytes, index + 1);
+    }
+    SnapshotChunks rest = new SnapshotChunks(directory, files, reusedBytes, index);
+    rest.offset = offset;
+    return rest;
   }
 
-  /** Returns null after the last chunk. An empty file has one chunk without bytes. */
+  /** Returns null after the last chunk. Each file has a chunk, if need be an empty one. */
   @Nullable SnapshotChunk nextOrNull() throws IOException {
     if (next == files.size()) {
       return null;
@@ -69,27 +110,30 @@ final class SnapshotChunks implements AutoCloseable {
       open = channel;
     }
     byte[] bytes = new byte[(int) Math.min(CHUNK_BYTES, channel.size() - offset)];
-    ByteBuffer buffer = ByteBuffer.wrap(bytes);
-    while (buffer.hasRemaining()) {
-      if (read(channel, name, buffer) < 0) {
-        throw new IOException(name + " has become shorter");
-      }
-    }
+    fill(channel, name, ByteBuffer.wrap(bytes), offset);
     SnapshotChunk chunk = chunk(name, offset, bytes);
     offset += bytes.length;
     if (offset == channel.size()) {
       close();
-      next++;
-      offset = 0;
+      moveTo(next + 1);
     }
     return chunk;
   }
 
+  private static void fill(FileChannel channel, String name, ByteBuffer buffer, long position)
+      throws IOException {
+    while (buffer.hasRemaining()) {
+      if (read(channel, name, buffer, position + buffer.position()) < 0) {
+        throw new IOException(name + " has become shorter");
+      }
+    }
+  }
+
   /** The copy shares its files with the store, so a bad sector is damage of the store. */
-  private int read(FileChannel channel, String name, ByteBuffer into)
+  private static int read(FileChannel channel, String name, ByteBuffer into, long position)
       throws ClosedChannelException {
     try {
-      return channel.read(into, offset + into.position());
+      return channel.read(into, position);
     } catch (ClosedChannelException stopping) {
       throw stopping;
     } catch (IOException failed) {

@@ -4,6 +4,7 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Shard;
 import io.cairn.peer.v1.EpochStart;
 import io.cairn.peer.v1.FetchSnapshotRequest;
+import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
@@ -11,6 +12,7 @@ import io.cairn.storage.StoreCopies;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of a shard's store for one receiver. If the connection breaks, the receiver may fetch the
- * rest later. The log records that follow the copy are kept until the copy is closed.
+ * rest later. While the disk has room, the log keeps the records that follow the copy, and the copy
+ * keeps the files that the store has compacted away.
  */
 final class SnapshotCopy implements AutoCloseable {
   private final String id;
@@ -28,8 +31,14 @@ final class SnapshotCopy implements AutoCloseable {
   private final int receiver;
   private final Path directory;
   private final Shard.LogPin pin;
+  private final ReplicaLog log;
   private final Shard.Copy made;
   private final List<String> files;
+
+  /** The files that the copy shared with the store when it was made, and so took no space. */
+  private final List<Path> linked = new ArrayList<>();
+
+  private Map<String, Long> reusedBytes = Map.of();
   private final long totalBytes;
   private final List<EpochStart> history;
   private final Map<Long, Integer> startCrcs = new TreeMap<>();
@@ -43,8 +52,9 @@ final class SnapshotCopy implements AutoCloseable {
     this.directory = directory;
     this.pin = pin;
     this.made = made;
+    log = shard.log();
     history =
-        shard.log().epochHistory().stream()
+        log.epochHistory().stream()
             .map(
                 start ->
                     EpochStart.newBuilder()
@@ -52,19 +62,31 @@ final class SnapshotCopy implements AutoCloseable {
                         .setStartOffset(start.startOffset())
                         .build())
             .toList();
-    history.forEach(start -> noteCrc(shard.log(), start.getStartOffset()));
+    history.forEach(start -> noteCrc(start.getStartOffset()));
     long bytes = 0;
     try (Stream<Path> all = Files.walk(directory)) {
       List<Path> found = all.filter(Files::isRegularFile).sorted().toList();
       for (Path file : found) {
         bytes += Files.size(file);
+        if (isLinked(file)) {
+          linked.add(file);
+        }
       }
       files = found.stream().map(file -> directory.relativize(file).toString()).toList();
     }
     totalBytes = bytes;
+    pin.onCopied(made.appliedOffset());
   }
 
-  private void noteCrc(ReplicaLog log, long offset) {
+  private static boolean isLinked(Path file) {
+    try {
+      return (Integer) Files.getAttribute(file, "unix:nlink") > 1;
+    } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+      return false;
+    }
+  }
+
+  private void noteCrc(long offset) {
     try (ReplicaLog.Reader reader = log.read(offset)) {
       LogRecord first = reader.nextOrNull();
       if (first != null && first.type() == LogRecord.Type.EPOCH_START) {
@@ -97,6 +119,21 @@ final class SnapshotCopy implements AutoCloseable {
     return shard == otherShard && receiver == otherReceiver;
   }
 
+  /** Leaves out what the receiver has of an earlier copy, as far as it is the same. */
+  void reuse(List<ReceivedFile> received) throws IOException {
+    reusedBytes = SnapshotChunks.reusable(directory, files, received);
+  }
+
+  boolean isShortOfSpace() {
+    return log.isShortOfSpace();
+  }
+
+  /** True if the log has dropped records that follow the copy, or the disk needs its files. */
+  boolean mustGiveWay() {
+    return log.startOffset() > made.appliedOffset()
+        || (isShortOfSpace() && !linked.stream().allMatch(SnapshotCopy::isLinked));
+  }
+
   SnapshotHeader header() {
     return SnapshotHeader.newBuilder()
         .setSnapshotId(id)
@@ -106,6 +143,7 @@ final class SnapshotCopy implements AutoCloseable {
         .setTotalBytes(totalBytes)
         .addAllHistory(history)
         .putAllEpochStartCrcs(startCrcs)
+        .addAllReusedFiles(reusedBytes.keySet())
         .build();
   }
 
@@ -119,7 +157,7 @@ final class SnapshotCopy implements AutoCloseable {
   }
 
   SnapshotChunks all() {
-    return new SnapshotChunks(directory, files, 0, 0);
+    return new SnapshotChunks(directory, files, reusedBytes, 0);
   }
 
   /**
@@ -128,7 +166,8 @@ final class SnapshotCopy implements AutoCloseable {
    */
   @Nullable SnapshotChunks restOrNull(FetchSnapshotRequest request) throws IOException {
     return request.getSnapshotId().equals(id)
-        ? SnapshotChunks.restOrNull(directory, files, request.getFile(), request.getFileOffset())
+        ? SnapshotChunks.restOrNull(
+            directory, files, reusedBytes, request.getFile(), request.getFileOffset())
         : null;
   }
 

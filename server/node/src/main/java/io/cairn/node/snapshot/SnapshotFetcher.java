@@ -338,7 +338,8 @@ public final class SnapshotFetcher implements AutoCloseable {
     FetchSnapshotRequest.Builder request =
         FetchSnapshotRequest.newBuilder()
             .setFrom(hello.toBuilder().setToNodeId(source))
-            .setShard(shard);
+            .setShard(shard)
+            .addAllReceived(snapshot.receivedFiles());
     String id = snapshot.idOrNull();
     String file = snapshot.fileOrNull();
     if (id != null && file != null) {

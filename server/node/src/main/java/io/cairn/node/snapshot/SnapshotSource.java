@@ -21,11 +21,13 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,11 +37,13 @@ import org.slf4j.LoggerFactory;
  * time with a limited rate, to leave disk and network to the clients' calls.
  *
  * <p>Keeps the log records that follow a copy until its receiver has had time to continue from
- * there.
+ * there. When the disk is short of space, a copy gives way instead. Its receiver then asks for a
+ * new copy, and gets only the files that have changed.
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long SPACE_CHECK_MILLIS = 200;
   private static final long STALLED_SECONDS = 30;
   private static final long APPLIED_SECONDS = 10;
 
@@ -49,13 +53,15 @@ public final class SnapshotSource implements AutoCloseable {
    */
   private static final long KEEP_SECONDS = 60;
 
-  private final Shards shards;
+  private final IntFunction<@Nullable Shard> shards;
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
 
-  /** Copies whose call ended early, with that call. Used only by the sender's thread. */
-  private final Map<SnapshotCopy, ServerCallStreamObserver<SnapshotPart>> kept = new HashMap<>();
+  /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
+  private final Map<SnapshotCopy, Long> kept = new HashMap<>();
+
+  private long checkedNanos = System.nanoTime();
 
   /** Each node's newest call. A node makes one at a time, so it has given up its earlier calls. */
   private final Map<Integer, ServerCallStreamObserver<SnapshotPart>> newest =
@@ -67,6 +73,14 @@ public final class SnapshotSource implements AutoCloseable {
    * @param directory for the copies while they are sent; the constructor empties it
    */
   public SnapshotSource(Shards shards, Path directory, long bytesPerSecond, FailStop failStop) {
+    this(shards::openOrNull, directory, bytesPerSecond, failStop);
+  }
+
+  /**
+   * @param shards finds an open shard by its number
+   */
+  public SnapshotSource(
+      IntFunction<@Nullable Shard> shards, Path directory, long bytesPerSecond, FailStop failStop) {
     this.shards = shards;
     this.directory = directory;
     this.bytesPerSecond = bytesPerSecond;
@@ -90,7 +104,7 @@ public final class SnapshotSource implements AutoCloseable {
     if (receiver.isCancelled()) {
       return;
     }
-    Shard shard = shards.openOrNull(request.getShard());
+    Shard shard = shards.apply(request.getShard());
     KeyValueStore store = shard == null ? null : shard.storeOrNull();
     if (shard == null || store == null) {
       receiver.onError(
@@ -115,6 +129,7 @@ public final class SnapshotSource implements AutoCloseable {
           awaitApplied(shard);
         }
         copy = SnapshotCopy.make(shard, directory, node);
+        copy.reuse(request.getReceivedList());
       }
       LOG.info(
           "Shard {}: {} a copy of its store at offset {} to node {}",
@@ -122,7 +137,7 @@ public final class SnapshotSource implements AutoCloseable {
           rest == null ? "sends" : "continues to send",
           copy.header().getAppliedOffset(),
           node);
-      await(receiver);
+      await(copy, receiver);
       receiver.onNext(SnapshotPart.newBuilder().setHeader(copy.header()).build());
       if (request.getHeaderOnly()) {
         receiver.onCompleted();
@@ -132,7 +147,7 @@ public final class SnapshotSource implements AutoCloseable {
       try (SnapshotChunks chunks = rest == null ? copy.all() : rest) {
         send(copy, chunks, receiver);
       }
-      await(receiver);
+      await(copy, receiver);
       receiver.onNext(
           SnapshotPart.newBuilder()
               .setEnd(SnapshotEnd.newBuilder().setFiles(copy.fileCount()))
@@ -150,7 +165,8 @@ public final class SnapshotSource implements AutoCloseable {
           copy.close();
         }
       } else if (copy != null) {
-        keepForAWhile(copy, receiver);
+        kept.put(copy, System.nanoTime());
+        watchKept(copy);
       }
       if (!receiver.isCancelled()) {
         receiver.onError(
@@ -191,16 +207,24 @@ public final class SnapshotSource implements AutoCloseable {
     return null;
   }
 
-  private void keepForAWhile(SnapshotCopy copy, ServerCallStreamObserver<SnapshotPart> ended) {
-    kept.put(copy, ended);
-    sender.after(
-        KEEP_SECONDS,
-        TimeUnit.SECONDS,
-        () -> {
-          if (kept.remove(copy, ended)) { // a later call has its own time
-            copy.close();
-          }
-        });
+  private void watchKept(SnapshotCopy copy) {
+    dropKept();
+    if (kept.containsKey(copy) && !closed) {
+      sender.after(SPACE_CHECK_MILLIS, TimeUnit.MILLISECONDS, () -> watchKept(copy));
+    }
+  }
+
+  private void dropKept() {
+    long now = System.nanoTime();
+    for (SnapshotCopy copy : List.copyOf(kept.keySet())) {
+      long ageNanos = now - kept.getOrDefault(copy, now);
+      if (ageNanos > TimeUnit.SECONDS.toNanos(KEEP_SECONDS)
+          || copy.isShortOfSpace()
+          || copy.mustGiveWay()) {
+        kept.remove(copy);
+        copy.close();
+      }
+    }
   }
 
   private void send(
@@ -213,16 +237,17 @@ public final class SnapshotSource implements AutoCloseable {
         copy.verify(chunk.getFile()); // so that this node learns of its damage
       }
       pace.take(chunk.getData().size());
-      await(receiver);
+      await(copy, receiver);
       receiver.onNext(SnapshotPart.newBuilder().setChunk(chunk).build());
       chunk = chunks.nextOrNull();
     }
   }
 
-  /** Waits until the network can take more. */
-  private void await(ServerCallStreamObserver<SnapshotPart> receiver) throws IOException {
+  /** Waits until the network can take more. Throws if the copy must give way. */
+  private void await(SnapshotCopy copy, ServerCallStreamObserver<SnapshotPart> receiver)
+      throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STALLED_SECONDS);
-    while (!receiver.isReady()) {
+    for (checkSpace(copy); !receiver.isReady(); checkSpace(copy)) {
       if (receiver.isCancelled() || closed || !newest.containsValue(receiver)) {
         throw new IOException("the receiver is gone");
       }
@@ -230,6 +255,19 @@ public final class SnapshotSource implements AutoCloseable {
         throw new IOException("the receiver took nothing for " + STALLED_SECONDS + " s");
       }
       LockSupport.parkNanos(this, CHECK_NANOS);
+    }
+  }
+
+  private void checkSpace(SnapshotCopy copy) throws IOException {
+    if (System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(SPACE_CHECK_MILLIS)) {
+      checkedNanos = System.nanoTime();
+      dropKept();
+      if (copy.mustGiveWay()) {
+        throw new IOException(
+            "the sender's disk is too full to keep the writes since the copy began. The next copy"
+                + " reuses what has arrived. If this repeats, free space there, or raise"
+                + " replication.snapshot-rate");
+      }
     }
   }
 

@@ -36,7 +36,8 @@ final class SnapshotWriter {
         snapshot.begin(
             header.getSnapshotId(),
             new ReceivedSnapshot.Position(
-                header.getAppliedOffset(), header.getPreviousCrc(), header.getPreviousEpoch()));
+                header.getAppliedOffset(), header.getPreviousCrc(), header.getPreviousEpoch()),
+            header.getReusedFilesList());
         snapshot.describe(historyOf(header), leastEpoch > 0);
       }
       case CHUNK -> {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,7 +85,7 @@ class ReceivedSnapshotTest {
   private static void receive(DataDirectory directory, Position position) throws IOException {
     try (ReceivedSnapshot snapshot =
         new ReceivedSnapshot(directory.snapshot(0), store -> position.appliedOffset())) {
-      snapshot.begin("id", position);
+      snapshot.begin("id", position, List.of());
       snapshot.write("new", 0, ByteBuffer.allocate(0), 0);
       snapshot.complete(1);
     }

@@ -79,15 +79,52 @@ class SnapshotTransferProperties {
     }
   }
 
+  @Property(tries = 10)
+  void copiesThatAreEachGivenUpAddUpToAWholeOne(@ForAll long seed) throws IOException {
+    Path root = Files.createTempDirectory("cairn-snapshot");
+    try {
+      Random random = new Random(seed);
+      Path source = root.resolve("source");
+      List<String> files = write(source, List.of(9, 3 * CHUNK_BYTES, 0, CHUNK_BYTES + 1), random);
+      try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"), store -> 0)) {
+        boolean whole = false;
+        for (int copy = 0; !whole; copy++) {
+          assertThat(copy).as("copies begun").isLessThan(6);
+          write(source, List.of(9), random); // the same name and size, with other bytes
+          Files.deleteIfExists(source.resolve("only-" + (copy - 1)));
+          Files.write(source.resolve("only-" + copy), new byte[1]);
+          List<String> now = new ArrayList<>(files);
+          now.add(0, "only-" + copy);
+          Map<String, Long> reused = SnapshotChunks.reusable(source, now, snapshot.receivedFiles());
+          List<SnapshotPart> parts =
+              parts("copy " + copy, source, now, new SnapshotChunks(source, now, reused, 0));
+          SnapshotPart.Builder first = parts.get(0).toBuilder();
+          first.getHeaderBuilder().addAllReusedFiles(reused.keySet());
+          parts.set(0, first.build());
+          int arrive = 0;
+          for (long bytes = 0; bytes < CHUNK_BYTES && arrive < parts.size(); arrive++) {
+            bytes += parts.get(arrive).getChunk().getData().size();
+          }
+          whole = arrive == parts.size();
+          receive(snapshot, parts.subList(0, arrive), whole);
+        }
+      }
+      assertThat(contents(root.resolve("received/store")))
+          .containsExactlyEntriesOf(contents(source));
+    } finally {
+      delete(root);
+    }
+  }
+
   @Property(tries = 5)
   void aPlaceThatIsNotThereIsNone(@ForAll long seed) throws IOException {
     Path root = Files.createTempDirectory("cairn-snapshot");
     try {
       List<String> files = write(root.resolve("source"), List.of(10), new Random(seed));
       Path source = root.resolve("source");
-      assertThat(SnapshotChunks.restOrNull(source, files, "unknown", 0)).isNull();
-      assertThat(SnapshotChunks.restOrNull(source, files, files.get(0), 11)).isNull();
-      assertThat(SnapshotChunks.restOrNull(source, files, files.get(0), -1)).isNull();
+      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), "unknown", 0)).isNull();
+      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.get(0), 11)).isNull();
+      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.get(0), -1)).isNull();
     } finally {
       delete(root);
     }
@@ -114,7 +151,7 @@ class SnapshotTransferProperties {
         file == null
             ? null
             : Objects.requireNonNull(
-                SnapshotChunks.restOrNull(source, files, file, snapshot.fileOffset()));
+                SnapshotChunks.restOrNull(source, files, Map.of(), file, snapshot.fileOffset()));
     return parts("the copy", source, files, rest);
   }
 
@@ -124,7 +161,8 @@ class SnapshotTransferProperties {
     List<SnapshotPart> parts = new ArrayList<>();
     parts.add(
         SnapshotPart.newBuilder().setHeader(SnapshotHeader.newBuilder().setSnapshotId(id)).build());
-    try (SnapshotChunks chunks = rest == null ? new SnapshotChunks(source, files, 0, 0) : rest) {
+    try (SnapshotChunks chunks =
+        rest == null ? new SnapshotChunks(source, files, Map.of(), 0) : rest) {
       SnapshotChunk chunk = chunks.nextOrNull();
       while (chunk != null) {
         parts.add(SnapshotPart.newBuilder().setChunk(chunk).build());

@@ -102,8 +102,22 @@ public sealed interface Effect {
     }
   }
 
-  /** This replica no longer needs the log below this offset. */
-  record TrimLog(long beforeOffset) implements ForLog {
+  /**
+   * Lets the log delete records.
+   *
+   * @param beforeOffset no replica needs the log below this offset
+   * @param ifShortBeforeOffset only replicas outside the ISR need the log below this offset, which
+   *     is at least {@code beforeOffset}. A log that is short of space does not wait for them.
+   */
+  record TrimLog(long beforeOffset, long ifShortBeforeOffset) implements ForLog {
+    public TrimLog(long beforeOffset) {
+      this(beforeOffset, beforeOffset);
+    }
+
+    public long beforeOffset(boolean isShortOfSpace) {
+      return isShortOfSpace ? ifShortBeforeOffset : beforeOffset;
+    }
+
     @Override
     public void handTo(LogHandler handler) {
       handler.onTrimLog(this);

@@ -59,6 +59,7 @@ final class LogState {
   private long handedToStoreEndOffset;
   private long logStartOffset;
   private long trimmedOffset;
+  private long trimmedIfShortOffset;
   private int cuts;
 
   LogState(ReplicaOptions options, Start start, ReplicaStatus status, ShardClock clock) {
@@ -71,6 +72,7 @@ final class LogState {
     handedToStoreEndOffset = start.appliedOffset();
     logStartOffset = start.logStartOffset();
     trimmedOffset = start.logStartOffset();
+    trimmedIfShortOffset = trimmedOffset;
     transactions.load(start.transactions());
     loadedOffset = start.appliedOffset();
     status.logEpoch(start.lastEpoch());
@@ -396,13 +398,17 @@ final class LogState {
     status.flushedOffset(flushedOffset);
   }
 
-  /** Lets the log delete what neither this replica nor another one needs. */
+  /**
+   * Lets the log delete what neither this replica nor another one needs. Flushed records are
+   * committed, so only followers outside the ISR can still lack them.
+   */
   void maybeTrim(long neededByOthersOffset, Consumer<Effect> effects) {
-    long trimOffset =
-        Math.min(neededByOthersOffset, Math.min(status.flushedOffset(), kept.startOffset()));
-    if (trimOffset > trimmedOffset) {
+    long ownOffset = Math.min(status.flushedOffset(), kept.startOffset());
+    long trimOffset = Math.min(neededByOthersOffset, ownOffset);
+    if (trimOffset > trimmedOffset || ownOffset > trimmedIfShortOffset) {
       trimmedOffset = trimOffset;
-      effects.accept(new Effect.TrimLog(trimOffset));
+      trimmedIfShortOffset = ownOffset;
+      effects.accept(new Effect.TrimLog(trimOffset, ownOffset));
     }
   }
 }

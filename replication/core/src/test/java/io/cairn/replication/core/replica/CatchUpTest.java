@@ -174,6 +174,7 @@ class CatchUpTest {
             Operation.NO_CLIENT,
             0);
     List<Long> trimmedAt = new ArrayList<>();
+    List<Long> trimmedIfShortAt = new ArrayList<>();
     for (long end = 1; end < 60; end++) {
       for (Input input :
           List.of(
@@ -183,13 +184,17 @@ class CatchUpTest {
               new Input.Tick(0),
               new Input.Propose(
                   List.of(new Proposal(write, Consistency.EVENTUAL, 0, 0, 0, true, "w")), 0, 0))) {
-        if (step(leader, input).stream().anyMatch(Effect.TrimLog.class::isInstance)) {
-          trimmedAt.add(end);
+        for (Effect effect : step(leader, input)) {
+          if (effect instanceof Effect.TrimLog trim) {
+            (trim.beforeOffset() > 0 ? trimmedAt : trimmedIfShortAt).add(end);
+            assertThat(trim.ifShortBeforeOffset()).isPositive();
+          }
         }
       }
     }
 
     assertThat(trimmedAt).isNotEmpty().allMatch(end -> end > 25);
+    assertThat(trimmedIfShortAt).as("a disk that is short does not wait so long").contains(20L);
   }
 
   @Test

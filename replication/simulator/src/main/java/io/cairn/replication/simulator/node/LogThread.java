@@ -105,7 +105,7 @@ final class LogThread implements Effect.LogHandler {
 
   @Override
   public void onTrimLog(Effect.TrimLog trim) {
-    log.trim(trim.beforeOffset());
+    log.trim(trim.beforeOffset(log.isShortOfSpace()));
     reportDurable();
   }
 
