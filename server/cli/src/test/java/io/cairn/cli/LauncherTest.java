@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +30,7 @@ class LauncherTest {
         case $1 in
           -XX:SharedArchiveFile=*) echo fast ;;
           -XX:AOTCache=*) echo faster ;;
+          -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative*) echo "$1" ;;
           start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
           io.cairn.cli.ClassDataArchive)
             mkdir "$2.training"
@@ -55,7 +57,10 @@ class LauncherTest {
   void install() throws IOException {
     classData = folder.resolve("cairn/lib/cds");
     Path launcher = Path.of("src/main/dist/bin/cairn");
-    executable("cairn/bin/cairn", Files.readString(launcher));
+    executable(
+        "cairn/bin/cairn",
+        Files.readString(launcher)
+            .replaceAll("/(proc/meminfo|proc/self/cgroup|sys/fs)", "root/$1"));
     Files.createDirectories(folder.resolve("cairn/lib"));
     Files.createFile(folder.resolve("cairn/lib/cairn.jar"));
     executable("java/bin/java", JAVA);
@@ -167,6 +172,59 @@ class LauncherTest {
 
     assertThat(run("start", Map.of())).startsWith("faster\n");
     assertThat(run("start", Map.of("CAIRN_JAVA_OPTS", "-Xshare:off"))).doesNotContain("fast");
+  }
+
+  @Test
+  void theLimitsOfAParentCgroupCountLikeThoseOfItsOwn() throws Exception {
+    String slice = "root/sys/fs/cgroup/db.slice/";
+    executable("root/proc/self/cgroup", "0::/db.slice/cairn.service\n");
+    executable(slice + "cairn.service/memory.max", "max\n");
+    executable(slice + "cairn.service/cpu.max", "max 100000\n");
+    assertThat(startOnLinux(Map.of())).doesNotContain("-XX");
+
+    executable(slice + "cairn.service/memory.max", (2L << 30) + "\n");
+    executable(slice + "cairn.service/cpu.max", "400000 100000\n");
+    executable(slice + "cpu.max", "500000 100000\n");
+    assertThat(startOnLinux(Map.of())).as("Java sees these itself").doesNotContain("-XX");
+
+    executable(slice + "memory.max", (1 << 30) + "\n");
+    executable(slice + "cpu.max", "150000 100000\n");
+    assertThat(startOnLinux(Map.of()))
+        .contains("MaxRAM=1024m", "ActiveProcessorCount=2")
+        .doesNotContain("TrimNative");
+    assertThat(
+            startOnLinux(Map.of("JAVA_TOOL_OPTIONS", "-XX:MaxRAM=2g -XX:ActiveProcessorCount=3")))
+        .doesNotContain("-XX");
+
+    executable(slice + "cairn.service/memory.high", (512 << 20) + "\n");
+    assertThat(startOnLinux(Map.of())).contains("MaxRAM=512m", "TrimNative");
+  }
+
+  @Test
+  void soDoThoseOfCgroupsOfVersion1() throws Exception {
+    String mounts = "root/sys/fs/cgroup/";
+    executable("root/proc/self/cgroup", "4:memory:/a/b\n1:cpu,cpuacct:/a/b\n0::/\n");
+    executable(mounts + "memory/a/b/memory.limit_in_bytes", "9223372036854771712\n");
+    executable(mounts + "memory/a/memory.limit_in_bytes", (512 << 20) + "\n");
+    executable(mounts + "cpu/a/b/cpu.cfs_quota_us", "-1\n");
+    executable(mounts + "cpu/a/b/cpu.cfs_period_us", "100000\n");
+    executable(mounts + "cpu/a/cpu.cfs_quota_us", "20000\n");
+    executable(mounts + "cpu/a/cpu.cfs_period_us", "100000\n");
+
+    assertThat(startOnLinux(Map.of()))
+        .contains("MaxRAM=512m", "ActiveProcessorCount=1", "TrimNative");
+  }
+
+  /** Starts a node on a machine with 16 GiB and 8 processors. */
+  private String startOnLinux(Map<String, String> others) throws Exception {
+    executable("root/proc/meminfo", "MemTotal: 16777216 kB\n");
+    executable("tools/nproc", "#!/bin/sh\necho 8\n");
+    Map<String, String> environment = new HashMap<>(others);
+    environment.put("PATH", folder.resolve("tools") + ":" + System.getenv("PATH"));
+    environment.put("CAIRN_CDS", "off");
+    String output = run("start", environment);
+    assertThat(output).as("no complaint of the shell").doesNotContain("cairn:");
+    return output;
   }
 
   @Test

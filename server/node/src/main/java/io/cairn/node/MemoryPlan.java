@@ -3,6 +3,7 @@ package io.cairn.node;
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.node.config.NodeConfig;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 
 /**
  * The memory that a node may use, in bytes. Excludes the log's mapped files and the system's file
@@ -55,9 +56,11 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
     return Math.max(LEAST_CACHE_BYTES, Math.min(available / 32, MOST_EMBEDDED_CACHE_BYTES));
   }
 
-  /** The memory of the machine, or the limit of the container in which the process runs. */
+  /** The memory of the machine, or the lowest limit of the cgroups in which the process runs. */
   static long machineBytes() {
-    return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+    return Math.min(
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize(),
+        Cgroups.memoryLimit(Path.of("/")));
   }
 
   long total() {
