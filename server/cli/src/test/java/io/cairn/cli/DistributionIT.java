@@ -118,9 +118,6 @@ class DistributionIT {
         .doesNotContain("org.apache.ratis");
   }
 
-  /**
-   * Half-sent requests can occupy all threads of the metrics server, but only for a limited time.
-   */
   @Test
   void requestsThatNeverEndDoNotKeepTheOthersFromTheirAnswers() throws Exception {
     List<Socket> halves = new ArrayList<>();

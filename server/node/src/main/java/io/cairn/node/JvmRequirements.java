@@ -10,7 +10,7 @@ import java.lang.reflect.Field;
 final class JvmRequirements {
 
   static final String ADD_MODULES =
-      "start java with --add-modules=java.se,jdk.httpserver,jdk.management,jdk.unsupported";
+      "start java with --add-modules=java.se,jdk.management,jdk.unsupported";
 
   private JvmRequirements() {}
 

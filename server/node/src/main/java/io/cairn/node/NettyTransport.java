@@ -3,6 +3,7 @@ package io.cairn.node;
 import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.LimitCounts;
+import io.cairn.node.peer.ConnectionLimit;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
 import io.cairn.node.request.PartialRequests;
@@ -15,6 +16,7 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import java.io.IOException;
 import java.util.List;
@@ -62,7 +64,7 @@ final class NettyTransport implements Transport {
             .addStreamTracerFactory(partial)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(() -> listen(security))
+            .channelFactory(listening(security))
             .directExecutor()
             .maxInboundMessageSize(config.limits().maxMessageBytes())
             .maxConcurrentCallsPerConnection(config.limits().maxCallsPerConnection())
@@ -77,13 +79,10 @@ final class NettyTransport implements Transport {
     server = builder.build().start();
   }
 
-  private ServerChannel listen(Security security) {
-    ServerChannel listening = TlsFiles.listening(security.tlsOrNull(), "client").newChannel();
+  private ChannelFactory<ServerChannel> listening(Security security) {
+    ChannelFactory<ServerChannel> unlimited = TlsFiles.listening(security.tlsOrNull(), "client");
     FileBudget budget = files;
-    if (budget != null) {
-      listening.pipeline().addFirst(new ConnectionLimit(budget));
-    }
-    return listening;
+    return budget == null ? unlimited : ConnectionLimit.of(unlimited, budget.clients());
   }
 
   @Override

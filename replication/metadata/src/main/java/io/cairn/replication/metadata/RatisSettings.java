@@ -116,7 +116,8 @@ final class RatisSettings {
         new RecipientCheck(
             peerId(options.self().nodeId()), group(options).getGroupId(), standsAside, onTerm);
     GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters, (server, services) -> server.intercept(acks).intercept(check));
+        parameters,
+        (server, services) -> ConnectionLimit.addTo(server).intercept(acks).intercept(check));
     Tls tls = options.tls();
     if (tls != null) {
       GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.own(), tls.trust(), true));

@@ -35,7 +35,6 @@ import picocli.CommandLine.Option;
 public final class StartCommand extends BaseCommand {
 
   private static final String NAME_SECONDS = "networkaddress.cache.ttl";
-  private static final String LIMIT_SECONDS = "5";
 
   @Option(
       names = "--config",
@@ -49,8 +48,6 @@ public final class StartCommand extends BaseCommand {
     LoadedConfig loaded = NodeSettings.load(spec, shell(), config);
     loaded.warnings().forEach(warning -> shell().err().println("cairn: " + warning));
     followNames();
-    limitHttp("sun.net.httpserver.maxReqTime");
-    limitHttp("sun.net.httpserver.maxRspTime");
     NodeLogging.on();
     NodeConfig.Cluster cluster = loaded.config().cluster();
     if (cluster != null) {
@@ -85,16 +82,6 @@ public final class StartCommand extends BaseCommand {
       System.setProperty(NAME_SECONDS, "5");
       Security.setProperty(NAME_SECONDS, "5");
       Security.setProperty("networkaddress.cache.negative.ttl", "1");
-    }
-  }
-
-  /**
-   * Ends connections to the metrics server on which a request, or the reading of its answer, never
-   * completes. The JDK offers only these process-wide system properties for that.
-   */
-  private static void limitHttp(String property) {
-    if (System.getProperty(property) == null) {
-      System.setProperty(property, LIMIT_SECONDS);
     }
   }
 

@@ -1,14 +1,12 @@
 package io.cairn.cli.ui;
 
 import com.google.common.net.InetAddresses;
-import com.sun.net.httpserver.Headers;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.cairn.api.Failure;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.node.metrics.HttpPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -19,7 +17,6 @@ import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -34,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PageServer implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
-  private static final int THREADS = 8;
   private static final int SECRET_BYTES = 16;
 
   /** Any port, because a tunnel may have another one. */
@@ -63,19 +59,19 @@ public final class PageServer implements AutoCloseable {
     }
   }
 
-  private final HttpServer server;
-  private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+  private final HttpPort server;
   private final ClusterSurvey cluster;
   private final KeyBrowser keys;
   private final String root;
 
-  private PageServer(HttpServer server, ClusterSurvey cluster, KeyBrowser keys) {
-    this.server = server;
+  private PageServer(int port, ClusterSurvey cluster, KeyBrowser keys) throws IOException {
     this.cluster = cluster;
     this.keys = keys;
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     root = "/" + HexFormat.of().formatHex(secret) + "/";
+    InetSocketAddress address = new InetSocketAddress(InetAddresses.forString(HOST), port);
+    server = new HttpPort(address, Executors.defaultThreadFactory(), this::onRequest);
   }
 
   /**
@@ -86,53 +82,44 @@ public final class PageServer implements AutoCloseable {
    */
   public static PageServer start(
       int port, CairnClient client, Function<String, CairnClient> connect) {
-    HttpServer server;
+    ClusterSurvey cluster = new ClusterSurvey(client, connect);
     try {
-      server = HttpServer.create(new InetSocketAddress(InetAddresses.forString(HOST), port), 0);
+      PageServer page = new PageServer(port, cluster, new KeyBrowser(client));
+      page.server.start();
+      return page;
     } catch (IOException e) {
+      cluster.close();
       throw CliException.failed(
           "Port " + port + " cannot be used: " + e.getMessage() + ". Choose another one.", e);
     }
-    PageServer page =
-        new PageServer(server, new ClusterSurvey(client, connect), new KeyBrowser(client));
-    server.createContext("/", page::onRequest);
-    server.setExecutor(page.threads);
-    server.start();
-    return page;
   }
 
   /** Returns the address of the page, with its secret. */
   public String address() {
-    return "http://" + HOST + ":" + server.getAddress().getPort() + root;
+    return "http://" + HOST + ":" + server.port() + root;
   }
 
-  private void onRequest(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      Answer answer = answer(exchange);
-      Headers headers = exchange.getResponseHeaders();
-      headers.set("Content-Type", answer.type + "; charset=utf-8");
-      headers.set("Content-Security-Policy", POLICY);
-      headers.set("X-Content-Type-Options", "nosniff");
-      headers.set("Referrer-Policy", "no-referrer");
-      headers.set("Cache-Control", "no-store");
-      byte[] body = answer.body.getBytes(StandardCharsets.UTF_8);
-      exchange.sendResponseHeaders(answer.code, body.length);
-      exchange.getResponseBody().write(body);
-    }
+  private void onRequest(HttpPort.Exchange exchange) throws IOException {
+    Answer answer = answer(exchange);
+    exchange.setHeader("Content-Security-Policy", POLICY);
+    exchange.setHeader("X-Content-Type-Options", "nosniff");
+    exchange.setHeader("Referrer-Policy", "no-referrer");
+    exchange.setHeader("Cache-Control", "no-store");
+    exchange.answer(answer.code, answer.type + "; charset=utf-8", answer.body);
   }
 
-  private Answer answer(HttpExchange exchange) throws IOException {
-    String path = exchange.getRequestURI().getRawPath();
-    String host = exchange.getRequestHeaders().getFirst("Host");
+  private Answer answer(HttpPort.Exchange exchange) throws IOException {
+    String path = exchange.uri().getRawPath();
+    String host = exchange.hostOrNull();
     if (host == null || !LOOPBACK.matcher(host).matches() || !hasSecret(path)) {
       return Answer.error(403, "Open the whole address that `cairn ui` has printed.");
     }
-    if (!exchange.getRequestMethod().equals("GET")) {
+    if (!exchange.method().equals("GET")) {
       return Answer.error(405, "The page only reads.");
     }
     String name = path.substring(root.length());
     try {
-      Map<String, String> query = parse(exchange.getRequestURI().getRawQuery());
+      Map<String, String> query = parse(exchange.uri().getRawQuery());
       return switch (name) {
         case "cluster" -> Answer.json(cluster.report());
         case "keys" -> Answer.json(keys.list(query));
@@ -184,8 +171,7 @@ public final class PageServer implements AutoCloseable {
 
   @Override
   public void close() {
-    server.stop(0);
-    threads.shutdownNow();
+    server.close();
     cluster.close();
   }
 }

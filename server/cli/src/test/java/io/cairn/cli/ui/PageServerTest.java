@@ -72,6 +72,24 @@ class PageServerTest {
   }
 
   @Test
+  void idleConnectionsMakeRoomForThePage() throws IOException {
+    List<Socket> idle = new ArrayList<>();
+    try {
+      for (int i = 0; i < 40; i++) {
+        idle.add(new Socket(page.getHost(), page.getPort()));
+      }
+
+      assertThat(get("")).startsWith("HTTP/1.1 200");
+      idle.get(0).setSoTimeout(1_000); // it was closed before the page's connection was accepted
+      assertThat(idle.get(0).getInputStream().read()).isEqualTo(-1);
+    } finally {
+      for (Socket socket : idle) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
   void onlyTheWholeAddressOnLoopbackIsServed() throws IOException {
     assertThat(get("")).startsWith("HTTP/1.1 200").contains("default-src 'none'", "<title>");
     assertThat(request("GET", page.getPath(), "localhost:1")).startsWith("HTTP/1.1 200");

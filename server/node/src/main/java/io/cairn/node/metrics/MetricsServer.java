@@ -1,16 +1,13 @@
 package io.cairn.node.metrics;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -23,11 +20,13 @@ public final class MetricsServer implements AutoCloseable {
   private static final String TEXT = "text/plain; charset=utf-8";
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
-  /** More than one, so that a slow client does not delay the others. */
-  private static final int THREADS = 4;
+  /** An answer with the metrics may take megabytes. Probes never wait for a scrape. */
+  private static final int MOST_SCRAPES = 4;
 
-  private final HttpServer server;
-  private final ExecutorService executor;
+  private static final long SCRAPE_WAIT_SECONDS = 2;
+
+  private final Semaphore scrapes = new Semaphore(MOST_SCRAPES, true);
+  private final HttpPort server;
 
   /**
    * @param dead reasons why the process needs a restart; empty if it needs none
@@ -42,8 +41,23 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<List<String>> dead,
       Supplier<List<String>> notServing,
       Function<Boolean, List<String>> unready) {
+    HttpPort.Handler handler =
+        exchange -> {
+          String path = exchange.uri().getPath();
+          if (path.startsWith("/metrics")) {
+            scrape(exchange, metrics);
+          } else if (path.startsWith("/livez")) {
+            answer(exchange, dead.get());
+          } else if (path.startsWith("/servez")) {
+            answer(exchange, notServing.get());
+          } else if (path.startsWith("/readyz")) {
+            answer(exchange, unready.apply("strict".equals(exchange.uri().getQuery())));
+          } else {
+            exchange.answer(404, TEXT, "The paths are /metrics, /livez, /servez and /readyz.\n");
+          }
+        };
     try {
-      server = HttpServer.create(address.resolve(), 16);
+      server = new HttpPort(address.resolve(), threads, handler);
     } catch (IOException | RuntimeException failed) {
       throw new NodeStartException(
           "The address metrics-listen ("
@@ -54,43 +68,36 @@ public final class MetricsServer implements AutoCloseable {
               + AddressAdvice.cure("metrics-listen", address, "Choose another one, or off."),
           failed);
     }
-    server.createContext("/metrics", exchange -> answer(exchange, 200, PROMETHEUS, metrics.get()));
-    server.createContext("/livez", exchange -> answer(exchange, dead.get()));
-    server.createContext("/servez", exchange -> answer(exchange, notServing.get()));
-    server.createContext(
-        "/readyz",
-        exchange ->
-            answer(exchange, unready.apply("strict".equals(exchange.getRequestURI().getQuery()))));
-    executor = Executors.newFixedThreadPool(THREADS, threads);
-    server.setExecutor(executor);
     server.start();
   }
 
-  private static void answer(HttpExchange exchange, List<String> problems) throws IOException {
-    if (problems.isEmpty()) {
-      answer(exchange, 200, TEXT, "ok\n");
-    } else {
-      answer(exchange, 503, TEXT, String.join("\n", problems) + "\n");
+  private void scrape(HttpPort.Exchange exchange, Supplier<String> metrics)
+      throws IOException, InterruptedException {
+    if (!scrapes.tryAcquire(SCRAPE_WAIT_SECONDS, TimeUnit.SECONDS)) {
+      exchange.answer(503, TEXT, "Too many scrapes run at once.\n");
+      return;
+    }
+    try {
+      exchange.answer(200, PROMETHEUS, metrics.get());
+    } finally {
+      scrapes.release();
     }
   }
 
-  private static void answer(HttpExchange exchange, int code, String type, String text)
-      throws IOException {
-    try (exchange) {
-      byte[] body = text.getBytes(StandardCharsets.UTF_8);
-      exchange.getResponseHeaders().set("Content-Type", type);
-      exchange.sendResponseHeaders(code, body.length);
-      exchange.getResponseBody().write(body);
+  private static void answer(HttpPort.Exchange exchange, List<String> problems) throws IOException {
+    if (problems.isEmpty()) {
+      exchange.answer(200, TEXT, "ok\n");
+    } else {
+      exchange.answer(503, TEXT, String.join("\n", problems) + "\n");
     }
   }
 
   public int port() {
-    return server.getAddress().getPort();
+    return server.port();
   }
 
   @Override
   public void close() {
-    server.stop(0);
-    executor.shutdown();
+    server.close();
   }
 }

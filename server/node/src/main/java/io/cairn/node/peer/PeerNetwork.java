@@ -5,6 +5,7 @@ import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.upkeep.FileBudget;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
@@ -115,7 +116,9 @@ public final class PeerNetwork implements AutoCloseable {
           NettyServerBuilder.forAddress(address.resolve(), TlsFiles.ofPeerPort(tls))
               .bossEventLoopGroup(channels.loops())
               .workerEventLoopGroup(channels.loops())
-              .channelFactory(TlsFiles.listening(tls, "peer"))
+              .channelFactory(
+                  ConnectionLimit.of(
+                      TlsFiles.listening(tls, "peer"), FileBudget.ofThisProcess().newPeerTable()))
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES)
               .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

@@ -1,12 +1,12 @@
 package io.cairn.node.upkeep;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.cairn.files.ConnectionTable;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import java.lang.management.ManagementFactory;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,12 +31,15 @@ public final class FileBudget {
   /** Stays free for the files that the node opens until the next check. */
   private static final int SPARE_FILES = 100;
 
+  /** The most connections of the metadata port and the metrics port together. */
+  private static final int SMALL_PORT_FILES = 64 + 32;
+
   private final long limit;
   private final LongSupplier open;
   private volatile @Nullable String problem;
-  private final AtomicInteger connections = new AtomicInteger();
-  private final AtomicInteger refused = new AtomicInteger();
   private volatile long mostConnections;
+  private final ConnectionTable clients = new ConnectionTable(() -> mostConnections);
+  private long overflows;
 
   FileBudget(long limit, LongSupplier open) {
     this.limit = limit;
@@ -59,26 +62,24 @@ public final class FileBudget {
     }
   }
 
-  /**
-   * Takes a file for a client's connection. Returns false if the node needs the rest itself. Any
-   * thread.
-   */
-  public boolean tryConnect() {
-    if (connections.incrementAndGet() <= mostConnections) {
-      return true;
-    }
-    connections.decrementAndGet();
-    refused.incrementAndGet();
-    return false;
+  /** The connections of the client port. They get the files that the node does not need itself. */
+  public ConnectionTable clients() {
+    return clients;
   }
 
-  public void onDisconnected() {
-    connections.decrementAndGet();
+  /** Returns a table for the connections of the peer port. Each other node needs a few. */
+  public ConnectionTable newPeerTable() {
+    return new ConnectionTable(this::mostPeerConnections);
+  }
+
+  private long mostPeerConnections() {
+    return Math.max(128, Math.min(limit / 8, 1_024));
   }
 
   /** A node whose limit is too low for its shards still takes some clients. */
   private long mostConnections(int shards, long ownFiles) {
-    return Math.max(limit / 16, limit - Math.max(neededFiles(shards), ownFiles + SPARE_FILES));
+    long spare = SPARE_FILES + SMALL_PORT_FILES + mostPeerConnections();
+    return Math.max(limit / 16, limit - Math.max(neededFiles(shards), ownFiles + spare));
   }
 
   private static long neededFiles(int shards) {
@@ -90,7 +91,7 @@ public final class FileBudget {
     long left = limit - NODE_FILES - (long) SHARD_FILES * shards;
     // At least half is left for clients. A power of two seldom changes, and each change writes a
     // file.
-    long forTables = Math.max(0, Math.min(left / 2, left - connections.get()));
+    long forTables = Math.max(0, Math.min(left / 2, left - clients.size()));
     long share = Math.max(LEAST_TABLE_FILES, Long.highestOneBit(forTables / shards));
     return (int) Math.min(Integer.MAX_VALUE, share);
   }
@@ -106,8 +107,9 @@ public final class FileBudget {
     }
     long needed = neededFiles(shards);
     long used = open.getAsLong();
-    mostConnections = mostConnections(shards, used - connections.get());
-    int turnedAway = refused.getAndSet(0);
+    mostConnections = mostConnections(shards, used - clients.size());
+    long turnedAway = clients.overflows() - overflows;
+    overflows += turnedAway;
     String found =
         needed <= limit && used <= limit / 10 * 9 && turnedAway == 0
             ? null
@@ -122,7 +124,7 @@ public final class FileBudget {
                 + " shards and one more for each connection. "
                 + (turnedAway == 0
                     ? "It stops if they run out"
-                    : "It refuses connections beyond " + mostConnections)
+                    : "It closes or refuses connections beyond " + mostConnections)
                 + ": raise the"
                 + " limit (ulimit -n, LimitNOFILE), and restart it.";
     if (found != null && problem == null) {

@@ -2,6 +2,7 @@ package io.cairn.node.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.files.ConnectionTable;
 import io.cairn.storage.KeyValueStore;
 import java.lang.reflect.Proxy;
 import java.util.Collections;
@@ -47,17 +48,48 @@ class FileBudgetTest {
   @Test
   void connectionsNeverTakeTheFilesThatTheNodeNeeds() {
     FileBudget budget = new FileBudget(1_024, open::get);
-    assertThat(IntStream.range(0, 900).filter(client -> budget.tryConnect()).count())
+    List<Busy> clients = IntStream.range(0, 900).mapToObj(Busy::new).toList();
+    assertThat(clients.stream().filter(client -> budget.clients().admit(client, 0)).count())
         .isEqualTo(599);
     open.addAndGet(599);
     budget.check(stores(1));
     assertThat(share).isEqualTo(FileBudget.LEAST_TABLE_FILES);
     assertThat(budget.problemOrNull()).contains("refuses connections beyond 599");
 
-    budget.onDisconnected();
-    assertThat(budget.tryConnect()).isTrue();
+    budget.clients().onClosed(clients.get(0));
+    assertThat(budget.clients().admit(clients.get(899), 0)).isTrue();
     budget.check(stores(1));
     assertThat(budget.problemOrNull()).isNull();
+  }
+
+  @Test
+  void clientsLeaveRoomForTheOtherPorts() {
+    FileBudget budget = new FileBudget(1_024, open::get);
+    open.set(400);
+    budget.check(stores(1));
+    ConnectionTable peers = budget.newPeerTable();
+    for (int i = 0; i < 1_024; i++) {
+      budget.clients().admit(new Busy(i), 0);
+      peers.admit(new Busy(i), 0);
+    }
+    assertThat(open.get() + budget.clients().size() + peers.size() + 64 + 32).isLessThan(1_024);
+  }
+
+  private record Busy(int number) implements ConnectionTable.Connection {
+    @Override
+    public int lastCall() {
+      return 1;
+    }
+
+    @Override
+    public boolean hasOpenCall() {
+      return true;
+    }
+
+    @Override
+    public void close() {
+      throw new AssertionError("a connection in use was closed");
+    }
   }
 
   private List<KeyValueStore> stores(int count) {

@@ -1,0 +1,104 @@
+package io.cairn.files;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the connections of one port, because each takes a file descriptor. On a full port a new
+ * connection replaces an idle one, so that idle connections cannot lock out a probe or a peer. It
+ * is refused only if none is idle. While there is room, the table closes nothing. Thread-safe.
+ */
+public final class ConnectionTable {
+  /** A connection that has made calls counts as idle when it was seen without any for this long. */
+  static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Bounds the search for an idle connection. The next search continues where this one ends. */
+  private static final int MOST_LOOKS = 1_024;
+
+  /** An accepted connection. The table asks about its calls only while the port is full. */
+  public interface Connection {
+    /** Returns a number that changes with each call, and is 0 before the first. */
+    int lastCall();
+
+    boolean hasOpenCall();
+
+    /** Closes it without waiting for the other side. */
+    void close();
+  }
+
+  private record Sighting(int lastCall, long sinceNanos) {}
+
+  private final LongSupplier limit;
+
+  /** The connections on which no call has been seen, oldest first. */
+  private final Set<Connection> unused = new LinkedHashSet<>();
+
+  private final Map<Connection, Sighting> used = new LinkedHashMap<>();
+  private long overflows;
+
+  public ConnectionTable(LongSupplier limit) {
+    this.limit = limit;
+  }
+
+  /** Adds the connection, and closes another if the port is full. Returns false if none is idle. */
+  public boolean admit(Connection connection, long nowNanos) {
+    Connection idle = null;
+    synchronized (this) {
+      if (size() >= limit.getAsLong()) {
+        overflows++;
+        idle = removeIdleOrNull(nowNanos);
+        if (idle == null) {
+          return false;
+        }
+      }
+      unused.add(connection);
+    }
+    if (idle != null) {
+      idle.close();
+    }
+    return true;
+  }
+
+  private @Nullable Connection removeIdleOrNull(long nowNanos) {
+    while (!unused.isEmpty()) {
+      Connection oldest = unused.iterator().next();
+      unused.remove(oldest);
+      int lastCall = oldest.lastCall();
+      if (lastCall == 0) {
+        return oldest;
+      }
+      used.put(oldest, new Sighting(lastCall, nowNanos));
+    }
+    for (int looks = Math.min(MOST_LOOKS, used.size()); looks > 0; looks--) {
+      Connection next = used.keySet().iterator().next();
+      Sighting seen = used.remove(next);
+      int lastCall = next.lastCall();
+      if (seen == null || seen.lastCall != lastCall || next.hasOpenCall()) {
+        seen = new Sighting(lastCall, nowNanos);
+      } else if (nowNanos - seen.sinceNanos >= IDLE_NANOS) {
+        return next;
+      }
+      used.put(next, seen);
+    }
+    return null;
+  }
+
+  public synchronized void onClosed(Connection connection) {
+    unused.remove(connection);
+    used.remove(connection);
+  }
+
+  public synchronized int size() {
+    return unused.size() + used.size();
+  }
+
+  /** Returns how many connections have found the port full. */
+  public synchronized long overflows() {
+    return overflows;
+  }
+}
