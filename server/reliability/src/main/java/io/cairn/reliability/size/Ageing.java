@@ -25,30 +25,26 @@ import java.util.stream.Stream;
 /**
  * A cluster that ages. Three nodes hold much more than their memory, and serve a {@link DailyLoad},
  * {@link SlowReaders} and a continuous backup. One reboots, and one is replaced. The run fails if a
- * call fails, if one of the {@link Trends} keeps growing, or if a restore differs from the data.
+ * call fails, if one of the {@link Trends} keeps growing or stays high, or if a restore differs
+ * from the data.
  */
 public final class Ageing {
   private static final int SAMPLE_MILLIS = 10_000;
   private static final int REBOOT_MILLIS = 30_000;
   private static final int CUT_SECONDS = 15;
 
-  /** The gauges that measure a backlog, each with the difference that is only noise. */
-  private static final Map<String, Double> BACKLOGS =
-      Map.of(
-          "cairn_expiry_lag_seconds",
-          1.0,
-          "cairn_follower_lag_seconds",
-          1.0,
-          "cairn_store_backlog",
-          4.0,
-          "cairn_feeds_lag_operations",
-          100_000.0,
-          "cairn_feeds_unsent_bytes",
-          1e6,
-          "cairn_in_flight_bytes",
-          1e7,
-          "cairn_backup_age_seconds",
-          (double) CUT_SECONDS);
+  /** A gauge, the difference that is only noise, and the level above which it must not stay. */
+  private record Backlog(String gauge, double noise, double ceiling) {}
+
+  private static final List<Backlog> BACKLOGS =
+      List.of(
+          new Backlog("cairn_expiry_lag_seconds", 1, 10),
+          new Backlog("cairn_follower_lag_seconds", 1, 5),
+          new Backlog("cairn_store_backlog", 4, 8),
+          new Backlog("cairn_feeds_lag_operations", 100_000, 1_000_000),
+          new Backlog("cairn_feeds_unsent_bytes", 1e6, 32e6),
+          new Backlog("cairn_in_flight_bytes", 1e7, 32e6),
+          new Backlog("cairn_backup_age_seconds", CUT_SECONDS, 4 * CUT_SECONDS));
 
   private final LimitedCluster cluster;
   private final Trends trends = new Trends();
@@ -148,7 +144,7 @@ public final class Ageing {
     readers.finish();
     wrong.addAll(load.failures());
     wrong.addAll(readers.failures());
-    trends.growing().forEach(name -> wrong.add(name + " keeps growing"));
+    wrong.addAll(trends.findings());
     tell(load.answered() + " operations; the medians of the four quarters:\n" + trends.table());
   }
 
@@ -180,8 +176,10 @@ public final class Ageing {
           .metrics(node.id())
           .forEach((name, values) -> backlogs.merge(name, values.getMax(), Math::max));
     }
-    BACKLOGS.forEach(
-        (name, noise) -> trends.add(name, noise, Objects.requireNonNull(backlogs.get(name), name)));
+    for (Backlog backlog : BACKLOGS) {
+      double value = Objects.requireNonNull(backlogs.get(backlog.gauge), backlog.gauge);
+      trends.add(backlog.gauge, backlog.noise, backlog.ceiling, value);
+    }
     tell(
         "p99 "
             + Math.round(p99Millis)

@@ -9,19 +9,46 @@ import java.util.TreeMap;
 
 /** Samples of figures that must level off under a steady load. One thread. */
 final class Trends {
-  private static final double MOST_GROWTH = 1.25;
+  /** The share by which a figure may grow in half of a long run. */
+  private static final double MOST_GROWTH = 0.05;
 
-  private record Series(double noise, List<Double> samples) {
+  /** Fewer samples tell a leak from a warm-up less well, so they allow more in proportion. */
+  private static final double SAMPLES_OF_A_LONG_RUN = 90;
+
+  private record Series(double noise, double ceiling, List<Double> samples) {
     /** The median passes over a restart or a large compaction. */
     double median(int quarter) {
-      List<Double> part =
-          samples.subList(samples.size() * (quarter - 1) / 4, samples.size() * quarter / 4);
-      return part.stream().sorted().skip(part.size() / 2).findFirst().orElse(0.0);
+      return middle(samples.subList(start(quarter), start(quarter + 1)));
     }
 
-    /** The first quarter is left to caches and logs, which fill up. */
+    private int start(int quarter) {
+      return samples.size() * (quarter - 1) / 4;
+    }
+
+    /** The growth per sample from this quarter on: the median over all pairs (Theil-Sen). */
+    double slope(int quarter) {
+      List<Double> slopes = new ArrayList<>();
+      for (int from = start(quarter); from < samples.size(); from++) {
+        for (int to = from + 1; to < samples.size(); to++) {
+          slopes.add((samples.get(to) - samples.get(from)) / (to - from));
+        }
+      }
+      return middle(slopes);
+    }
+
+    /** The first quarter is left to caches and logs. A leak also goes on in the second half. */
     boolean grows() {
-      return Double.isNaN(median(4)) || median(4) > MOST_GROWTH * median(2) + noise;
+      double share = MOST_GROWTH * Math.max(1, SAMPLES_OF_A_LONG_RUN / samples.size());
+      double growth = Math.min(slope(2), slope(3)) * samples.size() / 2;
+      return Double.isNaN(median(4)) || growth > share * median(2) + noise;
+    }
+
+    boolean isTooHigh() {
+      return Math.max(median(3), median(4)) > ceiling;
+    }
+
+    private static double middle(List<Double> values) {
+      return values.stream().sorted().skip(values.size() / 2).findFirst().orElse(0.0);
     }
   }
 
@@ -31,14 +58,30 @@ final class Trends {
    * @param noise a difference that means nothing, in the figure's unit
    */
   void add(String name, double noise, double value) {
-    all.computeIfAbsent(name, unused -> new Series(noise, new ArrayList<>())).samples.add(value);
+    add(name, noise, Double.POSITIVE_INFINITY, value);
   }
 
-  List<String> growing() {
-    return all.entrySet().stream()
-        .filter(entry -> entry.getValue().grows())
-        .map(Map.Entry::getKey)
-        .toList();
+  /**
+   * @param ceiling the level above which the figure must not stay, even if it does not grow
+   */
+  void add(String name, double noise, double ceiling, double value) {
+    all.computeIfAbsent(name, unused -> new Series(noise, ceiling, new ArrayList<>()))
+        .samples
+        .add(value);
+  }
+
+  /** Returns a sentence for each figure that grows or stays too high. */
+  List<String> findings() {
+    List<String> findings = new ArrayList<>();
+    all.forEach(
+        (name, series) -> {
+          if (series.grows()) {
+            findings.add(name + " keeps growing");
+          } else if (series.isTooHigh()) {
+            findings.add(name + " stays above " + series.ceiling);
+          }
+        });
+    return findings;
   }
 
   /** Returns the median of each quarter, and the largest sample. */
