@@ -14,6 +14,7 @@ import io.cairn.backup.files.Run;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.files.Target;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnClientBuilder;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.releases.Recording;
@@ -60,11 +61,6 @@ class ContinuousBackupTest {
     node = TestNodes.start(folder.resolve("data"));
     port = node.ports().client();
     put("a");
-    client =
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + port)
-            .deadline(Duration.ofSeconds(1))
-            .build();
     cutter =
         new Cutter(
             address ->
@@ -105,12 +101,23 @@ class ContinuousBackupTest {
           }
         };
     directory = new BackupDirectory(target, clock, said::add);
+    followWith(CairnClient.builder().deadline(MINUTE));
+  }
+
+  private void followWith(CairnClientBuilder options) {
+    client = options.endpoints("127.0.0.1:" + port).build();
     follow =
         new ContinuousBackup(
             directory,
             client,
             cutter,
             new ContinuousBackup.Schedule(MINUTE, Duration.ofDays(1), Duration.ofMillis(1)));
+  }
+
+  private void followInsteadWith(CairnClientBuilder options) {
+    follow.close();
+    client.close();
+    followWith(options);
   }
 
   @AfterEach
@@ -154,6 +161,8 @@ class ContinuousBackupTest {
 
   @Test
   void itWaitsAtItsStartAndKeepsWhatAnOldCopyOfTheNodeLacks() throws Exception {
+    // A closed port uses up the attempts at once, and a running node has all the time it needs.
+    followInsteadWith(CairnClient.builder().deadline(MINUTE).requestTimeout(MINUTE).maxAttempts(2));
     directory.keepAtLeast(1);
     node.close();
     Path data = folder.resolve("data");
@@ -177,6 +186,8 @@ class ContinuousBackupTest {
 
   @Test
   void itContinuesWhenTheNodeGrowsIntoACluster() throws Exception {
+    // Calls must time out while there is no quorum. Any other timeout only costs another step.
+    followInsteadWith(CairnClient.builder().deadline(Duration.ofSeconds(1)));
     String alone = nextCut().name();
     node.close();
     String members = threeMembers();

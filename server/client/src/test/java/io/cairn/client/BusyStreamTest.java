@@ -3,7 +3,6 @@ package io.cairn.client;
 import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.v1.PipelineLimits;
 import io.cairn.v1.PutRequest;
@@ -64,7 +63,19 @@ class BusyStreamTest {
   }
 
   @Test
-  void theWaitInTheClientIsNoTimeoutWhileTheNodeAnswers() {
+  void theWaitInTheClientIsNoTimeoutWhileTheNodeAnswers() throws IOException {
+    // If the machine stalls the node, the client is right to retry, so that round shows nothing.
+    for (int round = 1; answerSixtyPutsSlowly() >= 900_000_000; round++) {
+      assertThat(round).as("rounds in which the machine has stalled").isLessThan(20);
+      stop();
+      held.clear();
+      start();
+    }
+    assertThat(node.writeIds).hasSize(61).allMatch(id -> id.getAttempt() <= 1);
+  }
+
+  /** Returns the longest time between two answers, in nanoseconds. */
+  private long answerSixtyPutsSlowly() {
     AtomicLong answeredNanos = new AtomicLong(System.nanoTime());
     AtomicLong longestSilenceNanos = new AtomicLong();
     List<CompletableFuture<?>> puts = queuePuts(60, 60);
@@ -85,8 +96,7 @@ class BusyStreamTest {
             });
 
     assertThat(puts).noneMatch(CompletableFuture::isCompletedExceptionally);
-    assumeTrue(longestSilenceNanos.get() < 900_000_000, "the machine has not stalled the node");
-    assertThat(node.writeIds).hasSize(61).allMatch(id -> id.getAttempt() <= 1);
+    return longestSilenceNanos.get();
   }
 
   @Test

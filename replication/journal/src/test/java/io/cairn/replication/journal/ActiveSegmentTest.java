@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import net.openhft.chronicle.bytes.Bytes;
+import net.openhft.chronicle.core.OS;
 import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueue;
 import net.openhft.chronicle.wire.DocumentContext;
@@ -149,7 +150,7 @@ final class ActiveSegmentTest {
         segment.append(record, 0);
         segment.force();
       }
-      assertThat((dirtiedBytes() - before) / records).isLessThan(2 * Disk.PAGE_BYTES);
+      assertThat((dirtiedBytes() - before) / records).isLessThan(2L * OS.pageSize());
     }
   }
 
@@ -173,7 +174,7 @@ final class ActiveSegmentTest {
         segment.append(record, 0);
         segment.force();
       }
-      assertThat((dirtiedBytes() - before) / records).isLessThan(2 * Disk.PAGE_BYTES);
+      assertThat((dirtiedBytes() - before) / records).isLessThan(2L * OS.pageSize());
     }
   }
 
@@ -182,9 +183,8 @@ final class ActiveSegmentTest {
         new ProcessBuilder("dd", "of=" + file, "oflag=nocache", "conv=notrunc", "count=0")
             .redirectErrorStream(true)
             .start();
-    assertThat(new String(dd.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-        .contains("copied");
-    assertThat(dd.waitFor()).isZero();
+    String said = new String(dd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assumeTrue(dd.waitFor() == 0, "only GNU dd drops a file from the cache: " + said);
   }
 
   /** Uses the real disk, because the disk of the other tests forces nothing. */
