@@ -44,12 +44,8 @@ public final class Driver {
         "power-cut-xfs",
         "failed-sync",
         "restarts",
-        "growth",
         "small-heaps",
-        "machines",
-        "overload",
-        "scaling",
-        "relief"
+        "overload"
       })
   int withRuns(
       @Parameters(paramLabel = "RUNS") int runs,
@@ -66,12 +62,8 @@ public final class Driver {
           case "power-cut-xfs" -> print(name, PowerCuts.run(experiment, "xfs", runs));
           case "failed-sync" -> print(name, FailedSyncs.run(experiment, runs));
           case "restarts" -> Restarts.run(experiment, runs);
-          case "growth" -> Growth.run(experiment);
           case "small-heaps" -> SmallHeaps.run(experiment, runs);
-          case "machines" -> SixMachines.run(experiment);
           case "overload" -> Overload.run(experiment.cairn(), experiment.directory());
-          case "scaling" -> Scaling.run(experiment);
-          case "relief" -> Relief.run(experiment);
           default -> throw new IllegalArgumentException("unknown experiment " + name);
         };
     return good ? 0 : 1;
