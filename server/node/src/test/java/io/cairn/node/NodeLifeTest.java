@@ -168,16 +168,18 @@ class NodeLifeTest {
 
   @Test
   void aHostThatNobodyKnowsIsTold() {
-    Map<String, String> listen = Map.of("listen", "no.such.host.invalid:0", "insecure", "true");
+    // DNS cannot encode so long a label, so not even a resolver that knows all names is asked.
+    String host = "x".repeat(64) + ".invalid";
+    Map<String, String> listen = Map.of("listen", host + ":0", "insecure", "true");
     assertThatThrownBy(() -> TestNodes.start(directory, listen))
         .isInstanceOf(NodeStartException.class)
-        .hasMessageContaining("listen (no.such.host.invalid:0)")
-        .hasMessageContaining("knows no host no.such.host.invalid");
-    Map<String, String> metrics = Map.of("metrics-listen", "no.such.host.invalid:0");
+        .hasMessageContaining("listen (" + host + ":0)")
+        .hasMessageContaining("knows no host " + host);
+    Map<String, String> metrics = Map.of("metrics-listen", host + ":0");
     assertThatThrownBy(() -> TestNodes.start(directory, metrics))
         .isInstanceOf(NodeStartException.class)
-        .hasMessageContaining("metrics-listen (no.such.host.invalid:0)")
-        .hasMessageContaining("knows no host no.such.host.invalid");
+        .hasMessageContaining("metrics-listen (" + host + ":0)")
+        .hasMessageContaining("knows no host " + host);
   }
 
   @Test
