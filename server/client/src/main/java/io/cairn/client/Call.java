@@ -63,6 +63,9 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   private @Nullable FailureStatus lastFailure;
   private @Nullable Node answeredBy;
 
+  /** The budget of the node that last refused this call as overloaded. */
+  private @Nullable RetryBudget budget;
+
   /** The attempt under way; null between attempts. */
   private volatile @Nullable Exchange exchange;
 
@@ -299,6 +302,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     }
     route.onAnswer(header, Rpc.positionsOrNull(answer));
     answeredBy = node;
+    node.retryBudget().onSuccess();
     client.leave();
     if (route.isToLeader()) {
       client.waiting().onLeaderAnswered(route);
@@ -403,7 +407,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     if (node != null) {
       client.detours().onFailure(node, failure);
     }
-    if (!mayRetry(failure)) {
+    if (!isWithinBudget(node, failure) || !mayRetry(failure)) {
       if (client.isLastHop() && Failures.isLost(failure)) {
         client.cluster().refresh(); // for the next call
       }
@@ -419,6 +423,15 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     } else {
       fail(failure, cause);
     }
+  }
+
+  /** Urgent calls need no budget: they are few, and a lock is lost without them. */
+  private boolean isWithinBudget(@Nullable Node node, FailureStatus failure) {
+    if (node == null || isUrgent || failure.failure() != Failure.OVERLOADED) {
+      return true;
+    }
+    budget = node.retryBudget();
+    return budget.onRefusal(client.timer().nanoTime());
   }
 
   /** True if another attempt is safe and within the limit of attempts. */
@@ -443,6 +456,11 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private void fail(FailureStatus failure, @Nullable Throwable cause) {
     client.leave();
+    if (budget != null
+        && (failure.failure() == Failure.OVERLOADED
+            || failure.failure() == Failure.DEADLINE_EXCEEDED)) {
+      budget.onFailure();
+    }
     FailureStatus told =
         rpc.retryRule().isWrite() ? failure.withWriteOutcome(finalOutcome(failure)) : failure;
     long spentNanos = client.timer().nanoTime() - startNanos;

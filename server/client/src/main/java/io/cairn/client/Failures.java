@@ -81,6 +81,13 @@ final class Failures {
     return FailureStatus.ofRead(Failure.CLIENT_CLOSED, "The client was closed meanwhile.");
   }
 
+  /** The refusal of a request by a standing queue in the client. */
+  static FailureStatus shed(String node) {
+    return FailureStatus.ofRead(
+        Failure.OVERLOADED,
+        "More calls wait in this client than " + node + " answers in time: try again later.");
+  }
+
   static FailureStatus noAnswer(String node) {
     return FailureStatus.ofRead(Failure.DEADLINE_EXCEEDED, "No answer from " + node + " in time.");
   }

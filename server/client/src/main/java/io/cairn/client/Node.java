@@ -69,6 +69,7 @@ final class Node {
 
   private volatile Pulse pulse = new Pulse(this);
   private final Uploads uploads = new Uploads();
+  private final RetryBudget retryBudget = new RetryBudget();
   private final AtomicInteger watches = new AtomicInteger();
 
   /** The channels to former addresses, while they finish their calls. */
@@ -137,6 +138,10 @@ final class Node {
 
   Uploads uploads() {
     return uploads;
+  }
+
+  RetryBudget retryBudget() {
+    return retryBudget;
   }
 
   boolean hasAddress() {

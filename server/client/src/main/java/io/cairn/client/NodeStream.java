@@ -6,6 +6,7 @@ import io.cairn.api.CombiningQueue;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
+import io.cairn.api.StandingQueue;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
@@ -21,7 +22,6 @@ import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
  * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
  * not time out while the node keeps answering those ahead of it, and a write does not while the
- * connection has a {@link Pulse}.
+ * connection has a {@link Pulse}. A queue that stands refuses operations ({@link StandingQueue}).
  */
 final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -51,6 +51,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private static final long MAX_UNANSWERED_BYTES = 16 << 20;
 
   private static final long MILLI_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** A shorter wait in the queue is ignored. */
+  private static final long BRIEF_NANOS = 10 * MILLI_NANOS;
 
   /**
    * Uses the smallest on-ready threshold, so the stream is not ready until the network has accepted
@@ -65,8 +68,11 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private final CombiningQueue<Operation<?>> outgoing = new CombiningQueue<>(this::write);
   private final Map<Long, Operation<?>> unanswered = new ConcurrentHashMap<>();
 
-  /** The operations that left the queue too late to be answered. They time out unsent. */
-  private final Set<Operation<?>> skipped = ConcurrentHashMap.newKeySet();
+  /** Observes the operations that start while {@link #isBacklogged}. Guarded by itself. */
+  private final StandingQueue backlog = new StandingQueue();
+
+  /** True if the last operation had to wait. Until then, callers share no lock. */
+  private volatile boolean isBacklogged;
 
   private final AtomicLong unansweredBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
@@ -79,7 +85,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   /** The id of an answered operation. All operations with lower ids have reached the node. */
   private volatile long answeredId;
 
-  /** The time from departure to answer, of the last operation that was answered. */
+  /** The time from departure to answer, of the last operation that succeeded. */
   private volatile long latencyNanos;
 
   private volatile boolean started;
@@ -108,8 +114,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   /** Lists the queue first, so that an operation that leaves it meanwhile is not missed. */
   private Iterable<Operation<?>> operations() {
-    skipped.removeIf(Operation::isOver);
-    return Iterables.concat(outgoing.waiting(), unanswered.values(), skipped);
+    return Iterables.concat(outgoing.waiting(), unanswered.values());
   }
 
   boolean isOpen() {
@@ -161,6 +166,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     private final Function<PipelineAnswer, @Nullable A> reader;
     private final Call<?, A, ?> caller;
     private long departedNanos; // published by the map of unanswered operations
+    private long ticket = -1; // in the backlog, unless negative; published by the queue
     private volatile boolean departed;
     private volatile boolean over;
 
@@ -182,23 +188,57 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     @Override
     public void start() {
+      if (isBacklogged && !enterBacklog()) {
+        if (endNow()) {
+          caller.onFailure(node, Failures.shed(node.name()), null, false);
+        }
+        return;
+      }
       outgoing.add(this);
       deadlines.watch(deadlineNanos);
       sendSoon();
     }
 
-    /** See {@link SingleExchange#leaveQueue}. Answers move the queue, so they serve as a clock. */
-    boolean isTooLate() {
-      long nowNanos = heardNanos;
-      return latestDeadlineNanos - nowNanos < Math.min(latencyNanos * 3 / 2, nowNanos - startNanos)
-          && !unanswered.isEmpty();
+    private boolean enterBacklog() {
+      synchronized (backlog) {
+        if (backlog.refuses(bytes, latestDeadlineNanos - startNanos - latencyNanos)) {
+          return false;
+        }
+        ticket = backlog.enter(bytes);
+        return true;
+      }
     }
 
-    /** Called just before the request is sent. Returns false if the exchange has already ended. */
-    boolean depart() {
-      departedNanos = startNanos + Math.max(0, heardNanos - startNanos);
-      departed = true; // set first, so that any later failure treats the request as sent
-      return !over;
+    /** Called when its turn has come. Returns false if the exchange has already ended. */
+    boolean depart(long nowNanos) {
+      departedNanos = nowNanos;
+      departed = !over; // set first, so that any later failure treats the request as sent
+      boolean isSent = !over;
+      if (ticket >= 0) {
+        synchronized (backlog) {
+          if (isSent) {
+            backlog.onServed(bytes, ticket, Math.max(0, nowNanos - startNanos), nowNanos);
+          } else {
+            backlog.onDropped(bytes);
+          }
+        }
+      }
+      boolean hasWaited = nowNanos - startNanos > BRIEF_NANOS;
+      if (hasWaited != isBacklogged) {
+        isBacklogged = hasWaited;
+      }
+      return isSent;
+    }
+
+    /** Returns the request, whose timeout tells the node how much time is really left. */
+    PipelineOperation departingMessage() {
+      if (departedNanos - startNanos <= BRIEF_NANOS) {
+        return message;
+      }
+      long leftMillis = 1 + Math.max(0, latestDeadlineNanos - departedNanos) / MILLI_NANOS;
+      return message.toBuilder()
+          .setTimeoutMillis((int) Math.min(message.getTimeoutMillis(), leftMillis))
+          .build();
     }
 
     /** Ends the exchange. Returns false if it had already ended. */
@@ -341,20 +381,18 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     int limit = Math.min(MESSAGE_BYTES, maxMessageBytes);
     long bytes = 0;
     Operation<?> next = outgoing.peekOrNull();
+    long nowNanos = next == null ? 0 : System.nanoTime();
     while (next != null) {
-      if (!next.isOver()) {
-        if ((message != null && bytes + next.bytes > limit) || !mayBeUnanswered(next)) {
-          break;
-        }
-        if (next.isTooLate()) {
-          skipped.add(next);
-        } else if (next.depart()) {
-          unanswered.put(next.message.getId(), next);
-          unansweredBytes.addAndGet(next.bytes);
-          message = message == null ? PipelineRequest.newBuilder() : message;
-          message.addOperations(next.message);
-          bytes += next.bytes;
-        }
+      if (!next.isOver()
+          && ((message != null && bytes + next.bytes > limit) || !mayBeUnanswered(next))) {
+        break;
+      }
+      if (next.depart(nowNanos)) {
+        unanswered.put(next.message.getId(), next);
+        unansweredBytes.addAndGet(next.bytes);
+        message = message == null ? PipelineRequest.newBuilder() : message;
+        message.addOperations(next.departingMessage());
+        bytes += next.bytes;
       }
       outgoing.pollOrNull();
       next = outgoing.peekOrNull();
@@ -369,7 +407,6 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private void endAll(End over) {
     List<Operation<?>> all = new ArrayList<>(unanswered.values());
     unanswered.clear();
-    all.addAll(skipped);
     Operation<?> waiting = outgoing.pollOrNull();
     while (waiting != null) {
       all.add(waiting);
@@ -411,7 +448,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     Operation<?> operation = unanswered.remove(answer.getId());
     if (operation != null) {
       unansweredBytes.addAndGet(-operation.bytes);
-      latencyNanos = heardNanos - operation.departedNanos;
+      if (!answer.hasFailure()) {
+        latencyNanos = heardNanos - operation.departedNanos;
+      }
       operation.onAnswer(answer);
     }
   }

@@ -11,14 +11,16 @@ import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A request that is sent as a separate gRPC call. A large one first waits in {@link Uploads}.
  *
- * <p>The gRPC call has no deadline of its own, because that would add 25 to 50% to the cost of a
- * get. Each side would need a timer, and the deadline header would differ from call to call, which
- * defeats header compression.
+ * <p>The gRPC call normally has no deadline of its own, because that would add 25 to 50% to the
+ * cost of a get. Each side would need a timer, and the deadline header would differ from call to
+ * call, which defeats header compression. But a node needs the deadline to shed load, so a large
+ * request has one, and so does one that joins many others.
  *
  * <p>gRPC may close the call before the request is sent in full, on another thread or within {@code
  * start}. The sending thread then reports the result after it has finished sending. A cancellation
@@ -28,6 +30,11 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   private static final CallOptions ON_EVENT_LOOP =
       CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor());
+
+  private static final int MANY_CALLS = 64;
+
+  /** gRPC's deadline ends this much later than the exchange's own. */
+  private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
    * Records whether gRPC handed the request to a connection. If not, a write was certainly not
@@ -73,7 +80,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   private boolean sent; // guarded by this
   private @Nullable String cancelledWhy; // guarded by this
-  private volatile @Nullable Status end; // written under the lock
+  private volatile @Nullable Status end;
   private @Nullable Metadata trailers;
 
   SingleExchange(Node node, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
@@ -91,10 +98,15 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     deadlineNanos = startNanos + (mayWait ? timeoutNanos / 2 : timeoutNanos);
     latestDeadlineNanos = startNanos + (mayWait ? caller.queuedTimeoutNanos() : timeoutNanos);
     this.departure = rpc.retryRule().isWrite() ? new Departure() : null;
+    CallOptions options =
+        bytes > 0 || node.calls() >= MANY_CALLS
+            ? ON_EVENT_LOOP.withDeadlineAfter(
+                latestDeadlineNanos - startNanos + GRACE_NANOS, TimeUnit.NANOSECONDS)
+            : ON_EVENT_LOOP;
     this.call =
         node.newCall(
             rpc.method(),
-            departure == null ? ON_EVENT_LOOP : ON_EVENT_LOOP.withStreamTracerFactory(departure),
+            departure == null ? options : options.withStreamTracerFactory(departure),
             request);
   }
 
@@ -108,22 +120,21 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
       isQueued = true;
       node.onStarted(this);
     }
-    node.uploads().add(this);
+    if (!node.uploads().tryAdd(this, latestDeadlineNanos - startNanos) && leaveQueue()) {
+      end = Status.RESOURCE_EXHAUSTED;
+      node.onEnded(this);
+      caller.onFailure(node, Failures.shed(node.name()), null, false);
+    }
   }
 
   int bytes() {
     return bytes;
   }
 
-  /**
-   * Returns true if the request is to be sent now. One that has spent most of its time in the queue
-   * and cannot be answered in the rest is left to time out. Otherwise an overloaded link would
-   * carry only requests that are cancelled halfway.
-   */
-  synchronized boolean leaveQueue(long neededNanos) {
+  /** Returns false if the exchange has already ended. */
+  synchronized boolean leaveQueue() {
     dequeuedNanos = System.nanoTime();
-    long leftNanos = latestDeadlineNanos - dequeuedNanos;
-    if (!isQueued || leftNanos < Math.min(neededNanos, dequeuedNanos - startNanos)) {
+    if (!isQueued) {
       return false;
     }
     isQueued = false;

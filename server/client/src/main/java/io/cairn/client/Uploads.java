@@ -1,13 +1,14 @@
 package io.cairn.client;
 
 import io.cairn.api.CombiningQueue;
+import io.cairn.api.StandingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
  * The queue of large requests that go to one node as separate gRPC calls. HTTP/2 shares a link
  * evenly among its calls, so thousands that start together would all end late, and hold up the
- * renewals of locks. Only a window of them is under way, which follows the speed of the answers.
- * Thread-safe.
+ * renewals of locks. Only a window of them is under way, which follows the speed of the answers. A
+ * queue that stands refuses requests ({@link StandingQueue}). Thread-safe.
  */
 final class Uploads {
   /** Requests up to this size do not queue. */
@@ -23,42 +24,56 @@ final class Uploads {
   /** A faster answer widens the window, and one that takes twice as long narrows it. */
   private static final long TARGET_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
-  private final CombiningQueue<SingleExchange<?, ?>> waiting = new CombiningQueue<>(this::send);
+  private record Upload(SingleExchange<?, ?> request, long sinceNanos, long ticket) {}
+
+  private final CombiningQueue<Upload> waiting = new CombiningQueue<>(this::send);
 
   // Guarded by this
+  private final StandingQueue rule = new StandingQueue();
   private long windowBytes = FIRST_WINDOW_BYTES;
   private long bytesUnderWay;
   private long latencyNanos;
 
-  void add(SingleExchange<?, ?> request) {
-    waiting.add(request);
+  /** Returns false if the request, which has this much time left, is refused. */
+  boolean tryAdd(SingleExchange<?, ?> request, long leftNanos) {
+    synchronized (this) {
+      if (rule.refuses(request.bytes(), leftNanos - latencyNanos)) {
+        return false;
+      }
+      waiting.add(new Upload(request, System.nanoTime(), rule.enter(request.bytes())));
+    }
     waiting.drain();
+    return true;
   }
 
   /** The queue runs this method on one thread at a time. */
   private void send() {
-    for (var next = waiting.peekOrNull(); next != null; next = waiting.peekOrNull()) {
-      if (!next.isOver() && !hasRoom()) {
+    for (Upload next = waiting.peekOrNull(); next != null; next = waiting.peekOrNull()) {
+      if (!next.request.isOver() && !hasRoom()) {
         return;
       }
       waiting.pollOrNull();
-      if (next.leaveQueue(neededNanos())) {
-        count(next.bytes());
-        next.send();
+      boolean isSent = next.request.leaveQueue();
+      onLeft(next, isSent);
+      if (isSent) {
+        next.request.send();
       }
+    }
+  }
+
+  private synchronized void onLeft(Upload upload, boolean isSent) {
+    int bytes = upload.request.bytes();
+    if (isSent) {
+      long nowNanos = System.nanoTime();
+      rule.onServed(bytes, upload.ticket, nowNanos - upload.sinceNanos, nowNanos);
+      bytesUnderWay += bytes;
+    } else {
+      rule.onDropped(bytes);
     }
   }
 
   private synchronized boolean hasRoom() {
     return bytesUnderWay < windowBytes;
-  }
-
-  private synchronized long neededNanos() {
-    return bytesUnderWay == 0 ? 0 : latencyNanos * 3 / 2;
-  }
-
-  private synchronized void count(long bytes) {
-    bytesUnderWay += bytes;
   }
 
   synchronized long bytesUnderWay() {
@@ -76,7 +91,9 @@ final class Uploads {
 
   /** Frees the room of a request that was sent. */
   void onEnded(int bytes) {
-    count(-bytes);
+    synchronized (this) {
+      bytesUnderWay -= bytes;
+    }
     waiting.drain();
   }
 }

@@ -215,6 +215,21 @@ class NodeStreamTest {
   }
 
   @Test
+  void theNodeLearnsHowMuchTimeTheQueueHasLeft() {
+    CompletableFuture<?> first = async.get(KEY);
+    limit(10);
+    CompletableFuture<?> second = async.put(KEY, KEY);
+    long queuedNanos = System.nanoTime();
+    org.awaitility.Awaitility.await().until(() -> System.nanoTime() - queuedNanos > 50_000_000);
+
+    byHand.answer(byHand.operations().get(0));
+
+    assertThat(first).isCompleted();
+    assertThat(byHand.operations().get(1).getTimeoutMillis()).isLessThanOrEqualTo(14_951);
+    second.cancel(true);
+  }
+
+  @Test
   void oneThatIsLargerThanTheLimitGoesWhenItIsAlone() {
     CompletableFuture<?> first = async.get(KEY);
     limit(10);

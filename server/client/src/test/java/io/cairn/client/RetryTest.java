@@ -257,6 +257,53 @@ class RetryTest {
   }
 
   @Test
+  void retriesStopWhileTheyAreInVain() {
+    exhaustBudget();
+
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    assertThat(thrownBy(() -> client.put(KEY, VALUE))).hasMessage("The node says OVERLOADED.");
+
+    for (int i = 0; i < 20; i++) {
+      client.put(KEY, VALUE);
+    }
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    client.put(KEY, VALUE);
+  }
+
+  @Test
+  void aFailoverNeedsNoBudget() {
+    exhaustBudget();
+    node.faults.addAll(Collections.nCopies(3, FakeNode.refuse(Failure.NOT_SERVING)));
+    node.faults.add(FakeNode.breakBefore());
+    client.put(KEY, VALUE);
+  }
+
+  @Test
+  void theBudgetIsFullAgainAfterAQuietTime() {
+    exhaustBudget();
+    fixture.timer.advance(TimeUnit.SECONDS.toNanos(3));
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    client.put(KEY, VALUE);
+  }
+
+  @Test
+  void retriesThatSucceedCostNothing() {
+    for (int i = 0; i < 50; i++) {
+      node.faults.addAll(Collections.nCopies(5, FakeNode.refuse(Failure.OVERLOADED)));
+      client.put(KEY, VALUE);
+    }
+    assertThat(node.applied).isEqualTo(50);
+  }
+
+  private void exhaustBudget() {
+    for (int i = 0; i < 5; i++) {
+      node.faults.addAll(Collections.nCopies(40, FakeNode.refuse(Failure.OVERLOADED)));
+      assertThat(thrownBy(() -> client.put(KEY, VALUE))).hasMessageContaining("Tried");
+      node.faults.clear();
+    }
+  }
+
+  @Test
   void anOffsetThatIsTooOldIsRefreshedAndTheWriteSentAsNew() {
     client.put(KEY, VALUE);
     node.faults.add(

@@ -1,0 +1,41 @@
+package io.cairn.client;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Stops the retries of calls that a node refuses as overloaded, so that they do not keep it
+ * overloaded. As in gRPC's retry throttling, a failure costs a token, a success earns a tenth, and
+ * retries need more than half of the ten tokens. Only a call that fails <i>in the end</i> counts as
+ * a failure, so a burst whose retries succeed costs nothing. Thread-safe.
+ */
+final class RetryBudget {
+  private static final int FULL_TENTHS = 100;
+
+  /** An overload is over after this time without a refusal. Longer than any {@link Backoff}. */
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private volatile int tenths = FULL_TENTHS; // written under the lock
+  private long refusedNanos; // guarded by this
+
+  /** Notes a refusal. Returns true if the call may be retried. */
+  synchronized boolean onRefusal(long nowNanos) {
+    if (nowNanos - refusedNanos > QUIET_NANOS) {
+      tenths = FULL_TENTHS;
+    }
+    refusedNanos = nowNanos;
+    return tenths > FULL_TENTHS / 2;
+  }
+
+  /** A call that was refused has failed for good. */
+  synchronized void onFailure() {
+    tenths = Math.max(0, tenths - 10);
+  }
+
+  void onSuccess() {
+    if (tenths < FULL_TENTHS) {
+      synchronized (this) {
+        tenths = Math.min(FULL_TENTHS, tenths + 1);
+      }
+    }
+  }
+}
