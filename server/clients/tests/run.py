@@ -19,6 +19,7 @@ import cairn_client
 
 import manual
 import nodes
+from overloaded import OverloadedNode
 from programs import Installation, Program
 from proxy import LossyProxy
 
@@ -41,6 +42,7 @@ SCENARIOS = [
     "paused_holder",
     "lost_response",
     "unreachable",
+    "overload",
     "runtime",
     "close",
     "samples",
@@ -80,6 +82,7 @@ class Stage:
             "UNCERTIFIED_ADDRESS": LossyProxy(secured, self.first.host).address,
             "CREDENTIALS": f"{secured.folder}/",
             "LOSSY_PROXY": LossyProxy(self.first).address,
+            "OVERLOADED_NODE": OverloadedNode(self.second, stack).address,
             "CLOSED_PORT": f"127.0.0.1:{closed_port.getsockname()[1]}",
         }
         # The clients must ignore a proxy for the web.

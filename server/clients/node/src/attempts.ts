@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { RetryBudget } from './budget';
 import type { Connection } from './connection';
 import { CairnError, clientClosed } from './errors';
 import type { Nodes } from './nodes';
@@ -24,6 +25,7 @@ export const TRANSIENT = [...TRY_SAME_NODE, ...TRY_NEXT_NODE];
 export class Attempts {
   maybeApplied = false;
   readonly #nodes: Nodes;
+  readonly #budget?: RetryBudget;
   readonly #callMillis: number;
   #deadline: number;
   /** Starts short, so that a hung node cannot use all the call's time. */
@@ -32,9 +34,11 @@ export class Attempts {
   #cause?: CairnError;
   #failures = 0;
   #refusals = 0;
+  #wasOverloaded = false;
 
-  constructor(nodes: Nodes, timeoutMillis: number) {
+  constructor(nodes: Nodes, timeoutMillis: number, budget?: RetryBudget) {
     this.#nodes = nodes;
+    this.#budget = budget;
     this.#callMillis = timeoutMillis;
     this.#deadline = performance.now() + timeoutMillis;
     this.#attemptMillis = Math.min(FIRST_ATTEMPT_MILLIS, timeoutMillis / 3);
@@ -70,6 +74,10 @@ export class Attempts {
     this.#connection = undefined;
     this.#failures++;
     if (TRY_EACH_NODE.includes(reason) || isWrongCertificate(error)) this.#refusals++;
+    if (this.#budget && reason === 'OVERLOADED') {
+      this.#wasOverloaded = true;
+      if (!this.#budget.onRefusal()) throw this.#final(error);
+    }
     if (!repeatable || this.#refusals > this.#nodes.endpoints.length) throw this.#final(error);
     if (reason === 'DEADLINE_EXCEEDED') this.#attemptMillis *= 2;
     else this.#cause = error;
@@ -79,6 +87,7 @@ export class Attempts {
   }
 
   #final(error: CairnError): CairnError {
+    if (this.#wasOverloaded && TRANSIENT.includes(error.reason)) this.#budget?.onFailure();
     if (error.outcome === 'APPLIED_BELOW_LEVEL') return error;
     if (!this.maybeApplied) return new CairnError(error.reason, error.message);
     return new CairnError(

@@ -18,6 +18,7 @@ export const FIELDS: Partial<Record<Method, Field>> = {
 export const MAX_REQUEST_BYTES = 4096;
 const FULL_BYTES = 48 << 10;
 const OPERATION_BYTES = 160;
+const MAX_MILLIS = 2 ** 31 - 1;
 
 /**
  * Sends the small requests of one turn of the event loop in one Pipeline call, which costs less than
@@ -41,7 +42,8 @@ export class Batch {
   add(field: Field, data: Buffer): Promise<PipelineAnswer | CairnError> {
     this.#room -= data.length + OPERATION_BYTES;
     const id = this.#operations.length + 1;
-    this.#operations.push({ id: toLong(id), [field]: data });
+    const timeoutMillis = Math.ceil(Math.min(this.#timeoutMillis, MAX_MILLIS));
+    this.#operations.push({ id: toLong(id), timeoutMillis, [field]: data });
     return new Promise((resolve) => this.#waiting.set(id, resolve));
   }
 

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { EVENTUAL, ONE_MOMENT, SESSION, STRONG } from './arguments';
 import { Attempts, TRANSIENT } from './attempts';
+import { RetryBudget } from './budget';
 import type { Connection, Method, Request, Response, Stream } from './connection';
 import { CairnError, required, requireFailure } from './errors';
 import { type Long, toLong } from './long';
@@ -23,6 +24,7 @@ export interface Scan {
 export class Calls {
   readonly #clientId = toLong(randomBytes(8).readBigUInt64BE() | 1n);
   readonly #window = new Window();
+  readonly #budget = new RetryBudget();
   #sequence = 0;
 
   constructor(
@@ -44,9 +46,12 @@ export class Calls {
 
   #repeat<M extends Method>(method: M, request: Request<M>): Promise<Response<M>> {
     return this.#window.run(0, this.timeoutMillis, async (leftMillis) => {
-      for (const attempts = new Attempts(this.nodes, leftMillis); ;) {
+      for (const attempts = new Attempts(this.nodes, leftMillis, this.#budget); ;) {
         try {
-          return await (await attempts.connect()).call(method, request, attempts.timeoutMillis);
+          const connection = await attempts.connect();
+          const answer = await connection.call(method, request, attempts.timeoutMillis);
+          this.#budget.onSuccess();
+          return answer;
         } catch (error) {
           requireFailure(error);
           await attempts.onFailure(error);
@@ -57,17 +62,19 @@ export class Calls {
 
   write<M extends Write>(method: M, request: WriteRequest<M>): Promise<Response<M>> {
     return this.#window.run(request.value?.length ?? 0, this.timeoutMillis, (leftMillis) =>
-      this.writeNow(method, request, leftMillis),
+      this.writeNow(method, request, leftMillis, this.#budget),
     );
   }
 
-  /** Bypasses the queue, so that a busy client keeps its locks. */
+  /** Bypasses the queue and by default the retry budget, so that a busy client keeps its locks. */
   async writeNow<M extends Write>(
     method: M,
     request: WriteRequest<M>,
     timeoutMillis: number,
+    budget?: RetryBudget,
   ): Promise<Response<M>> {
-    const answer = await this.#applyOnce(method, request.key, request, timeoutMillis);
+    const attempts = new Attempts(this.nodes, timeoutMillis, budget);
+    const answer = await this.#applyOnce(method, request.key, request, attempts);
     this.nodes.offsets.onResponse(request.key, answer.header, true);
     return answer;
   }
@@ -75,7 +82,13 @@ export class Calls {
   async commit(request: Request<'Txn'>): Promise<Response<'Txn'>> {
     const { writes = [] } = request;
     const bytes = writes.reduce((sum, write) => sum + (write.put?.value?.length ?? 0), 0);
-    const apply = (millis: number) => this.#applyOnce('Txn', decidingKey(request), request, millis);
+    const apply = (millis: number) =>
+      this.#applyOnce(
+        'Txn',
+        decidingKey(request),
+        request,
+        new Attempts(this.nodes, millis, this.#budget),
+      );
     const answer = await (writes.length > 0
       ? this.#window.run(bytes, this.timeoutMillis, apply)
       : this.#repeat('Txn', request));
@@ -88,9 +101,8 @@ export class Calls {
     method: M,
     key: Buffer,
     request: Request<M>,
-    timeoutMillis: number,
+    attempts: Attempts,
   ): Promise<Response<M>> {
-    const attempts = new Attempts(this.nodes, timeoutMillis);
     const sequence = toLong(++this.#sequence);
     // An eventual write must work while strong reads do not.
     const weak = 'consistency' in request && request.consistency === EVENTUAL;
@@ -110,7 +122,9 @@ export class Calls {
         }
         request.writeId = { clientId: this.#clientId, sequence, seenOffset, attempt };
         sent = true;
-        return await connection.call(method, request, attempts.timeoutMillis);
+        const answer = await connection.call(method, request, attempts.timeoutMillis);
+        this.#budget.onSuccess();
+        return answer;
       } catch (error) {
         requireFailure(error);
         attempts.maybeApplied ||= sent && error.outcome !== 'NOT_APPLIED';
@@ -148,7 +162,7 @@ export class Calls {
   }
 
   async #clearWithoutId(range: Range, consistency: number): Promise<Response<'Clear'>> {
-    for (const attempts = new Attempts(this.nodes, this.timeoutMillis); ;) {
+    for (const attempts = new Attempts(this.nodes, this.timeoutMillis, this.#budget); ;) {
       let sent = false;
       try {
         const connection = await attempts.connect();

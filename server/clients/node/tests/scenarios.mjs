@@ -328,6 +328,15 @@ const scenarios = {
     equal(await connect([process.env.CLOSED_PORT, ...ENDPOINTS]).increment(A), 1);
   },
 
+  async overload() {
+    const patient = connect(process.env.OVERLOADED_NODE);
+    // Retries that succeed cost nothing.
+    for (let i = 0; i < 8; i++) assert(!(await patient.get(`${P}burst${i}`)));
+    const hasty = connect(process.env.OVERLOADED_NODE, { timeoutMillis: 1000 });
+    const refusal = (key) => hasty.get(key).then(assert.fail, (error) => error.message);
+    for (let i = 0; !(await refusal(`${P}key${i}`)).endsWith('Attempt 1.'); i++) assert(i < 20);
+  },
+
   /** A burst of promises, a reused buffer, a blocked event loop, and `require`. */
   async runtime() {
     equal(new Set(await parallel(400, () => store.increment(A))).size, 400);

@@ -316,6 +316,23 @@ def unreachable():
         assert several.increment(A) == 1
 
 
+def overload():
+    def refusal(key):
+        try:
+            hasty.get(key)
+        except CairnError as error:
+            return error.message
+        raise AssertionError("no refusal")
+
+    with connect(os.environ["OVERLOADED_NODE"]) as patient:
+        for number in range(8):  # retries that succeed cost nothing
+            assert patient.get(f"{P}burst{number}") is None
+    with connect(os.environ["OVERLOADED_NODE"], timeout=1) as hasty:
+        parallel(6, lambda number: refusal(f"{P}first{number}"))
+        keys = (f"{P}later{number}" for number in range(20))
+        assert any(refusal(key).endswith("Attempt 1.") for key in keys)
+
+
 def runtime():
     """Threads and forks."""
 

@@ -3,6 +3,7 @@
 import random
 from time import monotonic
 
+from ._budget import RetryBudget
 from ._connection import Connection
 from ._errors import CairnError, client_closed
 from ._nodes import Nodes
@@ -33,9 +34,11 @@ class Attempts:
     _cause: CairnError | None = None
     _failures = 0
     _refusals = 0
+    _was_overloaded = False
 
-    def __init__(self, nodes: Nodes, timeout: float) -> None:
+    def __init__(self, nodes: Nodes, timeout: float, budget: RetryBudget | None = None) -> None:
         self._nodes = nodes
+        self._budget = budget
         self._deadline = monotonic() + timeout
         # The time for the next attempt. It starts short, so that a hung node cannot use it all.
         self.timeout = min(_FIRST_ATTEMPT_SECONDS, timeout / 3)
@@ -68,6 +71,9 @@ class Attempts:
         self._failures += 1
         if error.reason in _TRY_EACH_NODE or self._is_wrong_certificate(error):
             self._refusals += 1
+        if self._budget and error.reason == "OVERLOADED":
+            self._was_overloaded = True
+            repeatable &= self._budget.on_refusal()
         if not repeatable or self._refusals > len(self._nodes.endpoints):
             raise self._final(error) from None
         if error.reason == "DEADLINE_EXCEEDED":
@@ -86,6 +92,8 @@ class Attempts:
         return error.reason == "UNREACHABLE" and "certificate" in error.message.lower()
 
     def _final(self, error: CairnError) -> CairnError:
+        if self._budget and self._was_overloaded and error.reason in TRANSIENT:
+            self._budget.on_failure()
         if error.outcome == "APPLIED_BELOW_LEVEL":
             return error
         return CairnError(

@@ -20,6 +20,7 @@ MAX_REQUEST_BYTES = 4096
 _FULL_BYTES = 48 << 10
 _OPERATION_BYTES = 160
 _LINGER_SECONDS = 0.003
+_MAX_MILLIS = 2**31 - 1
 
 Send = Callable[[wire.PipelineRequest, float], Iterator[wire.PipelineResponse]]
 
@@ -40,7 +41,7 @@ class Batch:
     def call(self, field: str, data: bytes, timeout: float) -> wire.PipelineAnswer | None:
         """Waits for the answer. Returns None if the request needs another batch."""
         inbox: queue.SimpleQueue[wire.PipelineAnswer | CairnError] = queue.SimpleQueue()
-        operation = wire.PipelineOperation()
+        operation = wire.PipelineOperation(timeout_millis=int(min(timeout * 1000 + 1, _MAX_MILLIS)))
         setattr(operation, field, data)
         with self._mutex:
             if self._room <= 0 or timeout != self._timeout:

@@ -10,6 +10,7 @@ from google.protobuf.message import Message
 from . import _wire as wire
 from ._arguments import EVENTUAL, ONE_MOMENT, SESSION, STRONG
 from ._attempts import TRANSIENT, Attempts
+from ._budget import RetryBudget
 from ._connection import Connection, R
 from ._errors import CairnError
 from ._nodes import Nodes
@@ -30,6 +31,7 @@ class Calls:
         self.nodes = nodes
         self.timeout = timeout
         self._offsets = nodes.offsets
+        self._budget = RetryBudget()
         self._sequence = itertools.count(1)
 
     def read(self, request: wire.GetRequest | wire.ExistsRequest, response: type[Read]) -> Read:
@@ -41,26 +43,30 @@ class Calls:
         return answer
 
     def _repeat(self, request: Message, response: type[R]) -> R:
-        attempts = Attempts(self.nodes, self.timeout)
+        attempts = Attempts(self.nodes, self.timeout, self._budget)
         while True:
             try:
-                return attempts.connect().call(request, response, attempts.timeout)
+                answer = attempts.connect().call(request, response, attempts.timeout)
             except CairnError as error:
                 attempts.on_failure(error)
+            else:
+                self._budget.on_success()
+                return answer
 
     def write(
         self, request: Write, response: type[Written], timeout: float | None = None
     ) -> Written:
+        """Only a lock's renewal and release have their own timeout. They need no retry budget."""
         key = request.key
-        answer = self._apply_once(key, request, response, timeout or self.timeout)
+        attempts = Attempts(self.nodes, timeout or self.timeout, None if timeout else self._budget)
+        answer = self._apply_once(key, request, response, attempts)
         self._offsets.on_response(key, answer.header, True)
         return answer
 
     def commit(self, request: wire.TxnRequest) -> wire.TxnResponse:
         if request.writes:
-            answer = self._apply_once(
-                _deciding_key(request), request, wire.TxnResponse, self.timeout
-            )
+            attempts = Attempts(self.nodes, self.timeout, self._budget)
+            answer = self._apply_once(_deciding_key(request), request, wire.TxnResponse, attempts)
         else:
             answer = self._repeat(request, wire.TxnResponse)
         for seen in answer.seen:
@@ -68,10 +74,9 @@ class Calls:
         return answer
 
     def _apply_once(
-        self, key: bytes, request: Write | wire.TxnRequest, response: type[R], timeout: float
+        self, key: bytes, request: Write | wire.TxnRequest, response: type[R], attempts: Attempts
     ) -> R:
         """Once an attempt may have been applied, the write id's offset must never change."""
-        attempts = Attempts(self.nodes, timeout)
         write_id = request.write_id
         write_id.sequence = next(self._sequence)
         offset_refused = False
@@ -93,13 +98,16 @@ class Calls:
                     write_id.seen_offset = offset
                     write_id.attempt = 1
                 sent = True
-                return connection.call(request, response, attempts.timeout)
+                answer = connection.call(request, response, attempts.timeout)
             except CairnError as error:
                 attempts.maybe_applied |= sent and error.outcome != "NOT_APPLIED"
                 offset_refused = error.reason == "SEEN_OFFSET_TOO_OLD"
                 attempts.on_failure(
                     error, repeatable=not (offset_refused and attempts.maybe_applied)
                 )
+            else:
+                self._budget.on_success()
+                return answer
 
     def _fetch_offset(self, connection: Connection, key: bytes, level: int, timeout: float) -> int:
         request = wire.ExistsRequest(key=key, consistency=level)
@@ -122,7 +130,7 @@ class Calls:
             self._offsets.on_range(seen, seen)
 
     def _clear_without_id(self, request: wire.ClearRequest) -> wire.ClearResponse:
-        attempts = Attempts(self.nodes, self.timeout)
+        attempts = Attempts(self.nodes, self.timeout, self._budget)
         while True:
             sent = False
             try:

@@ -1,0 +1,30 @@
+const FULL_TENTHS = 100;
+/** An overload is over after this time without a refusal. */
+const QUIET_MILLIS = 2000;
+
+/**
+ * Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded. As in gRPC's
+ * retry throttling, a failure costs a token, a success earns a tenth, and retries need more than
+ * half of the ten tokens. Only a call that fails in the end counts as a failure, so a burst whose
+ * retries succeed costs nothing.
+ */
+export class RetryBudget {
+  #tenths = FULL_TENTHS;
+  #refusedAt = 0;
+
+  /** Returns true if the call may be retried. */
+  onRefusal(): boolean {
+    const now = performance.now();
+    if (now - this.#refusedAt > QUIET_MILLIS) this.#tenths = FULL_TENTHS;
+    this.#refusedAt = now;
+    return this.#tenths > FULL_TENTHS / 2;
+  }
+
+  onFailure(): void {
+    this.#tenths = Math.max(0, this.#tenths - 10);
+  }
+
+  onSuccess(): void {
+    this.#tenths = Math.min(FULL_TENTHS, this.#tenths + 1);
+  }
+}

@@ -1,0 +1,39 @@
+"""The budget for retries at an overloaded cluster."""
+
+import threading
+from time import monotonic
+
+_FULL_TENTHS = 100
+_QUIET_SECONDS = 2.0  # an overload is over after this time without a refusal
+
+
+class RetryBudget:
+    """Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded.
+
+    As in gRPC's retry throttling, a failure costs a token, a success earns a tenth, and retries
+    need more than half of the ten tokens. Only a call that fails in the end counts as a failure,
+    so a burst whose retries succeed costs nothing. Thread-safe.
+    """
+
+    def __init__(self) -> None:
+        self._mutex = threading.RLock()  # a signal handler may make a call
+        self._tenths = _FULL_TENTHS
+        self._refused_at = 0.0
+
+    def on_refusal(self) -> bool:
+        """Returns True if the call may be retried."""
+        with self._mutex:
+            now = monotonic()
+            if now - self._refused_at > _QUIET_SECONDS:
+                self._tenths = _FULL_TENTHS
+            self._refused_at = now
+            return self._tenths > _FULL_TENTHS // 2
+
+    def on_failure(self) -> None:
+        with self._mutex:
+            self._tenths = max(0, self._tenths - 10)
+
+    def on_success(self) -> None:
+        if self._tenths < _FULL_TENTHS:
+            with self._mutex:
+                self._tenths = min(_FULL_TENTHS, self._tenths + 1)
