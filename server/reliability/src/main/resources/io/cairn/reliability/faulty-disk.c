@@ -104,7 +104,7 @@ static void strike(const char *call, const char *path) {
 // Returns the error of an operation, or 0. The caller then shares `moment`.
 static int begin(const char *call, int kind, const char *path, int fd, off_t position, size_t bytes) {
   _Atomic long *delay = kind & SYNCS ? &disk->sync_millis : kind & READS ? &disk->read_millis : 0;
-  for (long waited = 0; delay && waited < *delay; waited += 5) usleep(5000);
+  for (long waited = 0, left; delay && (left = *delay - waited) > 0; waited += 5) usleep(1000 * (left < 5 ? left : 5));
   if (position < 0) position = lseek(fd, 0, fcntl(fd, F_GETFL) & O_APPEND ? SEEK_END : SEEK_CUR);
   long fault = disk->fault;
   int can_fail = fault == IO_ERROR || (fault == CRASH && !(kind & READS)) ||

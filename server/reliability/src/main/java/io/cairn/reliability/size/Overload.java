@@ -1,6 +1,7 @@
 package io.cairn.reliability.size;
 
-import io.cairn.client.AsyncCairnClient;
+import com.google.protobuf.ByteString;
+import io.cairn.api.FailureStatus;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.reliability.FaultyDisk;
@@ -15,92 +16,125 @@ import io.cairn.rig.load.Operations;
 import io.cairn.rig.load.PacedLoop;
 import io.cairn.rig.load.Schedule;
 import io.cairn.rig.load.Timeline;
+import io.cairn.v1.GetRequest;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PutRequest;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.LongFunction;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Offers a node on a slow disk three times the gets and puts that it can do, with a deadline of 1
- * s.
+ * s. It does so at capacities of hundreds and of thousands of calls a second, from one plain stub,
+ * and from one Java client with its defaults. The node must keep most of its capacity, and most of
+ * the other calls must fail within half of their deadline.
  */
 public final class Overload {
   private static final double LEAST_SHARE = 0.7;
+  private static final double LEAST_QUICK_SHARE = 0.7;
+  private static final Duration DEADLINE = Duration.ofSeconds(1);
   private static final int UNDER_WAY = 40_000;
-  private static final int PROGRAMS = 8;
   private static final int SECONDS = 12;
 
-  private Overload() {}
+  /** A small cache and small records, so that the disk is the limit and not the processors. */
+  private static final Map<String, String> SMALL =
+      Map.of(
+          "CAIRN_STORAGE_BLOCK_CACHE", "8MiB",
+          "CAIRN_STORAGE_WRITE_MEMORY", "16MiB",
+          "CAIRN_STORAGE_WRITE_BUFFER", "8MiB",
+          "CAIRN_LIMITS_MAX_VALUE", "64KiB",
+          "CAIRN_LOG_MAX_RECORD", "256KiB");
 
-  /** Returns true if the node kept most of its capacity. */
+  /**
+   * @param valueBytes 0 for gets
+   * @param saturating so many calls under way keep the disk busy
+   */
+  private record Load(String name, int diskMillis, int valueBytes, int saturating) {}
+
+  private static final List<Load> LOADS =
+      List.of(
+          new Load("gets, reads of 10 ms", 10, 0, 32),
+          new Load("gets, reads of 1 ms", 1, 0, 32),
+          new Load("puts of 4 KiB, fsyncs of 100 ms", 100, 4 << 10, 640),
+          new Load("puts of 40 KiB, fsyncs of 100 ms", 100, 40 << 10, 64));
+
+  private final Documents documents = Documents.ofMib(200);
+  private final LocalNode node;
+
+  private Overload(LocalNode node) {
+    this.node = node;
+  }
+
+  /** Returns true if the node passed under every load. */
   public static boolean run(Path cairn, Path folder) throws IOException, InterruptedException {
     Path data = folder.resolve("data");
     FaultyDisk disk = FaultyDisk.create(folder.resolve("disk"), data);
-    // A small cache and small records, so that the disk is the limit and not the processors.
-    Map<String, String> small =
-        Map.of(
-            "CAIRN_STORAGE_BLOCK_CACHE",
-            "8MiB",
-            "CAIRN_STORAGE_WRITE_MEMORY",
-            "16MiB",
-            "CAIRN_STORAGE_WRITE_BUFFER",
-            "8MiB",
-            "CAIRN_LIMITS_MAX_VALUE",
-            "64KiB",
-            "CAIRN_LOG_MAX_RECORD",
-            "256KiB");
-    Program slow = Program.cairn(cairn).with(disk.environment()).with(small);
-    List<CairnClient> hasty = new ArrayList<>();
     try (LocalNode node =
             new LocalNode(
-                slow,
+                Program.cairn(cairn).with(disk.environment()).with(SMALL),
                 LocalNodes.single(1, data, LocalNodes.freeAddress()),
                 folder.resolve("node.log"));
         CairnClient patient = CairnClient.connect(node.start())) {
-      while (hasty.size() < PROGRAMS) {
-        hasty.add(
-            CairnClient.builder()
-                .endpoints(node.address())
-                .deadline(Duration.ofSeconds(1))
-                .build());
+      Overload overload = new Overload(node);
+      overload.documents.load(patient);
+      boolean passed = true;
+      for (Load load : LOADS) {
+        disk.delayReads(load.valueBytes == 0 ? load.diskMillis : 0);
+        disk.delaySyncs(load.valueBytes == 0 ? 0 : load.diskMillis);
+        passed &= overload.holds(load, patient);
       }
-      LongFunction<AsyncCairnClient> program =
-          number -> hasty.get((int) (number % PROGRAMS)).async();
-      Documents documents = Documents.ofMib(200);
-      documents.load(patient);
-      disk.delayReads(10);
-      boolean getsHold =
-          holds(
-              "gets",
-              32,
-              (number, answer) -> answer.from(program.apply(number).get(documents.anyKey())));
-      disk.mend();
-      disk.delaySyncs(100);
-      byte[] value = Documents.value(Documents.VALUE_BYTES);
-      return holds(
-              "puts",
-              640,
-              (number, answer) -> answer.from(program.apply(number).put(documents.anyKey(), value)))
-          && getsHold;
-    } finally {
-      hasty.forEach(CairnClient::close);
+      return passed;
     }
   }
 
-  private static boolean holds(String name, int saturating, Operations calls)
+  private boolean holds(Load load, CairnClient patient) throws InterruptedException {
+    byte[] value = Documents.value(load.valueBytes);
+    double capacity =
+        Lanes.runFor(load.saturating, Duration.ofSeconds(SECONDS / 2), calls(patient, value))
+            .perSecond();
+    try (CairnClient hasty =
+        CairnClient.builder().endpoints(node.address()).deadline(DEADLINE).build()) {
+      boolean clientHolds = holds(load.name + ", Java client", capacity, calls(hasty, value));
+      return holds(load.name + ", plain stub", capacity, plainCalls(value)) && clientHolds;
+    }
+  }
+
+  private Operations calls(CairnClient client, byte[] value) {
+    return value.length == 0
+        ? (number, answer) -> answer.from(client.async().get(documents.anyKey()))
+        : (number, answer) -> answer.from(client.async().put(documents.anyKey(), value));
+  }
+
+  private Operations plainCalls(byte[] value) {
+    KvGrpc.KvStub stub = KvGrpc.newStub(node.channel());
+    ByteString data = ByteString.copyFrom(value);
+    return (number, answer) -> {
+      KvGrpc.KvStub hasty = stub.withDeadlineAfter(DEADLINE.toNanos(), TimeUnit.NANOSECONDS);
+      ByteString key = ByteString.copyFrom(documents.anyKey());
+      if (data.isEmpty()) {
+        hasty.get(GetRequest.newBuilder().setKey(key).build(), new Outcome<>(answer));
+      } else {
+        hasty.put(
+            PutRequest.newBuilder().setKey(key).setValue(data).build(), new Outcome<>(answer));
+      }
+    };
+  }
+
+  private static boolean holds(String name, double capacity, Operations calls)
       throws InterruptedException {
-    double capacity = Lanes.runFor(saturating, Duration.ofSeconds(SECONDS / 2), calls).perSecond();
-    Map<String, Integer> failures = new ConcurrentSkipListMap<>();
+    Failures failures = new Failures();
     PacedLoop loop =
         new PacedLoop(new Schedule.Open(Math.round(3 * capacity)), UNDER_WAY, LoopClock.real());
     Timeline timeline =
-        loop.start(
-            name, (number, answer) -> calls.start(number, new CountedAnswer(answer, failures)));
+        loop.start(name, (number, answer) -> calls.start(number, failures.counting(answer)));
     Waits.pauseMillis(SECONDS * 1_000L);
     loop.finish();
     // In the first seconds, the queues only fill.
@@ -111,28 +145,68 @@ public final class Overload {
             .orElse(0);
     System.out.printf(
         Locale.ROOT,
-        "%s: capacity %.0f a second, under overload %.2f of it; by second %s; failures %s%n",
+        "%s: capacity %.0f a second, under overload %.2f of it; by second %s;"
+            + " %.2f of the failures were quick %s%n",
         name,
         capacity,
         done / capacity,
         timeline.answersBySecond(),
-        failures);
-    return done >= LEAST_SHARE * capacity;
+        failures.quickShare(),
+        failures.byReason);
+    return done >= LEAST_SHARE * capacity && failures.quickShare() >= LEAST_QUICK_SHARE;
   }
 
-  private record CountedAnswer(Answer answer, Map<String, Integer> failures) implements Answer {
+  /** The failures of the calls that begin once the queues have filled. */
+  private static final class Failures {
+    private final long filledNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS / 3);
+    private final Map<String, Integer> byReason = new ConcurrentSkipListMap<>();
+    private final LongAdder quick = new LongAdder();
+
+    Answer counting(Answer answer) {
+      long beganNanos = System.nanoTime();
+      return new Answer() {
+        @Override
+        public void succeeded() {
+          answer.succeeded();
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+          if (beganNanos - filledNanos >= 0) {
+            byReason.merge(reasonOf(cause), 1, Integer::sum);
+            quick.add(System.nanoTime() - beganNanos < DEADLINE.toNanos() / 2 ? 1 : 0);
+          }
+          answer.failed(cause);
+        }
+      };
+    }
+
+    private static String reasonOf(Throwable cause) {
+      return cause instanceof CairnException known
+          ? known.reason().name()
+          : FailureStatus.read(Status.fromThrowable(cause), Status.trailersFromThrowable(cause))
+              .failure()
+              .name();
+    }
+
+    double quickShare() {
+      int all = byReason.values().stream().mapToInt(Integer::intValue).sum();
+      return all == 0 ? 1 : quick.doubleValue() / all;
+    }
+  }
+
+  private record Outcome<R>(Answer answer) implements StreamObserver<R> {
     @Override
-    public void succeeded() {
-      answer.succeeded();
+    public void onNext(R response) {}
+
+    @Override
+    public void onError(Throwable cause) {
+      answer.failed(cause);
     }
 
     @Override
-    public void failed(Throwable cause) {
-      failures.merge(
-          cause instanceof CairnException known ? known.reason().name() : cause.toString(),
-          1,
-          Integer::sum);
-      answer.failed(cause);
+    public void onCompleted() {
+      answer.succeeded();
     }
   }
 }
