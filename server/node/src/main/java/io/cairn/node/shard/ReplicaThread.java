@@ -12,6 +12,7 @@ import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.replica.WriteDelay;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +100,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     commits = around.commits();
     onServing = around.onServing();
     ReplicaStatus status = replica.status();
+    status.countDelays(this::countDelay);
     pacing =
         new Pacing(
             around.config().replication().lagTimeoutMillis(),
@@ -355,6 +357,16 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       countRefusal(refused.reason(), complete.proposal());
     }
     pacing.onComplete(complete, write);
+  }
+
+  private void countDelay(WriteDelay delay) {
+    Limit limit =
+        switch (delay) {
+          case PAUSE -> Limit.WRITE_PAUSE;
+          case LOCK -> Limit.KEY_LOCK;
+          case STORE -> Limit.MAX_UNAPPLIED;
+        };
+    metrics.limits().onDelay(limit);
   }
 
   private void countRefusal(WriteResult.Refusal reason, Proposal proposal) {

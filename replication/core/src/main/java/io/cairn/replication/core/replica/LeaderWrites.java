@@ -111,8 +111,19 @@ final class LeaderWrites {
 
   void onPropose(Input.Propose propose, Consumer<Effect> effects) {
     List<Proposal> proposals = propose.proposals();
+    boolean storeLags = storeLags();
     for (int i = 0; i < proposals.size(); i++) {
-      propose(proposals.get(i), blocked.untilTick(), effects);
+      Proposal proposal = proposals.get(i);
+      long blockedBytes = blocked.memoryBytes();
+      int accepted = gathered.count();
+      propose(proposal, blocked.untilTick(), effects);
+      if (blocked.memoryBytes() > blockedBytes) {
+        status.onDelay(isBlocked(proposal) ? WriteDelay.LOCK : WriteDelay.PAUSE);
+      } else if (storeLags
+          && gathered.count() > accepted
+          && proposal.consistency() == Consistency.STRONG) {
+        status.onDelay(WriteDelay.STORE);
+      }
     }
     maybeAppend(effects);
   }
@@ -458,10 +469,12 @@ final class LeaderWrites {
    * clients wait for it. They slow down, and are not refused later.
    */
   long confirmableEndOffset() {
-    boolean storeLags =
-        log.unappliedBytes() > options.maxUnappliedBytes() / 2
-            || account.isTight(log.pendingTail.heapBytes());
-    return storeLags ? status.appliedOffset() : status.highWatermark();
+    return storeLags() ? status.appliedOffset() : status.highWatermark();
+  }
+
+  private boolean storeLags() {
+    return log.unappliedBytes() > options.maxUnappliedBytes() / 2
+        || account.isTight(log.pendingTail.heapBytes());
   }
 
   /**
