@@ -16,6 +16,7 @@ public enum Limit {
   MAX_UNAPPLIED("limits.max-unapplied"),
   MAX_WAITING_READS("limits.max-waiting-reads"),
   MAX_SCANS("limits.max-scans"),
+  SCAN_DISK("scan-disk"),
   MAX_SUBSCRIPTIONS("feed.max-subscriptions"),
   WATCH_MEMORY("watch-memory"),
   PARTIAL_REQUESTS("partial-requests"),
