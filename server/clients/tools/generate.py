@@ -31,7 +31,7 @@ ONLY_FIELDS = {
     "DescribeResponse": {"header", "shards", "limits", "capabilities"},
     "ShardDescription": {"shard", "epoch", "start"},
     "Limits": {"max_message_bytes"},
-    "PipelineOperation": {"id", *BATCHED},
+    "PipelineOperation": {"id", "timeout_millis", *BATCHED},
     "PipelineAnswer": {"id", "failure", *BATCHED},
     "PipelineResponse": {"answers"},
 }

@@ -254,6 +254,7 @@ export interface OptionalValue {
 }
 export interface PipelineOperation {
   id: Long;
+  timeoutMillis: number;
   get: Buffer;
   exists: Buffer;
   put: Buffer;
@@ -562,6 +563,7 @@ export const schema = {
   } },
   PipelineOperation: { fields: {
     id: {"id": 1, "type": "uint64"},
+    timeoutMillis: {"id": 2, "type": "uint32"},
     get: {"id": 3, "type": "bytes", "options": {"default": ""}},
     exists: {"id": 5, "type": "bytes", "options": {"default": ""}},
     put: {"id": 6, "type": "bytes", "options": {"default": ""}},

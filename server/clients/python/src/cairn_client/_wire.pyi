@@ -551,6 +551,7 @@ class OptionalValue(Message):
 
 class PipelineOperation(Message):
     id: int
+    timeout_millis: int
     get: bytes
     exists: bytes
     put: bytes
@@ -559,6 +560,7 @@ class PipelineOperation(Message):
     def __init__(
         self,
         id: int | None = ...,
+        timeout_millis: int | None = ...,
         get: bytes | None = ...,
         exists: bytes | None = ...,
         put: bytes | None = ...,

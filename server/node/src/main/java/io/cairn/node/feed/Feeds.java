@@ -6,6 +6,7 @@ import io.cairn.client.Relay;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Routing;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
@@ -34,8 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class Feeds implements AutoCloseable {
 
   static final FailureStatus NO_MEMORY =
-      FailureStatus.ofRead(
-          Failure.OVERLOADED,
+      Limit.WATCH_MEMORY.refusal(
           "The open change feeds take a third of this node's heap: watch fewer keys or shards,"
               + " try another node, or raise CAIRN_HEAP.");
 
@@ -149,8 +149,7 @@ final class Feeds implements AutoCloseable {
   }
 
   private FailureStatus tooMany() {
-    return FailureStatus.ofRead(
-        Failure.OVERLOADED,
+    return Limit.MAX_SUBSCRIPTIONS.refusal(
         limits.maxSubscriptions()
             + " change feeds are open, as many as feed.max-subscriptions allows: try another"
             + " node.");
@@ -202,8 +201,7 @@ final class Feeds implements AutoCloseable {
         .ifPresent(
             slowest ->
                 slowest.evict(
-                    FailureStatus.ofRead(
-                        Failure.OVERLOADED,
+                    Limit.WATCH_MEMORY.refusal(
                         "This feed was not read for a second or more, and others needed its"
                             + " memory: continue at its cursor.")));
     return false;

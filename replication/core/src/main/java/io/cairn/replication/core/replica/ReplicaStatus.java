@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -121,7 +122,18 @@ public final class ReplicaStatus {
   /** The highest {@link ShardKeys#mergedEpoch} that was passed to {@link #onKeys}. */
   private final AtomicLong mergedEpoch = new AtomicLong();
 
+  private Consumer<WriteDelay> delays = delay -> {};
+
   ReplicaStatus() {}
+
+  /** Sets who counts the writes that have to wait. Call it before the replica's first step. */
+  public void countDelays(Consumer<WriteDelay> counter) {
+    delays = counter;
+  }
+
+  void onDelay(WriteDelay delay) {
+    delays.accept(delay);
+  }
 
   public Role role() {
     return role;

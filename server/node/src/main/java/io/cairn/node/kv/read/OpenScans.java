@@ -1,7 +1,7 @@
 package io.cairn.node.kv.read;
 
-import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.Limit;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,8 +35,7 @@ final class OpenScans {
   }
 
   FailureStatus tooMany() {
-    return FailureStatus.ofRead(
-        Failure.OVERLOADED,
+    return Limit.MAX_SCANS.refusal(
         limit + " scans are being read, as many as limits.max-scans allows: try again later.");
   }
 

@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.Limit;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Share;
 import io.cairn.node.shard.PendingRead;
@@ -66,8 +67,7 @@ final class ScanCall {
       "It was read so slowly that it kept too much overwritten data on the node's disk.";
 
   static final FailureStatus REVOKED =
-      FailureStatus.ofRead(
-          Failure.OVERLOADED,
+      Limit.SCAN_DISK.refusal(
           "This scan was read so slowly that it kept too much overwritten data on the node's disk:"
               + " continue after its last key, and close scans that you do not read to their end.");
 
@@ -318,8 +318,7 @@ final class ScanCall {
   }
 
   static FailureStatus placeLost() {
-    return FailureStatus.ofRead(
-        Failure.OVERLOADED,
+    return Limit.MAX_SCANS.refusal(
         "This scan was not read for a second or more, and another one needed its place: continue"
             + " after its last key, and close scans that you do not read to their end.");
   }
