@@ -15,6 +15,7 @@ import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.NodeDescription;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.SplitShard;
@@ -40,7 +41,7 @@ import java.util.stream.IntStream;
  * Three members with heaps of 256m and default limits grow from one shard to many under small
  * writes. Two are killed, and the third takes EVENTUAL puts until it is overloaded. Then it is
  * killed too. All start again, and must have every confirmed key. A node that runs out of heap
- * ends, and fails the run.
+ * ends, and fails the run. A {@link CrowdedHeap} follows.
  */
 final class SmallHeaps implements AutoCloseable {
   private static final int VALUE_BYTES = 100;
@@ -76,9 +77,12 @@ final class SmallHeaps implements AutoCloseable {
     try (LocalCluster cluster = new LocalCluster(small, experiment.directory(), POLL_MILLIS)) {
       cluster.start("heaps", 3, Map.of());
       try (SmallHeaps run = new SmallHeaps(experiment, cluster)) {
-        return run.run(shards);
+        if (!run.run(shards)) {
+          return false;
+        }
       }
     }
+    return CrowdedHeap.run(experiment);
   }
 
   private boolean run(int shards) throws InterruptedException {
@@ -98,10 +102,11 @@ final class SmallHeaps implements AutoCloseable {
     await("the write buffers are filled", () -> write(20_000) >= before + UNFLUSHED_WRITES);
     await("all are in sync", () -> isInSync(shards));
 
+    DescribeResponse beforeKills = client.describe();
     overloadOneNode();
     cluster.nodes().forEach(LocalNode::kill);
     cluster.nodes().forEach(LocalNode::launch);
-    await("all are in sync again", () -> isInSync(shards));
+    await("all are in sync again", () -> isInSyncAfter(beforeKills));
     int confirmed = keys.count();
     await("they take writes", () -> write(shards) >= confirmed + 2 * shards);
     await("the EVENTUAL puts are there", this::hasEventualKeys); // some are offered to new leaders
@@ -157,6 +162,29 @@ final class SmallHeaps implements AutoCloseable {
   private boolean isInSync(int count) {
     DescribeResponse view = client.describe();
     return view.getShardsCount() >= count && LocalCluster.isInSync(view, 3);
+  }
+
+  /**
+   * The metadata from before a kill also says that all are in sync. So each node must have
+   * registered anew, and each shard must have had an election since.
+   */
+  private boolean isInSyncAfter(DescribeResponse before) {
+    Map<Integer, Long> incarnations =
+        before.getNodesList().stream()
+            .collect(Collectors.toMap(NodeDescription::getNodeId, NodeDescription::getIncarnation));
+    Map<Integer, Long> epochs =
+        before.getShardsList().stream()
+            .collect(Collectors.toMap(ShardDescription::getShard, ShardDescription::getEpoch));
+    DescribeResponse view = client.describe();
+    return LocalCluster.isInSync(view, 3)
+        && view.getNodesList().stream()
+            .allMatch(
+                node ->
+                    node.getAlive()
+                        && node.getIncarnation() > incarnations.getOrDefault(node.getNodeId(), 0L))
+        && view.getShardsList().stream()
+            .allMatch(shard -> shard.getEpoch() > epochs.getOrDefault(shard.getShard(), 0L))
+        && cluster.nodes().stream().allMatch(LocalNode::isReady);
   }
 
   /** Kills two nodes, and writes to the shards of the third until it takes nothing more. */
