@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import io.cairn.v1.WatchResponse;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ final class ReadAhead {
   private static final int OBJECT_BYTES = 200;
 
   /** The memory for all messages that have arrived and were not taken. */
-  record Budget(long mostBytes, AtomicLong usedBytes) {}
+  record Budget(LongSupplier mostBytes, AtomicLong usedBytes) {}
 
   /**
    * Whether to buffer a message, and whether to cancel its stream. After a cancellation, the watch
@@ -56,7 +57,9 @@ final class ReadAhead {
       return Verdict.KEEP;
     }
     long bytes = bytes(message);
-    if (hasEnded || (heldBytes + bytes > OWN_BYTES && budget.usedBytes.get() >= budget.mostBytes)) {
+    if (hasEnded
+        || (heldBytes + bytes > OWN_BYTES
+            && budget.usedBytes.get() >= budget.mostBytes.getAsLong())) {
       return Verdict.DROP_AND_END;
     }
     heldBytes += bytes;
@@ -64,7 +67,7 @@ final class ReadAhead {
     if (heldBytes < BYTES) {
       return Verdict.KEEP_AND_REQUEST;
     }
-    if (usedBytes >= budget.mostBytes / 2) { // windows must leave room for messages
+    if (usedBytes >= budget.mostBytes.getAsLong() / 2) { // windows must leave room for messages
       return Verdict.KEEP_AND_END;
     }
     isPaused = true;

@@ -44,6 +44,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -73,14 +74,22 @@ public final class Relay implements AutoCloseable {
           Failure.OUTSIDE_RETRY_WINDOW,
           "The write was applied, but it took a retry, and the previous value is not known.");
 
-  /** The watches of all relays share it, as they share the heap. */
-  private static final ReadAhead.Budget UNREAD_CHANGES =
-      new ReadAhead.Budget(Runtime.getRuntime().maxMemory() / 6, new AtomicLong());
-
   private final ClientState client;
+  private final ReadAhead.Budget unreadChanges;
 
-  /** The node limits the calls under way, by their bytes. */
+  /** Creates a relay whose watches may hold a sixth of the heap. */
   public Relay(EmbeddedNode node) {
+    this(node, new AtomicLong(), () -> Runtime.getRuntime().maxMemory() / 6);
+  }
+
+  /**
+   * The node limits the calls under way, by their bytes.
+   *
+   * @param unreadBytes counts the events that watches have received and not yet passed on
+   * @param mostUnreadBytes returns the present limit of that count
+   */
+  public Relay(EmbeddedNode node, AtomicLong unreadBytes, LongSupplier mostUnreadBytes) {
+    unreadChanges = new ReadAhead.Budget(mostUnreadBytes, unreadBytes);
     client =
         CairnClient.builder()
             .embedded(node)
@@ -90,7 +99,8 @@ public final class Relay implements AutoCloseable {
             .buildState();
   }
 
-  private Relay(ClientState client) {
+  private Relay(ClientState client, ReadAhead.Budget unreadChanges) {
+    this.unreadChanges = unreadChanges;
     this.client = client;
   }
 
@@ -100,7 +110,7 @@ public final class Relay implements AutoCloseable {
   public Relay onBehalfOf(String principal) {
     return principal.isEmpty()
         ? this
-        : new Relay(new ClientState(client, principal, client.isLastHop()));
+        : new Relay(new ClientState(client, principal, client.isLastHop()), unreadChanges);
   }
 
   /** Begins to look for ways around these nodes, before any call has failed at them. */
@@ -119,7 +129,8 @@ public final class Relay implements AutoCloseable {
 
   /** Returns a view for calls that another node has forwarded. No further node forwards them. */
   public Relay asLastHop() {
-    return new Relay(new ClientState(client, client.principal(), /* isLastHop= */ true));
+    return new Relay(
+        new ClientState(client, client.principal(), /* isLastHop= */ true), unreadChanges);
   }
 
   /** Returns the failure with which a call, a scan or a watch has ended. */
@@ -355,7 +366,7 @@ public final class Relay implements AutoCloseable {
    */
   public Feed watch(WatchRequest request, Runnable onNews) {
     WatchStreams streams =
-        new WatchStreams(client, WatchOptions.of(request), onNews, UNREAD_CHANGES);
+        new WatchStreams(client, WatchOptions.of(request), onNews, unreadChanges);
     streams.start();
     return new Feed(streams);
   }

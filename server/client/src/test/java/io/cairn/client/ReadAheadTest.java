@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ReadAheadTest {
-  private final ReadAhead.Budget budget = new ReadAhead.Budget(16 << 20, new AtomicLong());
+  private final ReadAhead.Budget budget = new ReadAhead.Budget(() -> 16 << 20, new AtomicLong());
 
   private static WatchResponse message(int bytes) {
     return WatchResponse.newBuilder().setCursor(ByteString.copyFrom(new byte[bytes])).build();

@@ -16,7 +16,7 @@ import io.cairn.node.metrics.MetricsServer;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.shard.Engines;
-import io.cairn.node.shard.HeapBudget;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardWaits;
 import io.cairn.node.shard.Shards;
@@ -79,6 +79,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
   private final HealthBoard healthBoard = new HealthBoard(failStop, this::shards, this::cluster);
+  private final HeapAccount heap;
   private final Admission admission;
   private final NodeMetrics metrics;
   private final CountDownLatch terminated = new CountDownLatch(1);
@@ -97,7 +98,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
     this.config = config;
     metrics = new NodeMetrics(config.limits().maxShardHistograms());
     this.transport = transport.apply(config, failStop);
-    admission = new Admission(HeapBudget.ofThisProcess(config).inFlightBytes());
+    heap = HeapAccount.ofThisProcess(config);
+    admission = new Admission(heap.of(HeapAccount.Use.REQUESTS));
     parts = new OpenParts(config.drainTimeoutMillis());
     services = new NodeServices(config, this.transport, admission, healthBoard, metrics, failStop);
   }
@@ -163,13 +165,13 @@ public final class CairnNode implements NodeView, AutoCloseable {
     warnings.forEach(LOG::warn);
     startMetricsServer();
     ClusterNode joined =
-        ClusterNode.open(config, opened, secured.tlsOrNull(), secured.access(), failStop);
+        ClusterNode.open(heap, opened, secured.tlsOrNull(), secured.access(), failStop);
     cluster = joined;
     parts.add(joined::close);
     Shards all =
         Shards.open(
             opened.shardNumbers(),
-            config,
+            heap,
             engines.apply(opened, config),
             failStop,
             metrics,

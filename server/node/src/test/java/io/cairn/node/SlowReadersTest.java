@@ -10,6 +10,8 @@ import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ChangeType;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PipelineRequest;
+import io.cairn.v1.PipelineResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
@@ -20,6 +22,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scans and watches whose clients read more slowly than the node could send. */
+/** Scans, watches and pipelined streams whose clients read more slowly than the node could send. */
 class SlowReadersTest {
   @TempDir Path directory;
   private CairnNode node;
@@ -163,6 +166,24 @@ class SlowReadersTest {
         .containsOnly(Status.Code.OK, Status.Code.CANCELLED)
         .filteredOn(Status.Code.OK::equals)
         .hasSize(8);
+  }
+
+  @Test
+  void aPipelineThatNobodyReadsGivesUpItsAnswersWhenOtherCallsNeedTheMemory() {
+    put("a", 64 << 10);
+    PipelineRequest.Builder gets = PipelineRequest.newBuilder();
+    for (int id = 1; id <= 44; id++) {
+      gets.addOperationsBuilder().setId(id).getGetBuilder().setKey(bytes("a"));
+    }
+    ClientCall<PipelineRequest, PipelineResponse> unread =
+        channel.newCall(KvGrpc.getPipelineMethod(), CallOptions.DEFAULT);
+    unread.start(new ClientCall.Listener<>() {}, new Metadata());
+    unread.sendMessage(gets.build());
+    await().until(() -> TestNodes.inFlightBytes(node) > 2 << 20);
+
+    await().ignoreException(StatusRuntimeException.class).untilAsserted(() -> put("b", 1 << 20));
+
+    await().until(() -> TestNodes.metric(node, "cairn_pipelines_open") == 0);
   }
 
   private static WatchResponse secondOf(Iterator<WatchResponse> feed) {

@@ -14,7 +14,7 @@ import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.peer.StrangerCheck;
 import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
-import io.cairn.node.shard.HeapBudget;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
@@ -79,12 +79,12 @@ public final class ClusterNode implements AutoCloseable {
   private @Nullable SnapshotSource snapshots;
 
   private ClusterNode(
-      NodeConfig config,
+      HeapAccount heap,
       DataDirectory directory,
       @Nullable TlsFiles tls,
       Access access,
       FailStop failStop) {
-    this.config = config;
+    config = heap.budget().config();
     this.access = access;
     this.directory = directory;
     this.failStop = failStop;
@@ -112,7 +112,7 @@ public final class ClusterNode implements AutoCloseable {
               tls,
               timer,
               failStop,
-              HeapBudget.ofThisProcess(config).outboxBytes(),
+              heap.of(HeapAccount.Use.PEER_BACKLOG),
               router);
       network = peers;
       if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
@@ -168,12 +168,12 @@ public final class ClusterNode implements AutoCloseable {
 
   /** Opens the metadata; nothing is sent or registered yet. */
   public static ClusterNode open(
-      NodeConfig config,
+      HeapAccount heap,
       DataDirectory directory,
       @Nullable TlsFiles tls,
       Access access,
       FailStop failStop) {
-    return new ClusterNode(config, directory, tls, access, failStop);
+    return new ClusterNode(heap, directory, tls, access, failStop);
   }
 
   /**

@@ -10,7 +10,6 @@ import io.cairn.node.request.Call;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Gate;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.thread.FailStop;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.WatchRequest;
@@ -32,9 +31,7 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
       NodeMetrics metrics,
       FailStop failStop) {
     gate = new Gate(around.admission(), around.answers());
-    feeds =
-        new Feeds(
-            around, HeapBudget.ofThisProcess(config), identity.clusterId(), metrics, failStop);
+    feeds = new Feeds(around, around.shards().heap(), identity.clusterId(), metrics, failStop);
     watch =
         new Call<>(
             metrics.call(NodeMetrics.Call.WATCH),

@@ -10,7 +10,7 @@ import io.cairn.node.metrics.Limit;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.HeapBudget;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -36,8 +36,8 @@ final class Feeds implements AutoCloseable {
 
   static final FailureStatus NO_MEMORY =
       Limit.WATCH_MEMORY.refusal(
-          "The open change feeds take a third of this node's heap: watch fewer keys or shards,"
-              + " try another node, or raise CAIRN_HEAP.");
+          "The open change feeds take a third of this node's heap, or all that its other work"
+              + " leaves: watch fewer keys or shards, try another node, or raise CAIRN_HEAP.");
 
   private static final long END_MILLIS = 2_000;
   private static final long END_CHECK_MILLIS = 5;
@@ -61,22 +61,21 @@ final class Feeds implements AutoCloseable {
 
   private final AtomicLong unsentBytes = new AtomicLong();
   private final long mostUnsentBytes;
-  private final long mostHeldBytes;
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final HeapAccount.Part held;
   private final KeptReaders readers;
   private volatile boolean closed;
 
   Feeds(
       Surroundings around,
-      HeapBudget heap,
+      HeapAccount heap,
       String clusterId,
       NodeMetrics metrics,
       FailStop failStop) {
     this.around = around;
-    limits = heap.config().feed();
-    mostHeldBytes = heap.openFeedBytes();
-    mostUnsentBytes = heap.unsentFeedBytes();
-    readers = new KeptReaders(heap.feedReaderBytes());
+    limits = heap.budget().config().feed();
+    held = heap.of(HeapAccount.Use.WATCHES);
+    mostUnsentBytes = heap.budget().unsentFeedBytes();
+    readers = new KeptReaders(heap.of(HeapAccount.Use.LOG_READERS));
     opener = new FeedOpener(around.shards(), clusterId);
     this.metrics = metrics;
     int count = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -175,11 +174,7 @@ final class Feeds implements AutoCloseable {
 
   /** Reserves memory for the keys or positions of a feed. */
   boolean tryHold(long bytes) {
-    boolean fits = heldBytes.addAndGet(bytes) <= mostHeldBytes;
-    if (!fits) {
-      heldBytes.addAndGet(-bytes);
-    }
-    return fits;
+    return held.tryTake(bytes);
   }
 
   KeptReaders readers() {
@@ -223,7 +218,7 @@ final class Feeds implements AutoCloseable {
   }
 
   void onEnded(OpenFeed feed, long itsBytes) {
-    heldBytes.addAndGet(-itsBytes);
+    held.giveBack(itsBytes);
     open.remove(feed);
     if (feed instanceof ForwardedFeed) {
       forwarded.decrementAndGet();
@@ -236,6 +231,11 @@ final class Feeds implements AutoCloseable {
     byShard.keySet().removeIf(shard -> around.shards().openOrNull(shard) == null); // it was merged
     long nowNanos = System.nanoTime();
     open.forEach(subscription -> subscription.tick(nowNanos));
+    if (around.shards().heap().displacesWatches()) {
+      open.stream()
+          .max(Comparator.comparingLong(OpenFeed::heldBytes))
+          .ifPresent(largest -> largest.refuse(NO_MEMORY));
+    }
   }
 
   /** Ends all feeds. Their clients continue at another node. */

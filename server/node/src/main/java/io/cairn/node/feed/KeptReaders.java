@@ -1,7 +1,7 @@
 package io.cairn.node.feed;
 
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.replication.core.feed.ShardFeed;
-import java.util.concurrent.Semaphore;
 
 /**
  * Limits the log readers that feeds keep open between two messages, which saves searching the log
@@ -12,17 +12,18 @@ final class KeptReaders {
   private static final int SLOTS = 64;
   private static final long BUFFER_BYTES = 256 << 10;
 
-  private final Semaphore free = new Semaphore(SLOTS);
+  private final HeapAccount.Part memory;
   private final long slotBytes;
 
-  KeptReaders(long mostBytes) {
-    slotBytes = Math.max(1, mostBytes / SLOTS);
+  KeptReaders(HeapAccount.Part memory) {
+    this.memory = memory;
+    slotBytes = Math.max(1, memory.mostBytes() / SLOTS);
   }
 
   /** Returns the slots that the feed's reader has taken. If there are too few, closes it. */
   int keepOrRelease(ShardFeed feed) {
     int slots = (int) (1 + (BUFFER_BYTES + feed.heldBytes()) / slotBytes);
-    if (feed.isReading() && free.tryAcquire(slots)) {
+    if (feed.isReading() && memory.tryTake(slots * slotBytes)) {
       return slots;
     }
     feed.release();
@@ -30,6 +31,8 @@ final class KeptReaders {
   }
 
   void giveBack(int slots) {
-    free.release(slots);
+    if (slots > 0) {
+      memory.giveBack(slots * slotBytes);
+    }
   }
 }

@@ -8,6 +8,7 @@ import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +53,11 @@ abstract class OpenFeed {
   private volatile boolean evicted;
   private volatile long lastSentNanos = System.nanoTime();
   private volatile long stalledSinceNanos;
+  private final AtomicLong heldBytes = new AtomicLong();
 
   // Used only in turns
   boolean toldCopying;
   private long unsentBytes;
-  private long heldBytes;
   private boolean ended;
 
   OpenFeed(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
@@ -93,8 +94,12 @@ abstract class OpenFeed {
   /** Reserves memory until the feed ends. */
   final boolean tryHold(long bytes) {
     boolean fits = all.tryHold(bytes);
-    heldBytes += fits ? bytes : 0;
+    heldBytes.addAndGet(fits ? bytes : 0);
     return fits;
+  }
+
+  final long heldBytes() {
+    return heldBytes.get();
   }
 
   final void begin() {
@@ -209,7 +214,7 @@ abstract class OpenFeed {
       ended = true;
       release();
       all.onTaken(unsentBytes);
-      all.onEnded(this, heldBytes);
+      all.onEnded(this, heldBytes.get());
     }
   }
 }

@@ -8,6 +8,7 @@ import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -138,7 +139,8 @@ public final class Forwarder implements AutoCloseable {
 
   private synchronized @Nullable Relay openOrNull() {
     if (relay == null && !closed) {
-      relay = new Relay(self);
+      HeapAccount.Part events = around.shards().heap().of(HeapAccount.Use.FORWARDED_EVENTS);
+      relay = new Relay(self, events.usedBytes(), events::limitBytes);
     }
     return relay;
   }

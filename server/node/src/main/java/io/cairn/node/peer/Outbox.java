@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.peer.v1.Batch;
 import io.cairn.peer.v1.PeerMessage;
 import java.util.ArrayList;
@@ -20,15 +21,19 @@ final class Outbox {
   static final int BURST_BYTES = 4 << 20;
 
   private final List<PeerMessage> waiting = new ArrayList<>();
-  private final long maxBytes;
+  private final HeapAccount.Part backlog;
   private long waitingBytes;
   private long burstBytes;
 
+  /** The part of {@link #waitingBytes} that the backlog counts: all beyond one burst. */
+  private long chargedBytes;
+
   /**
-   * @param maxBytes beyond it records are dropped; their leaders send them again
+   * @param backlog the heap for all congested links, of which one may take half. Beyond it records
+   *     are dropped; their leaders send them again.
    */
-  Outbox(long maxBytes) {
-    this.maxBytes = maxBytes;
+  Outbox(HeapAccount.Part backlog) {
+    this.backlog = backlog;
   }
 
   boolean isCongested() {
@@ -36,11 +41,26 @@ final class Outbox {
   }
 
   void add(PeerMessage message) {
-    if (waitingBytes >= maxBytes && !message.getAppend().getRecords().isEmpty()) {
+    if (isFull() && !message.getAppend().getRecords().isEmpty()) {
       return;
     }
     waitingBytes += message.getSerializedSize();
     waiting.add(message);
+    charge();
+  }
+
+  private boolean isFull() {
+    return isCongested()
+        && (waitingBytes >= backlog.mostBytes() / 2
+            || backlog.usedBytes().get() >= backlog.limitBytes());
+  }
+
+  private void charge() {
+    long bytes = Math.max(0, waitingBytes - BURST_BYTES);
+    if (bytes != chargedBytes) {
+      backlog.usedBytes().addAndGet(bytes - chargedBytes);
+      chargedBytes = bytes;
+    }
   }
 
   /**
@@ -70,6 +90,7 @@ final class Outbox {
       }
     }
     waiting.subList(0, first).clear();
+    charge();
   }
 
   private int endOfBatch(int first) {
@@ -85,5 +106,6 @@ final class Outbox {
     waitingBytes = 0;
     burstBytes = 0;
     waiting.clear();
+    charge();
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
 import io.cairn.replication.core.link.LinkMeter;
@@ -42,13 +43,13 @@ final class PeerSession {
       boolean takesBatches,
       ControlStream control,
       LinkMeter meter,
-      long outboxBytes) {
+      HeapAccount.Part backlog) {
     this.peer = peer;
     this.records = records;
     this.takesBatches = takesBatches;
     this.control = control;
     this.meter = meter;
-    outbox = new Outbox(outboxBytes);
+    outbox = new Outbox(backlog);
     isReady = records::isReady;
   }
 
@@ -100,6 +101,11 @@ final class PeerSession {
 
   boolean isCongested() {
     return outbox.isCongested();
+  }
+
+  /** Drops all that still waits, because the stream has ended. */
+  void discard() {
+    outbox.clear();
   }
 
   /** Sends all that still waits, and ends both streams. */

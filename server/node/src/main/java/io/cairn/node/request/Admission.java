@@ -1,9 +1,11 @@
 package io.cairn.node.request;
 
 import io.cairn.api.Failure;
+import io.cairn.node.shard.HeapAccount;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,18 +20,20 @@ public final class Admission {
    */
   public static final int CALL_BYTES = 512;
 
-  private final long limitBytes;
-  private final AtomicLong inFlightBytes = new AtomicLong();
+  private final HeapAccount.Part heap;
+  private final AtomicLong inFlightBytes;
   private final CountDownLatch empty = new CountDownLatch(1);
+  private final LongAdder shortages = new LongAdder();
   private volatile boolean closed;
 
-  public Admission(long limitBytes) {
-    this.limitBytes = limitBytes;
+  public Admission(HeapAccount.Part heap) {
+    this.heap = heap;
+    inFlightBytes = heap.usedBytes();
   }
 
   /** Admits a call. Returns null, or the reason why it is refused. */
   public @Nullable Failure enterOrRefuse(long bytes) {
-    if (inFlightBytes.addAndGet(bytes) <= limitBytes && !closed) {
+    if (fits(inFlightBytes.addAndGet(bytes)) && !closed) {
       return null;
     }
     leave(bytes);
@@ -41,7 +45,7 @@ public final class Admission {
    * Returns false if the budget is used up.
    */
   boolean tryTake(long bytes) {
-    if (inFlightBytes.addAndGet(bytes) <= limitBytes) {
+    if (fits(inFlightBytes.addAndGet(bytes))) {
       return true;
     }
     leave(bytes);
@@ -56,11 +60,24 @@ public final class Admission {
    */
   boolean tryTakeValue(long heldBytes, long bytes) {
     long now = inFlightBytes.addAndGet(bytes);
-    if (now <= limitBytes || now == heldBytes + bytes) {
+    if (now == heldBytes + bytes || fits(now)) {
       return true;
     }
     leave(bytes);
     return false;
+  }
+
+  private boolean fits(long allBytes) {
+    if (heap.allows(allBytes)) {
+      return true;
+    }
+    shortages.increment();
+    return false;
+  }
+
+  /** The number of times that the budget did not suffice. */
+  public long shortages() {
+    return shortages.sum();
   }
 
   public void leave(long bytes) {
@@ -89,7 +106,13 @@ public final class Admission {
     return inFlightBytes.get();
   }
 
+  /** The present limit, which is lower while the node's other work fills the heap. */
   public long limitBytes() {
-    return limitBytes;
+    return heap.limitBytes();
+  }
+
+  /** The limit on a node that does nothing else. */
+  public long mostBytes() {
+    return heap.mostBytes();
   }
 }

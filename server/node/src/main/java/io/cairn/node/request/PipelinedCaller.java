@@ -23,7 +23,7 @@ final class PipelinedCaller<R> implements Caller<R> {
   private final AtomicBoolean answered = new AtomicBoolean();
   private @Nullable Runnable onEnd; // guarded by this
   private boolean ended; // guarded by this
-  private @Nullable PipelineAnswer answer; // the stream's queue publishes it
+  private volatile @Nullable PipelineAnswer answer;
 
   /**
    * @param bytes the operation's size, which counts towards {@code limits.max-pipelined}

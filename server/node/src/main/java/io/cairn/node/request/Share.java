@@ -44,6 +44,10 @@ public final class Share {
     return new Share(admission, 0);
   }
 
+  public synchronized long bytes() {
+    return ended ? 0 : bytes;
+  }
+
   public synchronized void end() {
     if (!ended) {
       ended = true;

@@ -9,9 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a server reset its scans and watches. gRPC resets a stream whose context times out, but
- * gives a service no way to cancel that context. So this puts a context above it that can be
- * cancelled.
+ * Lets a server reset its scans, watches and pipelined streams. gRPC resets a stream whose context
+ * times out, but gives a service no way to cancel that context. So this puts a context above it
+ * that can be cancelled.
  */
 public final class StreamResets extends ServerStreamTracer.Factory {
   private static final Context.Key<Context.CancellableContext> PARENT = Context.key("reset");
@@ -19,6 +19,7 @@ public final class StreamResets extends ServerStreamTracer.Factory {
       Set.of(
           KvGrpc.getScanMethod().getFullMethodName(),
           KvGrpc.getKeysMethod().getFullMethodName(),
+          KvGrpc.getPipelineMethod().getFullMethodName(),
           ChangeFeedGrpc.getWatchMethod().getFullMethodName());
   private static final ServerStreamTracer PLAIN = new ServerStreamTracer() {};
   private static final ServerStreamTracer RESETTABLE =

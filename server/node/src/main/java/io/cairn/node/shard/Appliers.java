@@ -7,7 +7,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** The threads that run the {@link Applier}s of all shards, and the memory of their batches. */
 final class Appliers implements AutoCloseable {
@@ -20,7 +19,7 @@ final class Appliers implements AutoCloseable {
   private final AtomicInteger smallBatches = new AtomicInteger(SMALL_BATCHES_PER_TICK);
 
   private final Listener listener;
-  private final AtomicLong freeBatchBytes;
+  private final HeapAccount.Part buffers;
 
   /** The records that all streams may hold back. Most memory stays free for a burst of writes. */
   private final long streamBytes;
@@ -33,13 +32,15 @@ final class Appliers implements AutoCloseable {
     void onApplied(int shard, CommitMark mark, long memoryBytes);
   }
 
-  Appliers(FailStop failStop, HeapBudget heap, Listener listener) {
+  Appliers(FailStop failStop, HeapAccount heap, Listener listener) {
     this.listener = listener;
-    freeBatchBytes = new AtomicLong(heap.batchBytes());
-    streamBytes = heap.replicas().pendingBytes() / 8;
+    buffers = heap.of(HeapAccount.Use.BATCH_BUFFERS);
+    streamBytes = heap.budget().replicas().pendingBytes() / 8;
     threads =
         new ScheduledThreadPoolExecutor( // its queue has one task for each shard at most
-            Math.min(heap.storeWriters(), Math.max(2, Runtime.getRuntime().availableProcessors())),
+            Math.min(
+                heap.budget().storeWriters(),
+                Math.max(2, Runtime.getRuntime().availableProcessors())),
             NodeThread.factory("cairn-apply-%d", failStop),
             new ThreadPoolExecutor.DiscardPolicy());
     threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -56,7 +57,7 @@ final class Appliers implements AutoCloseable {
 
   /** Counts buffers that an applier keeps, or frees if negative. Returns false beyond the limit. */
   boolean keep(long bytes) {
-    return freeBatchBytes.addAndGet(-bytes) >= 0;
+    return buffers.allows(buffers.usedBytes().addAndGet(bytes));
   }
 
   void onTick() {

@@ -43,7 +43,7 @@ final class ReplicaRuntime {
 
   ReplicaRuntime(
       NodeConfig config,
-      HeapBudget heap,
+      HeapAccount heap,
       Engines engines,
       FailStop failStop,
       NodeMetrics metrics,
@@ -55,7 +55,13 @@ final class ReplicaRuntime {
     this.metrics = metrics;
     this.links = links;
     this.self = self;
-    budget = new NodeBudget(heap.replicas());
+    HeapAccount.Part writes = heap.of(HeapAccount.Use.WRITES);
+    budget =
+        new NodeBudget(
+            heap.budget().replicas(),
+            writes.usedBytes(),
+            writes::limitBytes,
+            heap.budget().replicationBytes());
     rest = new Rest(config.replication());
     appliers = new Appliers(failStop, heap, engines::onApplied);
     helpers =

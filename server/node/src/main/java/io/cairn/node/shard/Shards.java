@@ -54,7 +54,7 @@ public final class Shards {
   private final NodeMetrics metrics;
   private final Engines engines;
   private final FailStop failStop;
-  private final HeapBudget heap;
+  private final HeapAccount heap;
   private final ReplicaRuntime runtime;
   private final ThreadPoolExecutor openers;
   private final Damage damage;
@@ -62,7 +62,7 @@ public final class Shards {
   private final List<Consumer<Shard>> onHeld = new CopyOnWriteArrayList<>();
 
   private Shards(
-      NodeConfig config,
+      HeapAccount heap,
       Engines engines,
       FailStop failStop,
       NodeMetrics metrics,
@@ -71,7 +71,8 @@ public final class Shards {
     this.metrics = metrics;
     this.engines = engines;
     this.failStop = failStop;
-    heap = HeapBudget.ofThisProcess(config);
+    this.heap = heap;
+    NodeConfig config = heap.budget().config();
     runtime = new ReplicaRuntime(config, heap, engines, failStop, metrics, links, self);
     openers = ReplicaRuntime.pool("cairn-open-%d", OPENERS, failStop);
     damage = new Damage(this, config.cluster() == null);
@@ -86,13 +87,13 @@ public final class Shards {
    */
   public static Shards open(
       List<Integer> numbers,
-      NodeConfig config,
+      HeapAccount heap,
       Engines engines,
       FailStop failStop,
       NodeMetrics metrics,
       ReplicaLinks links,
       ProcessId self) {
-    Shards shards = new Shards(config, engines, failStop, metrics, links, self);
+    Shards shards = new Shards(heap, engines, failStop, metrics, links, self);
     try {
       shards.runtime.budget().expect(numbers.size());
       shards.holdAll(numbers);
@@ -116,7 +117,7 @@ public final class Shards {
     }
     AtomicReference<@Nullable Throwable> refused = new AtomicReference<>();
     CountDownLatch left = new CountDownLatch(numbers.size());
-    Semaphore replays = new Semaphore(heap.storeWriters());
+    Semaphore replays = new Semaphore(heap.budget().storeWriters());
     for (int number : numbers) {
       replays.acquireUninterruptibly();
       openers.execute(
@@ -284,9 +285,12 @@ public final class Shards {
   /** Advances the time of all replicas by so many ticks. Called by one thread. */
   public void tick(int ticks) {
     long operations = 0;
+    long held = 0;
     for (Shard shard : open.values()) {
       operations += shard.operations();
+      held += shard.isHeld() ? 1 : 0;
     }
+    heap.of(HeapAccount.Use.SHARDS).usedBytes().set(held * HeapBudget.SHARD_BYTES);
     if (operations != operationsAtTick) { // most reads pass the replicas by
       operationsAtTick = operations;
       rest().disturb();
@@ -301,6 +305,10 @@ public final class Shards {
           }
         });
     onTick.forEach(Runnable::run);
+  }
+
+  public HeapAccount heap() {
+    return heap;
   }
 
   public Rest rest() {

@@ -3,6 +3,7 @@ package io.cairn.node.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.peer.v1.Append;
 import io.cairn.peer.v1.PeerMessage;
 import java.util.ArrayList;
@@ -10,7 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
-  private final Outbox outbox = new Outbox(2L * Outbox.BURST_BYTES);
+  private final HeapAccount.Part backlog = HeapAccount.Part.fixed(4L * Outbox.BURST_BYTES);
+  private final Outbox outbox = new Outbox(backlog);
   private boolean isReady = true;
 
   @Test
@@ -38,6 +40,20 @@ class OutboxTest {
     isReady = true;
     assertThat(drain(false)).containsExactly(List.of(1), List.of(3));
     assertThat(outbox.isCongested()).isFalse();
+  }
+
+  @Test
+  void onlyWhatWaitsBeyondOneBurstNeedsRoomInTheHeap() {
+    add(Outbox.BURST_BYTES, Outbox.BURST_BYTES / 2);
+    assertThat(backlog.usedBytes().get()).isGreaterThan(Outbox.BURST_BYTES / 2);
+    outbox.clear();
+    assertThat(backlog.usedBytes()).hasValue(0);
+
+    backlog.tryTake(backlog.mostBytes());
+    add(Outbox.BURST_BYTES, Outbox.BURST_BYTES / 2, 0);
+
+    assertThat(drain(false)).containsExactly(List.of(0), List.of(2));
+    assertThat(backlog.usedBytes()).hasValue(backlog.mostBytes());
   }
 
   private void add(int... sizes) {

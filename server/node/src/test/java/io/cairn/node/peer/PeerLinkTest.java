@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
@@ -48,7 +49,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            64 << 20,
+            HeapAccount.Part.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> streams.get() > 1);
@@ -87,7 +88,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            64 << 20,
+            HeapAccount.Part.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> streams.get() > 0);
@@ -112,7 +113,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            64 << 20,
+            HeapAccount.Part.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await()
@@ -139,7 +140,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            64 << 20,
+            HeapAccount.Part.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> other.greetingBytes.get() > 0);
@@ -167,7 +168,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            64 << 20,
+            HeapAccount.Part.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> link.send(PeerMessage.newBuilder().setShard(7).build()));
@@ -212,7 +213,7 @@ class PeerLinkTest {
             timer,
             hello,
             timer,
-            64 << 20,
+            HeapAccount.Part.fixed(128 << 20),
             new Listener())) {
       link.connect();
       for (Heartbeat next : List.of(first, first, second)) {

@@ -2,6 +2,7 @@ package io.cairn.node.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.peer.v1.Ack;
 import io.cairn.peer.v1.Append;
 import io.cairn.peer.v1.Hello;
@@ -35,7 +36,12 @@ class PeerSessionTest {
     meter.onConnected(true, true);
     session =
         new PeerSession(
-            new ProcessId(2, new UUID(1, 2), 3), new Recorder(), true, control, meter, 64 << 20);
+            new ProcessId(2, new UUID(1, 2), 3),
+            new Recorder(),
+            true,
+            control,
+            meter,
+            HeapAccount.Part.fixed(128 << 20));
   }
 
   @Test

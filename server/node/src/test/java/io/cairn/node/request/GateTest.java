@@ -6,6 +6,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ class GateTest {
   private static final FailureStatus BAD = FailureStatus.ofRead(Failure.KEY_EMPTY, "It is bad.");
 
   private final NodeMetrics metrics = new NodeMetrics();
-  private final Admission admission = new Admission(10);
+  private final Admission admission = new Admission(HeapAccount.Part.fixed(10));
   private final Answers answers =
       new Answers(
           new NodeIdentity("cluster", "", 1, "store", 1),

@@ -189,7 +189,8 @@ class ApplierTest {
 
   static Appliers appliers(FailStop failStop) {
     NodeConfig config = NodeConfigLoader.load(Map.of(), Map.of(), null).config();
-    return new Appliers(failStop, new HeapBudget(128 << 20, config), (shard, mark, bytes) -> {});
+    return new Appliers(
+        failStop, new HeapAccount(new HeapBudget(128 << 20, config)), (shard, mark, bytes) -> {});
   }
 
   static LogRecord record(long offset, int valueBytes) {

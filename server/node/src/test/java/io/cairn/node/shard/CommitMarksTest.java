@@ -88,7 +88,7 @@ class CommitMarksTest {
     Shards shards =
         Shards.open(
             List.of(0),
-            NodeConfigLoader.load(member, Map.of(), null).config(),
+            HeapAccount.ofThisProcess(NodeConfigLoader.load(member, Map.of(), null).config()),
             engines,
             new FailStop(failure -> {}),
             new NodeMetrics(),

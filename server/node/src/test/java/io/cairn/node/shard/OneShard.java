@@ -28,7 +28,13 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
     ProcessId self = TestMetadata.process(1);
     Shards shards =
         Shards.open(
-            List.of(0), config, engines, failStop, new NodeMetrics(), ReplicaLinks.NONE, self);
+            List.of(0),
+            HeapAccount.ofThisProcess(config),
+            engines,
+            failStop,
+            new NodeMetrics(),
+            ReplicaLinks.NONE,
+            self);
     DataDirectory directory = DataDirectory.open(config);
     Upkeep upkeep = new Upkeep(shards, directory, config, 256 << 20);
     upkeep.start();

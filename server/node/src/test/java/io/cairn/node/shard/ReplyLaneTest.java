@@ -58,7 +58,9 @@ class ReplyLaneTest {
     shards =
         Shards.open(
             List.of(0, 1),
-            NodeConfigLoader.load(Map.of("data-dir", folder.toString()), Map.of(), null).config(),
+            HeapAccount.ofThisProcess(
+                NodeConfigLoader.load(Map.of("data-dir", folder.toString()), Map.of(), null)
+                    .config()),
             enginesIn(folder),
             failStop,
             new NodeMetrics(),

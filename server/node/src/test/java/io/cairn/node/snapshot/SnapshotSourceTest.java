@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
@@ -40,7 +41,7 @@ class SnapshotSourceTest {
     Shards none =
         Shards.open(
             List.of(),
-            NodeConfigLoader.load(Map.of(), Map.of(), null).config(),
+            HeapAccount.ofThisProcess(NodeConfigLoader.load(Map.of(), Map.of(), null).config()),
             new NoEngines(),
             failStop,
             new NodeMetrics(),

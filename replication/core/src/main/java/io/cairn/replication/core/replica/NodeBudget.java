@@ -2,6 +2,7 @@ package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.log.Shares;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * The memory that all replicas of a node share, beside the {@link ReplicaOptions} of each. The
@@ -33,13 +34,38 @@ public final class NodeBudget {
 
   private final Limits limits;
   private final Shares shares = new Shares();
-  private final AtomicLong usedBytes = new AtomicLong();
+  private final AtomicLong usedBytes;
+  private final LongSupplier roomBytes;
+  private final long replicationBytes;
 
   /** The part of {@link #usedBytes} that is freed only by appending it to a log again. */
   private final AtomicLong allCutOffBytes = new AtomicLong();
 
   public NodeBudget(Limits limits) {
+    this(limits, new AtomicLong(), limits::followerBytes, 0);
+  }
+
+  /**
+   * Creates a budget that shares the heap with the node's other work.
+   *
+   * @param usedBytes the counter in which the node sees {@link #usedBytes()}
+   * @param roomBytes what the other work leaves for writes now; it lowers the limits
+   * @param replicationBytes what followers may take beyond that room
+   */
+  public NodeBudget(
+      Limits limits, AtomicLong usedBytes, LongSupplier roomBytes, long replicationBytes) {
     this.limits = limits;
+    this.usedBytes = usedBytes;
+    this.roomBytes = roomBytes;
+    this.replicationBytes = replicationBytes;
+  }
+
+  private long pendingBytes() {
+    return Math.min(limits.pendingBytes, roomBytes.getAsLong());
+  }
+
+  private long followerBytes() {
+    return Math.min(limits.followerBytes, roomBytes.getAsLong() + replicationBytes);
   }
 
   /** See {@link Shares#expect}. */
@@ -92,8 +118,9 @@ public final class NodeBudget {
 
     /** True if a leader may accept a write. An idle one takes any size while anything is free. */
     boolean mayAccept(long ownBytes, long bytes) {
-      long free = limits.pendingBytes - nodeBytes(ownBytes);
-      return ownBytes == 0 ? free > 0 : mayGrow(ownBytes, free - bytes, limits.pendingBytes / 4);
+      long most = pendingBytes();
+      long free = most - nodeBytes(ownBytes);
+      return ownBytes == 0 ? free > 0 : mayGrow(ownBytes, free - bytes, most / 4);
     }
 
     /**
@@ -103,9 +130,11 @@ public final class NodeBudget {
      */
     boolean mayFollow(long ownBytes, boolean waitsForStore) {
       long used = nodeBytes(ownBytes);
-      return waitsForStore
-          ? mayGrow(ownBytes, limits.pendingBytes - used, limits.pendingBytes / 8)
-          : used - allCutOffBytes.get() < limits.followerBytes;
+      if (!waitsForStore) {
+        return used - allCutOffBytes.get() < followerBytes();
+      }
+      long most = pendingBytes();
+      return mayGrow(ownBytes, most - used, most / 8);
     }
 
     /**
@@ -121,8 +150,8 @@ public final class NodeBudget {
 
     /** True if the replica could not take as much again. */
     boolean isTight(long ownBytes) {
-      long free = limits.pendingBytes - nodeBytes(ownBytes);
-      return !mayGrow(2 * ownBytes, free - ownBytes, limits.pendingBytes / 4);
+      long most = pendingBytes();
+      return !mayGrow(2 * ownBytes, most - nodeBytes(ownBytes) - ownBytes, most / 4);
     }
 
     void onTick(long newOperations) {

@@ -8,6 +8,7 @@ import io.cairn.replication.core.record.Operation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 
@@ -24,8 +25,13 @@ class NodeBudgetTest {
           Operation.NO_CLIENT,
           0);
 
+  private long roomBytes = 2 * LIMIT;
   private final NodeBudget budget =
-      new NodeBudget(new NodeBudget.Limits(LIMIT, 2 * LIMIT, WINDOWS, LIMIT));
+      new NodeBudget(
+          new NodeBudget.Limits(LIMIT, 2 * LIMIT, WINDOWS, LIMIT),
+          new AtomicLong(),
+          () -> roomBytes,
+          LIMIT / 4);
   private final List<NodeBudget.Account> accounts = new ArrayList<>();
 
   @Test
@@ -64,6 +70,17 @@ class NodeBudgetTest {
     open(8, TWO).forEach(follower -> feed(follower, false));
 
     assertThat(budget.usedBytes()).isCloseTo(2 * LIMIT, Offset.offset(1_000L));
+  }
+
+  @Test
+  void inACrowdedHeapLeadersStopSoonerAndFollowersStillHaveTheirReserve() {
+    roomBytes = LIMIT / 2;
+
+    open(8, ONE).forEach(NodeBudgetTest::fill);
+    assertThat(budget.usedBytes()).isBetween(LIMIT / 4, LIMIT / 2);
+    open(8, TWO).forEach(follower -> feed(follower, false));
+
+    assertThat(budget.usedBytes()).isCloseTo(LIMIT * 3 / 4, Offset.offset(1_000L));
   }
 
   @Test

@@ -32,6 +32,7 @@ public final class ForwardedScans {
     this.forwarder = forwarder;
     around = forwarder.around();
     slots = new OpenScans(maxScans, System::nanoTime);
+    around.shards().onTick(slots.yieldingTo(around.admission()));
   }
 
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
@@ -72,6 +73,7 @@ public final class ForwardedScans {
       around.answers().refuseRead(sink, slots.tooMany());
       return true;
     }
+    place.holds(share);
     try {
       forwarder
           .threads()

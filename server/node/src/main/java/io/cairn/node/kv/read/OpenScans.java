@@ -2,11 +2,13 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.FailureStatus;
 import io.cairn.node.metrics.Limit;
+import io.cairn.node.request.Admission;
+import io.cairn.node.request.IdleHolders;
+import io.cairn.node.request.Share;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * that a program forgot to close would block all others. Any thread.
  */
 final class OpenScans {
-  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   private final int limit;
   private final LongSupplier nanoTime;
   private final Semaphore free;
@@ -60,24 +60,30 @@ final class OpenScans {
   void endIdle(long maxIdleNanos) {
     for (Place place : taken) {
       if (place.idleNanos(nanoTime.getAsLong()) >= maxIdleNanos) {
-        place.giveBack();
-        place.onLost.run();
+        place.evict();
       }
     }
+  }
+
+  /** Returns a task for each tick, which ends idle scans when other calls need their memory. */
+  Runnable yieldingTo(Admission admission) {
+    IdleHolders idle = new IdleHolders(admission, taken);
+    return () -> idle.onTick(nanoTime.getAsLong());
   }
 
   private @Nullable Place longestIdleOrNull() {
     long nowNanos = nanoTime.getAsLong();
     return taken.stream()
-        .filter(place -> place.idleNanos(nowNanos) >= IDLE_NANOS)
+        .filter(place -> place.idleNanos(nowNanos) >= IdleHolders.IDLE_NANOS)
         .max(Comparator.comparingLong(place -> place.idleNanos(nowNanos)))
         .orElse(null);
   }
 
   /** The place of one scan. */
-  final class Place {
+  final class Place implements IdleHolders.Holder {
     private final AtomicBoolean held = new AtomicBoolean(true);
     private volatile Runnable onLost = () -> {};
+    private volatile LongSupplier heldBytes = () -> 0;
     private volatile boolean idle;
     private volatile long idleSinceNanos;
 
@@ -87,6 +93,11 @@ final class OpenScans {
      */
     void onLost(Runnable action) {
       onLost = action;
+    }
+
+    /** Names the memory that ending this scan would free. */
+    void holds(Share share) {
+      heldBytes = share::bytes;
     }
 
     boolean isLost() {
@@ -105,7 +116,19 @@ final class OpenScans {
       idle = false;
     }
 
-    private long idleNanos(long nowNanos) {
+    @Override
+    public long heldBytes() {
+      return heldBytes.getAsLong();
+    }
+
+    @Override
+    public void evict() {
+      giveBack();
+      onLost.run();
+    }
+
+    @Override
+    public long idleNanos(long nowNanos) {
       return idle ? nowNanos - idleSinceNanos : 0;
     }
 

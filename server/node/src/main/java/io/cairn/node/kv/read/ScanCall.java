@@ -319,7 +319,7 @@ final class ScanCall {
 
   static FailureStatus placeLost() {
     return Limit.MAX_SCANS.refusal(
-        "This scan was not read for a second or more, and another one needed its place: continue"
+        "This scan was not read for a second or more, and another call needed its place: continue"
             + " after its last key, and close scans that you do not read to their end.");
   }
 

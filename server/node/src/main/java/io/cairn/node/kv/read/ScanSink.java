@@ -104,7 +104,7 @@ public abstract class ScanSink<R> implements Refusable {
     return hasMoment() && failure.failure().isRetryable()
         ? FailureStatus.momentLost(
             failure.equals(ScanCall.placeLost())
-                ? "It was not read for a second or more, and another scan needed its place."
+                ? "It was not read for a second or more, and another call needed its place."
                 : failure.equals(ScanCall.REVOKED) ? ScanCall.KEPT_TOO_MUCH : failure.message())
         : failure;
   }

@@ -28,7 +28,8 @@ public final class Scans {
     heldCursors = pool.heldCursors();
 
     openScans = new OpenScans(maxScans, System::nanoTime);
-    memory = new ScanMemory(3 * around.admission().limitBytes());
+    memory = new ScanMemory(3 * around.admission().mostBytes());
+    around.shards().onTick(openScans.yieldingTo(around.admission()));
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
 
@@ -62,6 +63,7 @@ public final class Scans {
       around.answers().refuseRead(sink, openScans.tooMany());
       return;
     }
+    place.holds(share);
     ScanCall.Selection selection =
         new ScanCall.Selection(
             Ranges.of(query.range(), query.reverse(), query.after(), sink.keysOnly()),

@@ -2,6 +2,9 @@ package io.cairn.node.kv.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.node.request.Admission;
+import io.cairn.node.request.Share;
+import io.cairn.node.shard.HeapAccount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -37,6 +40,26 @@ class OpenScansTest {
     assertThat(unread.isLost()).isTrue();
     assertThat(slow.isLost()).isFalse();
     assertThat(two.count()).isOne();
+  }
+
+  @Test
+  void anIdleScanGivesUpItsMemoryOnlyWhenACallLacksIt() {
+    Admission admission = new Admission(HeapAccount.Part.fixed(100));
+    Runnable tick = scans.yieldingTo(admission);
+    for (int bytes : List.of(70, 20)) {
+      assertThat(admission.enterOrRefuse(bytes)).isNull();
+      OpenScans.Place place = take("of " + bytes);
+      place.holds(new Share(admission, bytes));
+      place.onIdle();
+      pass(1_000);
+    }
+    tick.run();
+    assertThat(lost).isEmpty();
+
+    assertThat(admission.enterOrRefuse(11)).isNotNull();
+    tick.run();
+
+    assertThat(lost).containsExactly("of 70");
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Share;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.storage.ScanRange;
 import io.cairn.v1.KeysResponse;
@@ -25,7 +26,7 @@ class ScanCallTest {
   /** The queue of the scan threads has space for only a few tasks of each open scan. */
   @Test
   void aScanThatHasEndedAsksForNoTurn() {
-    Admission admission = new Admission(1 << 20);
+    Admission admission = new Admission(HeapAccount.Part.fixed(1 << 20));
     assertThat(admission.enterOrRefuse(1000)).isNull();
     OpenScans scans = new OpenScans(1, () -> 0L);
     OpenScans.Place place = Objects.requireNonNull(scans.takeOrNull());
