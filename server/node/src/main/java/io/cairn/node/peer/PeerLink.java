@@ -2,6 +2,7 @@ package io.cairn.node.peer;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.tls.Handshakes;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.thread.Round;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
@@ -59,7 +60,7 @@ final class PeerLink implements AutoCloseable {
   private final PeerAddresses addresses;
   private final Function<String, PeerConnection> newConnection;
   private final Executor loop;
-  private final long outboxBytes;
+  private final HeapAccount.Part backlog;
   private final Runnable wakeLoop = this::wakeLoop;
   private final Runnable drain = this::drain;
   private final Hello hello;
@@ -91,13 +92,13 @@ final class PeerLink implements AutoCloseable {
       Executor loop,
       Hello hello,
       ScheduledExecutorService timer,
-      long outboxBytes,
+      HeapAccount.Part backlog,
       PeerNetwork.Listener listener) {
     this.nodeId = nodeId;
     this.addresses = new PeerAddresses(nodeId, addresses, newConnection);
     this.newConnection = newConnection;
     this.loop = loop;
-    this.outboxBytes = outboxBytes;
+    this.backlog = backlog;
     this.hello = hello.toBuilder().setPadding(PADDING).build();
     this.timer = timer;
     this.listener = listener;
@@ -344,8 +345,7 @@ final class PeerLink implements AutoCloseable {
         }
         control = new ControlStream(newConnection.apply(at), answer, this);
         opened =
-            new PeerSession(
-                process, requests(), answer.getTakesBatches(), control, meter, outboxBytes);
+            new PeerSession(process, requests(), answer.getTakesBatches(), control, meter, backlog);
         session = opened;
         lastAnswer = answer;
         hasLoggedOutage = false;
@@ -411,6 +411,9 @@ final class PeerLink implements AutoCloseable {
         lost = opened;
         opened = null;
         session = null;
+        if (lost != null && !closed) { // otherwise close() is sending the rest
+          lost.discard();
+        }
         meter.onDisconnected();
         boolean hasChanged = addresses.onProblem(at, reason);
         isNew = !hasLoggedOutage || (isRefusal && hasChanged);

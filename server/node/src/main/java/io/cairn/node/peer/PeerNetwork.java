@@ -3,6 +3,7 @@ package io.cairn.node.peer;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.FileBudget;
@@ -73,7 +74,7 @@ public final class PeerNetwork implements AutoCloseable {
   private final PeerChannels channels;
   private final ClientPorts clientPorts;
   private final ScheduledExecutorService timer;
-  private final long outboxBytes;
+  private final HeapAccount.Part backlog;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
   private final AnswerBytes answerBytes = new AnswerBytes();
@@ -93,7 +94,7 @@ public final class PeerNetwork implements AutoCloseable {
       @Nullable TlsFiles tls,
       ScheduledExecutorService timer,
       FailStop failStop,
-      long outboxBytes,
+      HeapAccount.Part backlog,
       Listener listener) {
     this.hello = hello;
     this.tls = tls;
@@ -101,7 +102,7 @@ public final class PeerNetwork implements AutoCloseable {
     channels = new PeerChannels(tls, failStop);
     clientPorts = new ClientPorts(failStop);
     this.timer = timer;
-    this.outboxBytes = outboxBytes;
+    this.backlog = backlog;
     this.listener = listener;
   }
 
@@ -193,7 +194,7 @@ public final class PeerNetwork implements AutoCloseable {
                   loop,
                   hello.toBuilder().setToNodeId(nodeId).build(),
                   timer,
-                  outboxBytes,
+                  backlog,
                   listener);
           links.put(nodeId, link);
           link.connect();

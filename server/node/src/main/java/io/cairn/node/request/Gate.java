@@ -17,6 +17,10 @@ public final class Gate {
     this.answers = answers;
   }
 
+  Admission admission() {
+    return admission;
+  }
+
   public <Q, C extends Refusable> void enter(Call<Q, C> call, Q request, C caller) {
     FailureStatus problem = call.check().problemOrNull(request);
     if (problem != null) {

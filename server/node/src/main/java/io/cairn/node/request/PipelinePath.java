@@ -39,6 +39,7 @@ public final class PipelinePath {
   private final Answers answers;
   private final NodeConfig.Limits limits;
   private final Set<PipelineStream> open = ConcurrentHashMap.newKeySet();
+  private final IdleHolders idle;
   private volatile boolean ending;
 
   public PipelinePath(Gate gate, Answers answers, NodeMetrics metrics, NodeConfig.Limits limits) {
@@ -46,6 +47,7 @@ public final class PipelinePath {
     this.gate = gate;
     this.answers = answers;
     this.limits = limits;
+    idle = new IdleHolders(gate.admission(), open);
     metrics.gauge("cairn.pipelines.open", "", "Pipelined streams that are open", open, Set::size);
   }
 
@@ -103,6 +105,7 @@ public final class PipelinePath {
   public void tick() {
     long nowNanos = System.nanoTime();
     open.forEach(stream -> stream.tick(nowNanos));
+    idle.onTick(nowNanos);
   }
 
   /** Ends each stream as soon as the operations that have begun are answered. */

@@ -12,6 +12,7 @@ import io.cairn.v1.PipelineLimits;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PipelineResponse;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * bytes of unanswered operations are limited. An answer that waits keeps its operation's share of
  * the node's budget, as with other calls.
  */
-final class PipelineStream implements StreamObserver<PipelineRequest> {
+final class PipelineStream implements StreamObserver<PipelineRequest>, IdleHolders.Holder {
   /** The largest response, unless a single answer is larger. */
   private static final int MESSAGE_BYTES = 64 << 10;
 
@@ -47,6 +49,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   private final PipelinePath.Table table;
   private final ServerCallStreamObserver<PipelineResponse> network;
   private final long limitBytes;
+  private final Context.@Nullable CancellableContext resets = StreamResets.currentOrNull();
   private final @Nullable Origin origin = Origin.currentOrNull();
   private final CombiningQueue<PipelinedCaller<?>> outgoing = new CombiningQueue<>(this::write);
 
@@ -72,6 +75,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
   private volatile boolean gone;
   private volatile @Nullable FailureStatus end;
 
+  private volatile long sentNanos = System.nanoTime();
   private boolean closed; // used only in turns of the queue
 
   PipelineStream(
@@ -274,6 +278,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
       forget(leaving); // first, because the client may reuse an id as soon as it has the answer
       long nowNanos = System.nanoTime();
       leaving.forEach(caller -> caller.count(nowNanos, origin));
+      sentNanos = nowNanos;
       network.onNext(response.build());
       leaving.forEach(PipelinedCaller::end);
       leaving.clear();
@@ -340,6 +345,30 @@ final class PipelineStream implements StreamObserver<PipelineRequest> {
       unansweredBytes = 0;
     }
     left.forEach(PipelinedCaller::end);
+  }
+
+  @Override
+  public long idleNanos(long nowNanos) {
+    return network.isReady() ? 0 : nowNanos - sentNanos;
+  }
+
+  @Override
+  public long heldBytes() {
+    synchronized (lock) {
+      return unanswered.values().stream()
+          .map(PipelinedCaller::answerOrNull)
+          .filter(Objects::nonNull)
+          .mapToLong(answer -> Admission.CALL_BYTES + (long) answer.getSerializedSize())
+          .sum();
+    }
+  }
+
+  /** Resets the stream, because an error would wait behind the unread answers. */
+  @Override
+  public void evict() {
+    if (resets != null) {
+      resets.cancel(new TimeoutException("Other calls need the memory of its unread answers."));
+    }
   }
 
   /** Answers operations that have timed out. Any thread. */
