@@ -33,6 +33,15 @@ ONLY_FIELDS = {
     "Limits": {"max_message_bytes"},
     "PipelineOperation": {"id", "timeout_millis", *BATCHED},
     "PipelineAnswer": {"id", "failure", *BATCHED},
+    "TxnRequest": {
+        "checks",
+        "unchanged",
+        "read",
+        "unchanged_since_shards",
+        "writes",
+        "gets",
+        "write_id",
+    },
     "PipelineResponse": {"answers"},
 }
 

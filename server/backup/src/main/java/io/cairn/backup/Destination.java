@@ -35,7 +35,7 @@ final class Destination {
   private final CairnClient client;
   private final KeyRange keys;
   private final byte[] end;
-  private final List<KeyRange> ranges;
+  private final List<Range> ranges;
 
   /**
    * @param ranges the parts of {@code keys} that the cut is not missing
@@ -44,23 +44,23 @@ final class Destination {
     this.client = client;
     this.keys = of(keys);
     end = keys.end().toByteArray();
-    this.ranges = ranges.stream().map(Destination::of).toList();
+    this.ranges = ranges;
   }
 
   static KeyRange of(Range keys) {
     return KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
   }
 
-  List<KeyRange> ranges() {
+  List<Range> ranges() {
     return ranges;
   }
 
   boolean hasKeys() {
-    return ranges.stream().anyMatch(range -> count(ScanOptions.in(range).limit(1)) > 0);
+    return ranges.stream().anyMatch(range -> count(ScanOptions.in(of(range)).limit(1)) > 0);
   }
 
   long countKeys() {
-    return ranges.stream().mapToLong(range -> count(ScanOptions.in(range))).sum();
+    return ranges.stream().mapToLong(range -> count(ScanOptions.in(of(range)))).sum();
   }
 
   private long count(ScanOptions scan) {

@@ -7,9 +7,11 @@ import io.cairn.client.BelowLevelException;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
-import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
+import io.cairn.client.TxnResult;
 import io.cairn.client.WriteOption;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -23,11 +25,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes keys to a cluster in batches, each a transaction within one shard. Each key comes once, so
- * the batches may overtake each other. One thread.
+ * the batches may overtake each other. Every write is fenced by the restore's lease. One thread.
  */
 final class Replay {
 
@@ -46,12 +49,15 @@ final class Replay {
   private static final long PATIENCE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private static final long PAUSE_MILLIS = 500;
+  private static final long FENCED_PAUSE_MILLIS = 20;
 
   private static final long DESCRIBE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private record Batch(List<StoredChange> changes, long bytes, CompletableFuture<?> answer) {}
+  private record Batch(
+      List<StoredChange> changes, long bytes, long sentNanos, CompletableFuture<Boolean> answer) {}
 
   private final CairnClient client;
+  private final RestoreNote note;
   private final long windowBytes;
   private final LongSupplier clockMillis;
   private final Consumer<CairnException> onWait;
@@ -63,6 +69,7 @@ final class Replay {
   private int gatheredShard;
   private @Nullable KeyRanges shards;
   private long describedNanos;
+  private long checkedNanos = System.nanoTime();
   private long batchBytes = BATCH_BYTES;
 
   /**
@@ -70,8 +77,14 @@ final class Replay {
    * @param clockMillis the time at which a key's time to live is judged
    * @param onWait receives the first refusal of each write that is then repeated
    */
-  Replay(CairnClient client, int lanes, LongSupplier clockMillis, Consumer<CairnException> onWait) {
+  Replay(
+      CairnClient client,
+      RestoreNote note,
+      int lanes,
+      LongSupplier clockMillis,
+      Consumer<CairnException> onWait) {
     this.client = client;
+    this.note = note;
     windowBytes = WINDOW_BYTES / lanes;
     this.clockMillis = clockMillis;
     this.onWait = onWait;
@@ -99,10 +112,49 @@ final class Replay {
     gatheredBytes += bytes;
   }
 
-  /** Must be called before the first put. */
-  void clear(KeyRange keys) throws InterruptedException {
-    Supplier<CompletableFuture<?>> call = () -> client.async().clear(keys, ConsistencyLevel.STRONG);
-    await(call.get(), call);
+  /**
+   * Must be called before the first put. Each shard gets its own transaction, because one over
+   * several shards would need space on a full disk.
+   */
+  void clear(Range keys) throws InterruptedException {
+    KeyRanges all = shards();
+    List<Range> left =
+        IntStream.range(0, all.count())
+            .mapToObj(i -> keys.and(new Range(Key.of(all.start(i)), Key.of(all.end(i)))))
+            .filter(part -> !part.isEmpty())
+            .toList();
+    while (!left.isEmpty()) {
+      long sentNanos = System.nanoTime();
+      List<CompletableFuture<Boolean>> answers = left.stream().map(this::callClear).toList();
+      List<Range> fenced = new ArrayList<>();
+      for (int i = 0; i < left.size(); i++) {
+        Range part = left.get(i);
+        if (!await(answers.get(i), () -> callClear(part))) {
+          fenced.add(part);
+        }
+      }
+      if (!fenced.isEmpty()) {
+        onFenced(sentNanos);
+      }
+      left = fenced;
+    }
+  }
+
+  private CompletableFuture<Boolean> callClear(Range keys) {
+    return call(note.newTxn().clear(Destination.of(keys)));
+  }
+
+  /**
+   * Stops the restore if it has lost its lease. Otherwise the node was not sure of the lease, and
+   * is asking the others by now, so the write can be repeated. Batches that were sent together are
+   * refused together, and need only one check.
+   */
+  private void onFenced(long sentNanos) throws InterruptedException {
+    if (sentNanos - checkedNanos >= 0) {
+      read(note::checkLease);
+      TimeUnit.MILLISECONDS.sleep(FENCED_PAUSE_MILLIS);
+      checkedNanos = System.nanoTime();
+    }
   }
 
   /** Runs a blocking read, with the same patience as a write. */
@@ -136,21 +188,14 @@ final class Replay {
   private void send(List<StoredChange> changes) {
     if (!changes.isEmpty()) {
       long bytes = changes.stream().mapToLong(change -> CHANGE_BYTES + change.bytes()).sum();
-      sent.add(new Batch(changes, bytes, call(changes)));
+      sent.add(new Batch(changes, bytes, System.nanoTime(), call(changes)));
       sentBytes += bytes;
     }
   }
 
-  /** A single write may be larger than a transaction. */
-  private CompletableFuture<?> call(List<StoredChange> changes) {
+  private CompletableFuture<Boolean> call(List<StoredChange> changes) {
     long nowMillis = clockMillis.getAsLong();
-    if (changes.size() == 1) {
-      StoredChange change = changes.get(0);
-      return change.kind() == StoredChange.Kind.DELETE
-          ? client.async().delete(change.key(), ConsistencyLevel.STRONG)
-          : client.async().put(change.key(), change.value(), optionOf(change, nowMillis));
-    }
-    Txn txn = new Txn();
+    Txn txn = note.newTxn();
     for (StoredChange change : changes) {
       if (change.kind() == StoredChange.Kind.DELETE) {
         txn.delete(change.key());
@@ -158,7 +203,19 @@ final class Replay {
         txn.put(change.key(), change.value(), optionOf(change, nowMillis));
       }
     }
-    return client.async().txn(txn);
+    return call(txn);
+  }
+
+  /** The answer is false if the write was fenced off. */
+  private CompletableFuture<Boolean> call(Txn txn) {
+    return client.async().txn(txn).thenApply(TxnResult::done);
+  }
+
+  /** Only a node that knows no leases refuses a transaction of one write for its size. */
+  private CompletableFuture<?> callUnfenced(StoredChange change) {
+    return change.kind() == StoredChange.Kind.DELETE
+        ? client.async().delete(change.key(), ConsistencyLevel.STRONG)
+        : client.async().put(change.key(), change.value(), optionOf(change, nowMillis()));
   }
 
   /** A key may have expired while its batch waited. It then gets the shortest time. */
@@ -176,8 +233,16 @@ final class Replay {
       sentBytes -= batch.bytes;
       List<StoredChange> changes = batch.changes;
       try {
-        await(batch.answer, () -> call(changes));
+        if (!await(batch.answer, () -> call(changes))) {
+          onFenced(batch.sentNanos);
+          send(changes);
+        }
       } catch (CairnException refused) {
+        if (changes.size() == 1 && refused.reason() == Failure.INVALID_TRANSACTION) {
+          read(note::checkLease);
+          await(callUnfenced(changes.get(0)), () -> callUnfenced(changes.get(0)));
+          continue;
+        }
         if (changes.size() == 1 || !isTooLarge(refused.reason())) {
           throw refused;
         }
@@ -204,6 +269,9 @@ final class Replay {
       try {
         return answer.get();
       } catch (ExecutionException failed) {
+        if (failed.getCause() instanceof BackupException superseded) {
+          throw superseded;
+        }
         if (!(failed.getCause() instanceof CairnException refusal)) {
           throw new IllegalStateException(failed);
         }
@@ -226,6 +294,7 @@ final class Replay {
     return failure.isRetryable()
         || failure instanceof BelowLevelException
         || failure.reason() == Failure.DISK_FULL
+        || failure.reason() == Failure.METADATA_UNAVAILABLE
         || failure.reason() == Failure.LEADERSHIP_LOST
         || failure.reason() == Failure.OUTSIDE_RETRY_WINDOW;
   }

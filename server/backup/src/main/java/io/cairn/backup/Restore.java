@@ -11,7 +11,6 @@ import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.migration.Migration;
 import io.cairn.client.CairnClient;
-import io.cairn.client.KeyRange;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -344,6 +343,7 @@ public final class Restore implements AutoCloseable {
    * Writes the cut to the cluster. After a failure the range may be incomplete.
    *
    * @return the number of keys restored: those of the plan that have not expired since
+   * @throws BackupException if another restore has taken over any of the keys
    */
   public long write() throws IOException, InterruptedException {
     if (!isSameCluster()) {
@@ -355,9 +355,13 @@ public final class Restore implements AutoCloseable {
       listener.say(
           "This cluster's release cannot remember the cut of an interrupted restore. If that happens: "
               + howToRepeat());
+    } else if (!note.isLeased()) {
+      listener.say(
+          "This cluster's release cannot stop an earlier restore of these keys: make sure that none is running.");
     }
+    checkEmpty(); // again, because an earlier restore could write until now
     if (request.replace && !continues) {
-      for (KeyRange range : destination.ranges()) {
+      for (Range range : destination.ranges()) {
         newReplay().clear(range);
       }
     }
@@ -382,6 +386,7 @@ public final class Restore implements AutoCloseable {
   private Replay newReplay() {
     return new Replay(
         client,
+        note,
         cutKeys.lanes(),
         this::expiryClockMillis,
         refusal -> listener.say("Waiting for the cluster. " + refusal.getMessage()));

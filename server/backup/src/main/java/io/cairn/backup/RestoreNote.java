@@ -6,18 +6,24 @@ import io.cairn.api.Failure;
 import io.cairn.api.KeyRanges;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.Txn;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.UnfinishedRestore;
+import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The cluster's note that a restore is unfinished. It is kept there because the directory may be
  * read-only, and the restore may be repeated from another machine.
+ *
+ * <p>The note is also a lease on the keys. Every write of the restore names it, and the nodes
+ * refuse those writes once another restore of any of the keys has begun.
  */
 final class RestoreNote {
 
@@ -26,6 +32,12 @@ final class RestoreNote {
   private final CairnClient client;
   private final Restore.Request request;
   private final KeyRange keys;
+  private final long lease = new SecureRandom().nextLong() | 1;
+
+  /** The notes when the restore was planned. */
+  private final BackupStatus planned;
+
+  private boolean isLeased;
 
   RestoreNote(CairnClient client, Restore.Request request) {
     this.client = client;
@@ -36,13 +48,13 @@ final class RestoreNote {
             .setStart(ByteString.copyFrom(written.start().toByteArray()))
             .setEnd(ByteString.copyFrom(written.end().toByteArray()))
             .build();
+    planned = send(BackupsRequest.newBuilder()).orElse(BackupStatus.getDefaultInstance());
   }
 
   /** Returns the unfinished restore that includes all these keys, unless the time differs. */
   Optional<UnfinishedRestore> repeated() {
     Range written = rangeOf(keys);
-    return send(BackupsRequest.newBuilder()).stream()
-        .flatMap(status -> status.getUnfinishedRestoresList().stream())
+    return planned.getUnfinishedRestoresList().stream()
         .filter(note -> rangeOf(note.getKeys()).and(written).equals(written))
         .min(Comparator.comparingLong(UnfinishedRestore::getAgeMillis))
         .filter(note -> note.getOptions().startsWith(timeOption()));
@@ -52,8 +64,13 @@ final class RestoreNote {
     return new Range(Key.of(keys.getStart().toByteArray()), Key.of(keys.getEnd().toByteArray()));
   }
 
-  /** Returns false if the cluster is of an earlier release, which keeps no notes. */
-  boolean begin(Selection selection) {
+  /**
+   * Takes the lease, and returns when no earlier restore of these keys can write any more.
+   *
+   * @return false if the cluster is of an earlier release, which keeps no notes
+   * @throws BackupException if another restore has begun since the plan
+   */
+  boolean begin(Selection selection) throws InterruptedException {
     UnfinishedRestore.Builder note =
         UnfinishedRestore.newBuilder()
             .setKeys(keys)
@@ -61,11 +78,51 @@ final class RestoreNote {
             .setCut(selection.cut().number())
             .setCutTimeMillis(selection.cut().timeMillis())
             .setOptions(Ascii.truncate(options(), MAX_OPTIONS_CHARS, "..."));
-    return send(BackupsRequest.newBuilder().setBeginRestore(note)).isPresent();
+    BackupsRequest.Builder call = BackupsRequest.newBuilder().setBeginRestore(note).setLease(lease);
+    if (planned.hasStamp()) {
+      call.setPlannedStamp(planned.getStamp());
+    }
+    BackupStatus status = send(call).orElse(null);
+    if (status == null) {
+      return false;
+    }
+    isLeased = status.hasStamp();
+    if (isLeased && !isHeldIn(status)) {
+      throw new BackupException(
+          "Another restore of these keys has begun since this one started. Nothing was written.");
+    }
+    TimeUnit.MILLISECONDS.sleep(status.getRevocationMillis());
+    return true;
+  }
+
+  /** False if the cluster is of an earlier release, which grants no leases. */
+  boolean isLeased() {
+    return isLeased;
+  }
+
+  /** Returns an empty transaction that writes only while this restore holds its lease. */
+  Txn newTxn() {
+    return isLeased ? new Txn().ifRestoreLease(lease) : new Txn();
+  }
+
+  /** Throws a {@link BackupException} if this restore has lost its lease. */
+  void checkLease() {
+    if (isLeased && !send(BackupsRequest.newBuilder()).map(this::isHeldIn).orElse(true)) {
+      throw new BackupException(
+          "Another restore has taken over some or all of these keys, or this restore was dismissed."
+              + " It has stopped writing. `cairn cluster status` shows whether any keys are left"
+              + " half restored.");
+    }
+  }
+
+  private boolean isHeldIn(BackupStatus status) {
+    return status.getUnfinishedRestoresList().stream().anyMatch(note -> note.getLease() == lease);
   }
 
   void end() {
-    client.backups(BackupsRequest.newBuilder().setEndRestore(keys).build());
+    checkLease();
+    client.backups(
+        BackupsRequest.newBuilder().setEndRestore(keys).setLease(isLeased ? lease : 0).build());
   }
 
   private Optional<BackupStatus> send(BackupsRequest.Builder call) {

@@ -92,6 +92,15 @@ public final class Txn {
   }
 
   /**
+   * Writes only if a restore still holds the lease that {@link CairnClient#backups} has granted it.
+   * Applications use {@link #guardedBy} instead.
+   */
+  public Txn ifRestoreLease(long lease) {
+    request.setRestoreLease(lease);
+    return this;
+  }
+
+  /**
    * Sets a key to a value.
    *
    * @param options a time to live, or none

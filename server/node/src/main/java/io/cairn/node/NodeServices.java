@@ -94,7 +94,8 @@ final class NodeServices {
                 shards.damage()::othersServe));
     Commits commits = Commits.start(around, pool, config, cluster.commitLinks());
     parts.add(commits::close);
-    KvService kv = new KvService(around, pool, metrics, config, commits);
+    KvService kv =
+        new KvService(around, pool, metrics, config, commits, cluster.backupNotes()::holdsLease);
     ChangeFeedService feed =
         new ChangeFeedService(around, directory.identity(), config, metrics, failStop);
     parts.add(Expiry.start(shards, metrics)::close);

@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
     name = "dismiss",
     description = {
       "Make the cluster forget its last backup, or its unfinished restores.",
-      "This clears their status messages and alerts. It changes no keys and no backup files."
+      "This clears their status messages and alerts. It changes no keys and no backup files.",
+      "A dismissed restore that is still running stops."
     },
     footer = {
       "  cairn backup dismiss cut                        you have stopped taking backups",

@@ -116,7 +116,7 @@ public final class RestoreCommand extends ClientCommand {
     return Duration.ofSeconds(60);
   }
 
-  /** Longer than usual, because a clear without an answer is not sent again. */
+  /** Longer than usual, because repeating a large batch only adds to the load. */
   @Override
   protected Duration longestAttempt(Duration deadline) {
     return deadline.dividedBy(3).plusMillis(1);

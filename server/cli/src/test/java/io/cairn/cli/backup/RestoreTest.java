@@ -436,6 +436,66 @@ class RestoreTest {
     assertThat(restore(folder, "--replace", "--dry-run").err()).contains("delete 800 keys");
   }
 
+  /** The first restore stands still after its plan, after its clear, or with a batch gathered. */
+  @ParameterizedTest
+  @CsvSource({"PLANNED, ''", "CLEARED, ''", "WRITING, ''", "PLANNED, x", "WRITING, x"})
+  void aSupersededRestoreWritesNoMore(String moment, String prefix) throws Exception {
+    cut(run, 1, 9, 9, put("a", "1", 1), put("x1", "1", 1), put("x2", "1", 2));
+    String[] options =
+        prefix.isEmpty()
+            ? new String[] {"--replace"}
+            : new String[] {"--replace", "--prefix", prefix};
+    Runnable second =
+        () -> {
+          restored(options);
+          shell.run("put", "x1", "new");
+          shell.run("delete", "x2");
+        };
+
+    try (Restore first = plan(replaceAll(null), pausing(moment, second))) {
+      if (moment.equals("PLANNED")) {
+        second.run();
+      }
+      assertThatThrownBy(first::write).hasMessageContaining("nother restore");
+    }
+    assertThat(rows()).filteredOn(row -> row.startsWith("x")).containsExactly("x1=new");
+    assertThat(shell.run("backup", "dismiss", "restore").exitCode()).isZero();
+  }
+
+  @Test
+  void restoresOfDisjointRangesRunSideBySide() throws Exception {
+    cut(run, 1, 9, 9, put("a", "1", 1), put("x1", "1", 1), put("x2", "1", 2));
+    Range upper = new Range(Key.of("x".getBytes(UTF_8)), Key.EMPTY);
+    Runnable lower = () -> restored("--replace", "--to", "x");
+
+    try (Restore restore =
+        plan(new Restore.Request(null, upper, true, false, true), pausing("WRITING", lower))) {
+      lower.run();
+      assertThat(restore.write()).isEqualTo(2);
+    }
+    assertThat(rows()).containsExactly("a=1", "x1=1", "x2=1");
+  }
+
+  /** Returns a listener that holds up all lanes of its restore while something else runs. */
+  private static BackupListener pausing(String moment, Runnable meanwhile) {
+    return new BackupListener() {
+      @Override
+      public void say(String sentence) {}
+
+      @Override
+      public Meter begin(Stage stage, long total) {
+        if (stage == Stage.RESTORE && moment.equals("CLEARED")) {
+          meanwhile.run();
+        }
+        return done -> {
+          if (stage == Stage.RESTORE && moment.equals("WRITING") && done == 1) {
+            meanwhile.run();
+          }
+        };
+      }
+    };
+  }
+
   private void interrupt(@Nullable Instant time) throws Exception {
     interruptRequest(replaceAll(time));
   }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * Keeps the {@link BackupNotes} of all nodes alike. A request first gathers the notes of the
  * others, and a change is then sent to all. Both rounds need a majority of the members. A node that
  * was away catches up by a regular exchange.
+ *
+ * <p>A node honours a restore's lease only for a short time after it has gathered the notes of a
+ * majority. So a revoked lease is dead once all nodes have the new note, or that time has passed.
  *
  * <p>The notes are no metadata, so older nodes need not understand them, and a cut each minute does
  * not disturb the quorum. All work is done on a thread that may wait for the disk.
@@ -44,6 +48,13 @@ public final class NoteExchange {
 
   /** The time that a round waits for the other nodes once it has its majority. */
   private static final long STRAGGLER_MILLIS = 300;
+
+  /** How long a node honours leases after the start of its last round that had a majority. */
+  private static final long TRUST_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** The same time on another machine, whose clock may run faster by an eighth. */
+  private static final int REVOCATION_MILLIS =
+      (int) TimeUnit.NANOSECONDS.toMillis(TRUST_NANOS * 9 / 8);
 
   private static final int MOST_WAITING = 1_000;
 
@@ -66,6 +77,9 @@ public final class NoteExchange {
   private final @Nullable PeerNetwork network;
   private final NodeThread thread;
   private final Semaphore places = new Semaphore(MOST_WAITING);
+
+  private final AtomicBoolean isRefreshing = new AtomicBoolean();
+  private volatile long trustedUntilNanos = System.nanoTime();
 
   private int turn;
   private boolean isSaved = true;
@@ -102,6 +116,24 @@ public final class NoteExchange {
     return notes.status();
   }
 
+  /**
+   * True if a restore surely holds this lease now. Never waits: notes that are getting old are
+   * refreshed in the background.
+   */
+  public boolean holdsLease(long lease) {
+    if (network == null) {
+      return notes.holds(lease);
+    }
+    long leftNanos = trustedUntilNanos - System.nanoTime();
+    if (leftNanos < TRUST_NANOS * 3 / 4 && isRefreshing.compareAndSet(false, true)) {
+      thread.execute(
+          () ->
+              new Round(reachedAll -> isRefreshing.set(false), failure -> isRefreshing.set(false))
+                  .begin(true, false));
+    }
+    return leftNanos > 0 && notes.holds(lease);
+  }
+
   /** Handles a client's checked request, and calls one of the two callbacks. */
   public void onRequest(
       BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
@@ -110,13 +142,18 @@ public final class NoteExchange {
       return;
     }
     Consumer<FailureStatus> fail = otherwise.andThen(failure -> places.release());
-    Runnable answer =
-        () -> {
+    Consumer<Boolean> answer =
+        reachedAll -> {
           places.release();
-          then.accept(notes.status());
+          long stamp = notes.newestStamp(); // first, so that the status has all notes up to it
+          then.accept(
+              notes.status().toBuilder()
+                  .setStamp(stamp)
+                  .setRevocationMillis(reachedAll ? 0 : REVOCATION_MILLIS)
+                  .build());
         };
-    Runnable change =
-        () -> {
+    Consumer<Boolean> change =
+        reachedAll -> {
           if (notes.apply(request)) {
             // A full disk must not hold up a backup. The regular exchange saves its note later.
             boolean needsDisk = !request.hasStoredCut();
@@ -180,13 +217,18 @@ public final class NoteExchange {
 
   /** One exchange with all other nodes. */
   private final class Round {
-    private final Runnable then;
+    private final long beganNanos = System.nanoTime();
+    private final Consumer<Boolean> then;
     private final Consumer<FailureStatus> otherwise;
     private boolean hasMajority;
     private int silent;
+    private boolean hasMissedAny;
     private boolean hasEnded;
 
-    Round(Runnable then, Consumer<FailureStatus> otherwise) {
+    /**
+     * @param then gets true if every node has taken part
+     */
+    Round(Consumer<Boolean> then, Consumer<FailureStatus> otherwise) {
       this.then = then;
       this.otherwise = otherwise;
     }
@@ -201,6 +243,7 @@ public final class NoteExchange {
     }
 
     private void onAnswer(MemberPoll poll, int nodeId, boolean counts) {
+      hasMissedAny |= !counts;
       poll.onVote(nodeId, counts);
       if (--silent == 0) {
         end();
@@ -209,6 +252,9 @@ public final class NoteExchange {
 
     private void onMajority() {
       hasMajority = true;
+      if (beganNanos + TRUST_NANOS - trustedUntilNanos > 0) {
+        trustedUntilNanos = beganNanos + TRUST_NANOS;
+      }
       thread.after(STRAGGLER_MILLIS, TimeUnit.MILLISECONDS, this::end);
     }
 
@@ -220,7 +266,7 @@ public final class NoteExchange {
       if (!hasMajority) {
         otherwise.accept(NO_MAJORITY);
       } else {
-        then.run();
+        then.accept(silent == 0 && !hasMissedAny);
       }
     }
   }

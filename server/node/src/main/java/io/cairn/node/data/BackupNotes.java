@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * This node's copy of the notes about its cluster's backups, and their file. Copies may be merged
  * in any order: the newest note about each subject wins.
  *
+ * <p>The note of a restore is also its lease. Of overlapping restores, only the one that began last
+ * holds its lease, so all nodes agree on the holder even if two began at once.
+ *
  * <p>Thread-safe, except that one thread at a time calls {@link #save}. Only that waits for the
  * disk.
  */
@@ -110,13 +113,9 @@ public final class BackupNotes {
                   .setTimeMillis(clock.millis() - request.getStoredCut().getAgeMillis()));
       case DISMISS_CUT -> end(note -> note.hasCut() && request.getDismissCut());
       case BEGIN_RESTORE -> {
-        return begin(request.getBeginRestore());
+        return begin(request);
       }
-      case END_RESTORE ->
-          end(
-              note ->
-                  note.hasRestore()
-                      && covers(request.getEndRestore(), note.getRestore().getKeys()));
+      case END_RESTORE -> endRestores(request.getEndRestore(), request.getLease());
       case CHANGE_NOT_SET -> {}
     }
     return true;
@@ -127,8 +126,13 @@ public final class BackupNotes {
     return cut.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());
   }
 
-  private boolean begin(UnfinishedRestore restore) {
+  private boolean begin(BackupsRequest request) {
+    UnfinishedRestore restore = request.getBeginRestore();
     Range range = FeedCursors.range(restore.getKeys());
+    if (request.hasPlannedStamp()
+        && notes.stream().anyMatch(note -> beganAfter(note, request.getPlannedStamp(), range))) {
+      return true; // a repeated request, or one that another restore has overtaken
+    }
     KeyRange keys =
         KeyRange.newBuilder()
             .setStart(ByteString.copyFrom(range.start().toByteArray()))
@@ -147,8 +151,49 @@ public final class BackupNotes {
             .setRestore(
                 restore.toBuilder()
                     .setKeys(keys)
+                    .setLease(request.getLease())
+                    .setStamp(nextStamp())
                     .setUnknownFields(UnknownFieldSet.getDefaultInstance())));
     return true;
+  }
+
+  private static boolean beganAfter(BackupNote note, long stamp, Range keys) {
+    long began = note.getRestore().getStamp();
+    if (began == 0 && !note.getEnded()) {
+      began = note.getStamp(); // an older node took the note
+    }
+    return note.hasRestore()
+        && began > stamp
+        && FeedCursors.range(note.getRestore().getKeys()).overlaps(keys);
+  }
+
+  /** True if, as far as these notes tell, a restore has this lease and no other has taken over. */
+  public boolean holds(long lease) {
+    List<BackupNote> present = notes;
+    for (BackupNote own : present) {
+      if (lease != 0 && !own.getEnded() && own.getRestore().getLease() == lease) {
+        Range keys = FeedCursors.range(own.getRestore().getKeys());
+        long before = own.getRestore().getStamp() - 1; // after a tie, neither holds
+        return present.stream()
+            .noneMatch(
+                other -> other.getRestore().getLease() != lease && beganAfter(other, before, keys));
+      }
+    }
+    return false;
+  }
+
+  private void endRestores(KeyRange keys, long lease) {
+    if (lease != 0 && !holds(lease)) {
+      return;
+    }
+    // Ended notes are dropped in time, which must not revive the leases that they have revoked.
+    for (BackupNote note : notes) {
+      long granted = note.getRestore().getLease();
+      if (granted != 0 && !note.getEnded() && !holds(granted)) {
+        add(note.toBuilder().setRestore(note.getRestore().toBuilder().clearLease()));
+      }
+    }
+    end(note -> note.hasRestore() && covers(keys, note.getRestore().getKeys()));
   }
 
   private static boolean covers(KeyRange outer, KeyRange inner) {
@@ -164,10 +209,19 @@ public final class BackupNotes {
     }
   }
 
-  /** The clock orders only notes whose authors did not know of each other. */
   private void add(BackupNote.Builder note) {
-    long newest = notes.isEmpty() ? 0 : notes.get(0).getStamp();
-    merge(List.of(note.setStamp(Math.max(newest + 1, clock.millis())).build()));
+    merge(List.of(note.setStamp(Math.max(nextStamp(), note.getRestore().getStamp())).build()));
+  }
+
+  /** The clock orders only notes whose authors did not know of each other. */
+  private long nextStamp() {
+    return Math.max(newestStamp() + 1, clock.millis());
+  }
+
+  /** Returns the stamp of the last change; 0 for none. */
+  public long newestStamp() {
+    List<BackupNote> present = notes;
+    return present.isEmpty() ? 0 : present.get(0).getStamp();
   }
 
   /** Writes the notes if they have changed. When this returns, they are on disk. */
@@ -195,8 +249,13 @@ public final class BackupNotes {
                 note.getCut().toBuilder()
                     .setAgeMillis(ageMillis)
                     .setOverdue(ageMillis > dueMillis(note.getCut())));
-        case RESTORE ->
-            status.addUnfinishedRestores(note.getRestore().toBuilder().setAgeMillis(ageMillis));
+        case RESTORE -> {
+          long lease = note.getRestore().getLease();
+          status.addUnfinishedRestores(
+              note.getRestore().toBuilder()
+                  .setAgeMillis(ageMillis)
+                  .setLease(holds(lease) ? lease : 0));
+        }
         case FORMER_CLUSTER_ID -> status.setFormerClusterId(note.getFormerClusterId());
         case SUBJECT_NOT_SET -> {}
       }

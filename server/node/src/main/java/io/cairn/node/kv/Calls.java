@@ -46,6 +46,7 @@ import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,12 +75,17 @@ final class Calls implements PipelinePath.Table {
   private final NodeConfig.Limits limits;
 
   Calls(
-      Surroundings around, ReadPool pool, NodeMetrics metrics, NodeConfig config, Commits commits) {
+      Surroundings around,
+      ReadPool pool,
+      NodeMetrics metrics,
+      NodeConfig config,
+      Commits commits,
+      LongPredicate holdsLease) {
     limits = config.limits();
     Checks checks = new Checks(limits);
     Call.Check<List<Integer>> lists = named -> ShardLists.problemOrNull(named, around.shards());
     DiskReads diskReads = pool.diskReads();
-    CommandCalls commands = new CommandCalls(around, diskReads, commits, config);
+    CommandCalls commands = new CommandCalls(around, diskReads, commits, holdsLease, config);
     Scans scans = new Scans(around, pool, metrics, limits.maxScans());
     long scanBytes = Admission.CALL_BYTES + 2L * limits.scanChunkBytes();
 

@@ -47,6 +47,7 @@ import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
+import java.util.function.LongPredicate;
 
 /** The key-value service. Called on event loops; nothing here waits. */
 public final class KvService extends KvGrpc.KvImplBase {
@@ -57,9 +58,14 @@ public final class KvService extends KvGrpc.KvImplBase {
   private final int scanChunkBytes;
 
   public KvService(
-      Surroundings around, ReadPool pool, NodeMetrics metrics, NodeConfig config, Commits commits) {
+      Surroundings around,
+      ReadPool pool,
+      NodeMetrics metrics,
+      NodeConfig config,
+      Commits commits,
+      LongPredicate holdsLease) {
     NodeConfig.Limits limits = config.limits();
-    calls = new Calls(around, pool, metrics, config, commits);
+    calls = new Calls(around, pool, metrics, config, commits, holdsLease);
     pipelined = calls;
     gate = new Gate(around.admission(), around.answers());
     pipelines = new PipelinePath(gate, around.answers(), metrics, limits);

@@ -204,6 +204,9 @@ public final class Checks {
           ranges,
           MAX_UNCHANGED);
     }
+    if (request.getRestoreLease() != 0 && parts == 1) {
+      return null; // a restore must be able to fence whatever a put has written
+    }
     long bytes = 0;
     for (TxnWrite write : request.getWritesList()) {
       bytes += write.getSerializedSize() + Operation.MAX_OVERHEAD_BYTES;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
@@ -11,12 +12,16 @@ import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KeyRange;
+import io.cairn.v1.KvGrpc;
 import io.cairn.v1.LastCut;
+import io.cairn.v1.TxnRequest;
 import io.cairn.v1.UnfinishedRestore;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -82,6 +87,50 @@ class NoteExchangeTest {
       BackupsRequest restore =
           READ.toBuilder().setBeginRestore(UnfinishedRestore.getDefaultInstance()).build();
       assertThatThrownBy(() -> ask(cluster.node(1), restore)).hasMessageContaining("cannot write");
+    }
+  }
+
+  @Test
+  void aRevokedLeaseWritesInNoShardAlsoIfANodeMissedTheRevocation() {
+    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
+      cluster.startAll();
+      cluster.awaitInSync(3);
+      askUntilAnswered(cluster.node(1), begin(1));
+      await().atMost(PATIENCE).until(() -> writes(cluster.node(2), 1, "a", "x"));
+
+      cluster.stop(3);
+      assertThat(askUntilAnswered(cluster.node(1), begin(2)).getRevocationMillis()).isPositive();
+      cluster.start(3);
+
+      for (List<String> keys : List.of(List.of("a"), List.of("x"), List.of("a", "x"))) {
+        String[] written = keys.toArray(String[]::new);
+        assertThat(writes(cluster.node(3), 1, written)).isFalse();
+        await().atMost(PATIENCE).until(() -> writes(cluster.node(3), 2, written));
+      }
+    }
+  }
+
+  private static BackupsRequest begin(long lease) {
+    return READ.toBuilder()
+        .setBeginRestore(UnfinishedRestore.getDefaultInstance())
+        .setLease(lease)
+        .build();
+  }
+
+  private static boolean writes(CairnNode node, long lease, String... keys) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder().setRestoreLease(lease);
+    for (String key : keys) {
+      txn.addWritesBuilder().setDelete(ByteString.copyFromUtf8(key));
+    }
+    ManagedChannel channel = TestNodes.channel(node);
+    try {
+      return await()
+          .pollDelay(Duration.ZERO)
+          .atMost(PATIENCE)
+          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .until(() -> !KvGrpc.newBlockingStub(channel).txn(txn.build()).getNotMet(), any -> true);
+    } finally {
+      channel.shutdownNow();
     }
   }
 

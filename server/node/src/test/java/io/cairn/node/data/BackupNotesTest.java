@@ -85,6 +85,56 @@ class BackupNotesTest {
         .containsExactly("b/");
   }
 
+  private static BackupsRequest leased(BackupsRequest request, long lease) {
+    return request.toBuilder().setLease(lease).build();
+  }
+
+  @Test
+  void aLeaseThatAnOverlappingRestoreRevokedNeverReturns() {
+    BackupNotes notes = open();
+    notes.apply(leased(begin("a/"), 1));
+    notes.apply(leased(begin("b/"), 2));
+    assertThat(notes.holds(1) && notes.holds(2)).isTrue();
+
+    notes.apply(leased(begin("a/1"), 3));
+    notes.apply(leased(end("a/"), 1));
+    assertThat(List.of(1L, 2L, 3L)).filteredOn(notes::holds).containsExactly(2L, 3L);
+
+    notes.apply(leased(end("a/1"), 3));
+    for (int i = 0; i <= BackupNotes.MOST_RESTORES; i++) {
+      notes.apply(begin("c" + i));
+      notes.apply(end("c"));
+    }
+    assertThat(List.of(1L, 2L, 3L)).filteredOn(notes::holds).containsExactly(2L);
+    assertThat(notes.status().getUnfinishedRestoresList()).hasSize(2);
+  }
+
+  @Test
+  void ofRestoresThatBeginAtOnceOnTwoNodesTheLaterHoldsOnBoth() {
+    BackupNotes one = open();
+    BackupNotes other = open();
+    one.apply(leased(begin("a/"), 1));
+    now = now.plusMillis(1);
+    other.apply(leased(begin(""), 2));
+    one.merge(other.all());
+    other.merge(one.all());
+    assertThat(List.of(one, other)).allMatch(notes -> notes.holds(2) && !notes.holds(1));
+  }
+
+  @Test
+  void aRepeatedRequestKeepsItsLeaseButALateOneTakesNone() {
+    BackupNotes notes = open();
+    BackupsRequest first = leased(begin("a/"), 1).toBuilder().setPlannedStamp(0).build();
+    notes.apply(first);
+    notes.apply(first);
+    assertThat(notes.holds(1)).isTrue();
+
+    notes.apply(leased(begin("a/"), 2));
+    notes.apply(leased(end("a/"), 2));
+    notes.apply(first);
+    assertThat(notes.status().getUnfinishedRestoresList()).isEmpty();
+  }
+
   @Test
   void theNotesAreBounded() {
     BackupNotes notes = open();

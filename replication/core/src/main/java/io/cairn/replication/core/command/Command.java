@@ -8,6 +8,7 @@ import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.PendingTail.Entry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +20,25 @@ import org.jspecify.annotations.Nullable;
  * @param writes clears come first, and no other key is written twice
  * @param scanned ranges that must not have changed. They count as one more check, the last.
  * @param read how far the scans have seen their ranges. A key without a bound counts as changed.
+ * @param fence a condition that is not about keys, and is part of that last check. The deciding
+ *     shard tests it at the moment at which it orders the writes. Null for none.
  */
 public record Command(
-    List<Check> checks, List<Key> gets, List<Write> writes, List<Range> scanned, Frontier read) {
+    List<Check> checks,
+    List<Key> gets,
+    List<Write> writes,
+    List<Range> scanned,
+    Frontier read,
+    @Nullable BooleanSupplier fence) {
 
   /** The failed check of an {@link Write.Kind#EXTEND_EXPIRY} that has left its key alone. */
   public static final int LIVES_LONGER = 2;
+
+  /** A command without a fence. */
+  public Command(
+      List<Check> checks, List<Key> gets, List<Write> writes, List<Range> scanned, Frontier read) {
+    this(checks, gets, writes, scanned, read, null);
+  }
 
   /** A command that has scanned nothing. */
   public Command(List<Check> checks, List<Key> gets, List<Write> writes) {
@@ -144,6 +158,14 @@ public record Command(
     Write.Kind kind = onlyExtends ? Write.Kind.EXTEND_EXPIRY : Write.Kind.SET_EXPIRY;
     Write write = new Write(kind, check.key, Key.EMPTY, Key.EMPTY, 0, ttlMillis, false);
     return new Command(List.of(check), List.of(), List.of(write));
+  }
+
+  public Command fencedBy(BooleanSupplier condition) {
+    return new Command(checks, gets, writes, scanned, read, condition);
+  }
+
+  boolean isFencedOff() {
+    return fence != null && !fence.getAsBoolean();
   }
 
   /** True for a command of {@link #ofExpiry}. It looks up one key, and logs that key's value. */

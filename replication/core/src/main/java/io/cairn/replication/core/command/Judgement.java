@@ -76,7 +76,7 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
         return new Judgement(i + 1, null, List.of());
       }
     }
-    if (newest.isRangeChanged()) {
+    if (newest.isRangeChanged() || command.isFencedOff()) {
       return new Judgement(checks + 1, null, List.of());
     }
     List<byte[]> writes = index == newest.count() ? planned : new ArrayList<>(planned);

@@ -93,7 +93,8 @@ public final class Parts {
         gets,
         part.writes,
         part.scanned,
-        whole.read().within(KeySelection.of(part.scanned)));
+        whole.read().within(KeySelection.of(part.scanned)),
+        shard == deciding ? whole.fence() : null);
   }
 
   /** Takes the answer of a part that was judged in this attempt. */

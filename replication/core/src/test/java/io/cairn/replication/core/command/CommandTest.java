@@ -80,6 +80,19 @@ class CommandTest {
   }
 
   @Test
+  void aFenceStopsTheWritesInAllShards() {
+    for (Command command : List.of(puts("a"), puts("a", "z"))) {
+      assertThat(((Answer) node.run(command.fencedBy(() -> false), WriteId.NONE)).done()).isFalse();
+    }
+    ticks(10);
+    assertThat(node.contents()).isEmpty();
+    assertThat(node.locksNothing()).isTrue();
+
+    node.run(puts("a", "z").fencedBy(() -> true), FIRST);
+    assertThat(node.contents()).containsOnlyKeys(key("a"), key("z"));
+  }
+
+  @Test
   void aCommandThatDoesNotFitARecordIsInvalid() {
     node.limits = new CommandRun.Limits(1_000, 40);
     assertAborted(node.run(puts("a", "b"), FIRST), Problem.Kind.INVALID_TRANSACTION);

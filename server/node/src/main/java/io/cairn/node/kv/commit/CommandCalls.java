@@ -45,6 +45,7 @@ import io.cairn.v1.Value;
 import io.cairn.v1.WriteId;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,11 +56,20 @@ public final class CommandCalls {
   private final Surroundings around;
   private final DiskReads diskReads;
   private final Commits commits;
+  private final LongPredicate holdsLease;
   private final Successors successors;
   private final Limits limits;
 
+  /**
+   * @param holdsLease true if a restore's lease is surely held; never waits
+   */
   public CommandCalls(
-      Surroundings around, DiskReads diskReads, Commits commits, NodeConfig config) {
+      Surroundings around,
+      DiskReads diskReads,
+      Commits commits,
+      LongPredicate holdsLease,
+      NodeConfig config) {
+    this.holdsLease = holdsLease;
     this.around = around;
     this.diskReads = diskReads;
     this.commits = commits;
@@ -196,6 +206,10 @@ public final class CommandCalls {
   public void txn(TxnRequest request, long bytes, Caller<TxnResponse> caller) {
     Layout layout = commits.layout();
     Command command = CommandCodec.command(request, layout);
+    long lease = request.getRestoreLease();
+    if (lease != 0) {
+      command = command.fencedBy(() -> holdsLease.test(lease));
+    }
     Call<TxnResponse> call = new Call<>(command, bytes, caller, this::respondToTxn);
     if (layout.isInOneShard(command)) {
       call.run(request.getWriteId());
