@@ -377,6 +377,9 @@ public final class ClusterNode implements AutoCloseable {
     if (!isAlone() && started != null && !started.isRegistered()) {
       problems.add(Enrolment.NOT_TAKEN_IN);
     }
+    if (started != null) {
+      problems.addAll(started.clockProblems());
+    }
     Shards opened = shards;
     if (opened != null && !opened.unserved().isEmpty()) {
       problems.add(

@@ -7,7 +7,6 @@ import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.LevelCheck;
 import io.cairn.node.shard.Adopter;
-import io.cairn.node.shard.Repairer;
 import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
@@ -64,7 +63,7 @@ final class Membership {
       Upkeep upkeep,
       FailStop failStop,
       NodeThread timer,
-      Repairer.Links repairs) {}
+      PeerRouter router) {}
 
   private final DataDirectory directory;
   private final ProcessId self;
@@ -78,6 +77,7 @@ final class Membership {
   private final ControllerRole controllerRole;
   private final Heartbeats heartbeats;
   private final @Nullable Links links;
+  private final @Nullable ClockExchange clocks;
   private final Enrolment enrolment;
   private final AddressBook addresses; // used only by the cluster's thread
 
@@ -123,7 +123,7 @@ final class Membership {
     rest = shards.rest();
     failStop = around.failStop();
     thread = around.timer();
-    adopter = new Adopter(shards, self, thread, around.repairs());
+    adopter = new Adopter(shards, self, thread, around.router());
     NodeConfig.Cluster cluster = config.cluster();
     String zone = cluster == null ? "" : cluster.zone();
     List<Integer> members =
@@ -140,11 +140,33 @@ final class Membership {
         cluster == null || network == null
             ? null
             : new Links(self, cluster, network, quorum, controllerRole.standAside(), rest);
-    enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::propose);
+    clocks =
+        network == null ? null : new ClockExchange(directory.identity(), members, quorum, network);
+    if (clocks != null) {
+      around.router().attach(clocks.clock());
+    }
+    enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::register);
+  }
+
+  /** The shards start their clocks once this process is registered, so it learns the time first. */
+  private void register(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
+    if (clocks == null || clocks.isSettled()) {
+      propose(change, then);
+    } else {
+      then.accept(null);
+    }
+  }
+
+  /** Returns a sentence if this node's wall clock differs from the others. Any thread. */
+  List<String> clockProblems() {
+    return clocks == null ? List.of() : clocks.clock().problems();
   }
 
   void start() {
     heartbeats.start();
+    if (clocks != null) {
+      clocks.start(thread);
+    }
     quorum.listen(this::hear);
     thread.execute(this::connect);
     thread.execute(() -> onTick(1));

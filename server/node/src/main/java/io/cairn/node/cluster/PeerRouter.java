@@ -48,6 +48,7 @@ final class PeerRouter
   private volatile @Nullable SnapshotFetcher fetcher;
   private volatile @Nullable Membership membership;
   private volatile @Nullable Commits commits;
+  private volatile @Nullable ClusterClock clock;
 
   /** The last proposal of each replica here, by shard, so that each is logged once. */
   private final Map<Integer, Object> proposed = new ConcurrentHashMap<>();
@@ -61,6 +62,22 @@ final class PeerRouter
   void attach(PeerNetwork peers, @Nullable QuorumMember quorum) {
     network = peers;
     member = quorum;
+  }
+
+  void attach(ClusterClock shared) {
+    clock = shared;
+  }
+
+  @Override
+  public long wallMillis() {
+    ClusterClock shared = clock;
+    return shared == null ? System.currentTimeMillis() : shared.millis();
+  }
+
+  @Override
+  public long earliestWallMillis() {
+    ClusterClock shared = clock;
+    return shared == null ? System.currentTimeMillis() : shared.earliestMillis();
   }
 
   void attach(Shards opened) {

@@ -7,6 +7,8 @@ import io.cairn.node.snapshot.SnapshotSource;
 import io.cairn.peer.v1.AccessAnswer;
 import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.peer.v1.BackupNoteList;
+import io.cairn.peer.v1.ClockAnswer;
+import io.cairn.peer.v1.ClockQuestion;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingRequest;
@@ -247,6 +249,21 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       return;
     }
     observer.onNext(access.answer(request));
+    observer.onCompleted();
+  }
+
+  @Override
+  public void readClock(ClockQuestion request, StreamObserver<ClockAnswer> observer) {
+    String problem = clusterProblemOrNull(request.getClusterId());
+    if (problem != null) {
+      refuse(problem, observer);
+      return;
+    }
+    observer.onNext(
+        ClockAnswer.newBuilder()
+            .setNodeId(self.nodeId())
+            .setWallMillis(System.currentTimeMillis())
+            .build());
     observer.onCompleted();
   }
 

@@ -33,6 +33,16 @@ public interface ReplicaLinks {
   /** Replaces the shard by a snapshot of another node. Does not wait for it. */
   void rebuild(int shard, String reason);
 
+  /** Returns the cluster's time of day, in milliseconds since 1970. Never waits. */
+  default long wallMillis() {
+    return System.currentTimeMillis();
+  }
+
+  /** Like {@link #wallMillis}, but the earlier time if the nodes' clocks leave a doubt. */
+  default long earliestWallMillis() {
+    return wallMillis();
+  }
+
   /** The links of a node without a cluster. */
   ReplicaLinks NONE =
       new ReplicaLinks() {

@@ -97,7 +97,7 @@ final class ReplicaRuntime {
 
   /** Makes a shard that gets the signals of all replicas that are opened for its number. */
   Shard newShard(int number) {
-    return new Shard(number, self, latch(number), signal(number));
+    return new Shard(number, self, latch(number), signal(number), links);
   }
 
   /** See {@link ShardOpener#open}. */

@@ -26,6 +26,7 @@ final class ReplicaSlot {
   private final int number;
   private final ProcessId self;
   private final CountDownLatch serving;
+  private final ReplicaLinks links;
 
   /** Null while this node does not hold the shard. */
   private volatile @Nullable RunningReplica running;
@@ -45,11 +46,17 @@ final class ReplicaSlot {
 
   private ShardKeys keys = ShardKeys.ALL; // guarded by this
 
-  ReplicaSlot(int number, ProcessId self, CountDownLatch serving) {
+  ReplicaSlot(int number, ProcessId self, CountDownLatch serving, ReplicaLinks links) {
+    this.links = links;
     this.number = number;
     this.self = self;
     this.serving = serving;
     replica = withoutLog();
+  }
+
+  private Input changedTo(ClusterMetadata newer) {
+    return new Input.MetadataChanged(
+        newer, links.wallMillis(), links.earliestWallMillis(), System.nanoTime());
   }
 
   private Replica withoutLog() {
@@ -124,7 +131,7 @@ final class ReplicaSlot {
     if (before != null && newer.isSameFor(number, before)) {
       return;
     }
-    Input input = new Input.MetadataChanged(newer, System.currentTimeMillis(), System.nanoTime());
+    Input input = changedTo(newer);
     RunningReplica own = running;
     if (own == null) {
       replica.step(input, effect -> {}); // no other thread steps it, and it has nothing to do
@@ -184,9 +191,7 @@ final class ReplicaSlot {
     RunningReplica old;
     synchronized (this) {
       old = running;
-      placeholder.step(
-          new Input.MetadataChanged(metadata, System.currentTimeMillis(), System.nanoTime()),
-          effect -> {});
+      placeholder.step(changedTo(metadata), effect -> {});
       replica = placeholder;
       running = null;
     }

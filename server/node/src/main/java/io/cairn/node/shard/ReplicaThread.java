@@ -146,8 +146,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     if (!proposals.isEmpty()) {
       PendingCall first = (PendingCall) proposals.get(0).context();
       metrics.queued(System.nanoTime() - first.beganNanos());
-      replica.step(
-          new Input.Propose(proposals, System.currentTimeMillis(), System.nanoTime()), effects);
+      replica.step(new Input.Propose(proposals, links.wallMillis(), System.nanoTime()), effects);
       proposals = new ArrayList<>();
     }
     pacing.release(applier.backlog(), began);

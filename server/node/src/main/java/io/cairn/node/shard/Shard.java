@@ -34,16 +34,28 @@ public final class Shard {
   private final ProcessId self;
   private final ReplicaSlot slot;
   private final CommitSignal commits;
+  private final ReplicaLinks links;
 
   private final LongAdder reads = new LongAdder();
   private final RequestedKeys requestedKeys = new RequestedKeys();
 
   /** Makes a shard that other nodes hold. */
-  Shard(int number, ProcessId self, CountDownLatch serving, CommitSignal commits) {
+  Shard(
+      int number,
+      ProcessId self,
+      CountDownLatch serving,
+      CommitSignal commits,
+      ReplicaLinks links) {
+    this.links = links;
     this.number = number;
     this.self = self;
     this.commits = commits;
-    slot = new ReplicaSlot(number, self, serving);
+    slot = new ReplicaSlot(number, self, serving, links);
+  }
+
+  /** See {@link ReplicaLinks#wallMillis}. */
+  public long wallMillis() {
+    return links.wallMillis();
   }
 
   ReplicaSlot slot() {
@@ -142,7 +154,7 @@ public final class Shard {
   public void onMessage(ProcessId from, PeerMessage message) {
     RunningReplica own = slot.runningOrNull();
     if (own != null) {
-      own.reportNow(new Input.Received(from, message));
+      own.reportNow(new Input.Received(from, message, System.nanoTime()));
     }
   }
 

@@ -23,9 +23,16 @@ public sealed interface Input {
    *
    * @param nowMillis see {@link Propose}
    * @param nowNanos see {@link Tick}
+   * @param earliestMillis like {@code nowMillis}, but the earlier time if the nodes' clocks leave a
+   *     doubt
    */
-  record MetadataChanged(ClusterMetadata metadata, long nowMillis, long nowNanos)
-      implements Input {}
+  record MetadataChanged(
+      ClusterMetadata metadata, long nowMillis, long earliestMillis, long nowNanos)
+      implements Input {
+    public MetadataChanged(ClusterMetadata metadata, long nowMillis, long nowNanos) {
+      this(metadata, nowMillis, nowMillis, nowNanos);
+    }
+  }
 
   /**
    * Writes for the leader, in their order. They become as few records as the limits allow.
@@ -107,7 +114,19 @@ public sealed interface Input {
   /** A connection between this process and the peer was closed. */
   record PeerDisconnected(ProcessId peer) implements Input {}
 
-  record Received(ProcessId from, PeerMessage message) implements Input {}
+  /**
+   * A message from another replica.
+   *
+   * @param nowNanos when it arrived, as in {@link Tick}; or {@link #UNTIMED}
+   */
+  record Received(ProcessId from, PeerMessage message, long nowNanos) implements Input {
+    /** The message counts as arriving at the next tick. */
+    public static final long UNTIMED = Long.MIN_VALUE;
+
+    public Received(ProcessId from, PeerMessage message) {
+      this(from, message, UNTIMED);
+    }
+  }
 
   /**
    * Time has passed. The node sends ticks at regular intervals.

@@ -143,6 +143,7 @@ public final class Replica {
     if (status.role().isOver()) {
       onInputWhenOver(input, effects);
     } else if (input instanceof Input.Propose propose) {
+      clock.onInput(propose.nowNanos());
       onPropose(propose, effects);
     } else if (input instanceof Input.Read read) {
       onRead(read.barriers(), effects);
@@ -151,6 +152,7 @@ public final class Replica {
     } else if (input instanceof Input.Applied applied) {
       onApplied(applied.appliedOffset(), effects);
     } else if (input instanceof Input.Received received) {
+      clock.onInput(received.nowNanos());
       onReceived(received.from(), received.message(), effects);
       makeRoomFor(0);
     } else if (input instanceof Input.Tick tick) {
@@ -261,7 +263,7 @@ public final class Replica {
     metadataVersion = metadata.version();
     if (status.role() == Role.RECOVERING) {
       recovery.checkWhole();
-      clock.begin(changed.nowMillis(), changed.nowNanos());
+      clock.begin(changed.earliestMillis(), changed.nowNanos());
       becomeFollower(status.epoch(), effects);
     }
     if (agreed == null) {

@@ -1,5 +1,7 @@
 package io.cairn.replication.core.replica;
 
+import static io.cairn.replication.core.replica.Input.Received.UNTIMED;
+
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * monotonic clock, so setting a wall clock changes nothing.
  *
  * <p>Each Append carries the time to the followers, and a new leader continues from the last time
- * it received. That time lags by at most one tick plus the message delay. So after a failover keys
- * live a little longer, and never shorter. The new shard of a split inherits the running clock.
+ * it received. That time lags by the message's delay. So after a failover keys live that much
+ * longer, and never shorter. The new shard of a split inherits the running clock.
  *
  * <p>A replica that has just been opened can only guess: it takes the newest {@link Mark} in the
- * log, plus the wall time that has passed since. No key expires by a guess. If such a replica
- * leads, it takes the time from a follower whose clock still runs. Only if none joins before the
- * epoch is open does the guess become the time.
+ * log, plus the wall time that has passed since. Both wall times are those of most nodes, not of
+ * one. No key expires by a guess. If such a replica leads, it takes the time from a follower whose
+ * clock still runs. Only if none joins before the epoch is open does the guess become the time.
  *
  * <p>Each epoch begins with a mark, because the time may have gone back a little. The {@linkplain
  * ExpirySweep sweep} adds others.
@@ -28,7 +30,7 @@ public final class ShardClock {
    * A reading of this clock that is recorded in the log.
    *
    * @param millis the time on this clock
-   * @param wallMillis milliseconds since 1970 on the leader's wall clock
+   * @param wallMillis milliseconds since 1970 on the cluster's wall clock
    */
   public record Mark(long millis, long wallMillis) {
     /** Used when no time has been recorded: no key has ever expired. */
@@ -47,6 +49,12 @@ public final class ShardClock {
   /** The time that another replica has sent since the last tick; 0 for none. */
   private long heardMillis;
 
+  /** When {@link #heardMillis} arrived; or UNTIMED. */
+  private long heardNanos = UNTIMED;
+
+  /** The time of the last input that could tell it, since the last tick; or UNTIMED. */
+  private long inputNanos = UNTIMED;
+
   ShardClock(Mark mark) {
     this.mark = mark;
   }
@@ -57,7 +65,9 @@ public final class ShardClock {
    */
   public long at(long nanos) {
     Moment moment = known;
-    return moment == null ? 0 : moment.millis + (nanos - moment.nanos) / NANOS_PER_MILLI;
+    return moment == null
+        ? 0
+        : moment.millis + Math.floorDiv(nanos - moment.nanos, NANOS_PER_MILLI);
   }
 
   /**
@@ -84,7 +94,19 @@ public final class ShardClock {
     if (heardMillis != 0) {
       return heardMillis;
     }
-    return isGuess ? 0 : tickMillis;
+    return isGuess ? 0 : newestMillis();
+  }
+
+  private long newestMillis() {
+    return inputNanos == UNTIMED ? tickMillis : Math.max(tickMillis, at(inputNanos));
+  }
+
+  /**
+   * Notes the time of the input that is being handled. With only the times of ticks, every failover
+   * would set the clock back by up to two of them.
+   */
+  void onInput(long nanos) {
+    inputNanos = nanos;
   }
 
   boolean isGuess() {
@@ -98,7 +120,10 @@ public final class ShardClock {
 
   /** Notes the time that the leader has sent, unless it is 0. The message's delay does no harm. */
   void onHeard(long millis) {
-    heardMillis = millis == 0 ? heardMillis : millis;
+    if (millis != 0) {
+      heardMillis = millis;
+      heardNanos = inputNanos;
+    }
   }
 
   /**
@@ -108,7 +133,8 @@ public final class ShardClock {
   void onFollowerTime(long millis) {
     if (isGuess && millis != 0) {
       // The time may be newer than the last tick, so the next tick sets the clock again.
-      heardMillis = Math.max(mark.millis, Math.min(millis, tickMillis));
+      heardMillis = Math.max(mark.millis, Math.min(millis, newestMillis()));
+      heardNanos = inputNanos;
       set(heardMillis, tickNanos);
       isGuess = false;
     }
@@ -121,13 +147,14 @@ public final class ShardClock {
 
   void onTick(long nanos) {
     takeHeard(nanos);
+    inputNanos = UNTIMED;
     tickMillis = at(nanos);
     tickNanos = nanos;
   }
 
   private void takeHeard(long nanos) {
     if (heardMillis != 0) {
-      set(heardMillis, nanos);
+      set(heardMillis, heardNanos == UNTIMED ? nanos : heardNanos);
       heardMillis = 0;
       isGuess = false;
     }
@@ -146,6 +173,7 @@ public final class ShardClock {
     tickNanos = other.tickNanos;
     isGuess = other.isGuess;
     heardMillis = other.heardMillis;
+    heardNanos = other.heardNanos;
   }
 
   /**
@@ -169,8 +197,10 @@ public final class ShardClock {
    * @param isAlone true if no other replica is in sync
    */
   void lead(long nanos, boolean isAlone) {
-    takeHeard(nanos);
-    set(Math.max(at(nanos), mark.millis), nanos);
+    onTick(nanos);
+    if (tickMillis < mark.millis) {
+      set(mark.millis, nanos);
+    }
     if (isAlone || mark.equals(Mark.NONE)) {
       trustGuess();
     }

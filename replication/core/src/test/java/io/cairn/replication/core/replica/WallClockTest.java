@@ -150,6 +150,37 @@ class WallClockTest {
     assertThat(dueAtTick(leader, 50)).isEqualTo(14_050);
   }
 
+  @Test
+  void ofTwoWallClocksThatDifferTheEarlierTellsTheDowntimeAndTheLaterDatesTheMark() {
+    Replica leader = open(ONE);
+    step(
+        leader,
+        new Input.MetadataChanged(TestMetadata.alone(ONE, 1), WALL + JUMP, WALL + 9_000, 0));
+    assertThat(lastMark()).isEqualTo(new Mark(14_000, WALL + JUMP));
+  }
+
+  /** Messages take no time here, but arrive and leave between two ticks. */
+  @Test
+  void failoversDoNotMakeTheTimeDrift() {
+    List<Replica> replicas = List.of(open(ONE, Mark.NONE), open(TWO, Mark.NONE));
+    for (int epoch = 1; epoch <= 20; epoch++) {
+      long now = 1_000L * (epoch - 1);
+      int leads = epoch % 2;
+      Replica leader = replicas.get(leads);
+      Replica follower = replicas.get(1 - leads);
+      agree(leader, epoch, leads + 1, WALL + now, now);
+      agree(follower, epoch, leads + 1, WALL + now, now);
+      PeerMessage join = lastSent();
+      sent.clear();
+      step(leader, new Input.Received(BOTH.get(1 - leads), join, nanos(now + 20)));
+      for (PeerMessage message : List.copyOf(sent)) {
+        step(follower, new Input.Received(BOTH.get(leads), message, nanos(now + 20)));
+      }
+      step(follower, new Input.Tick(nanos(now + 50)));
+      assertThat(follower.clock().atTick()).as("in epoch %d", epoch).isEqualTo(WALL + now + 50);
+    }
+  }
+
   /** No key has a deadline yet, but one may get it just before the restart. */
   @ParameterizedTest
   @ValueSource(longs = {JUMP, -JUMP})

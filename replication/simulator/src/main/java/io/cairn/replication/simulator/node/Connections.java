@@ -106,6 +106,8 @@ public final class Connections {
     world.network.deliver(
         from.node().place(),
         peer.node().place(),
-        () -> peer.schedule(0, () -> peer.hear(shard, new Input.Received(sender, message))));
+        () ->
+            peer.schedule(
+                0, () -> peer.hear(shard, new Input.Received(sender, message, peer.nanos()))));
   }
 }

@@ -81,7 +81,7 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   void turn() {
     long end = shard.status().logEndOffset();
-    boolean needsMark = sweep.onClocks(System.currentTimeMillis(), System.nanoTime());
+    boolean needsMark = sweep.onClocks(shard.wallMillis(), System.nanoTime());
     if (end == nothingUntilOffset && !needsMark && sweep.lateMillis() == 0) {
       return;
     }
