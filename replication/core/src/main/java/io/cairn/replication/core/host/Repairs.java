@@ -55,6 +55,9 @@ public final class Repairs {
     /** The shard's version at the last proposal. A newer one ends the pause. */
     long proposedAtVersion = -1;
 
+    /** The epoch of the last resignation; 0 for none. */
+    long resignedEpoch;
+
     long nextStepNanos;
     long nextReopenNanos;
 
@@ -194,13 +197,21 @@ public final class Repairs {
   private void stepStopped(
       Repair repair, ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
     List<Integer> better = betterOnes(metadata, agreed, nowNanos);
-    if (better.isEmpty() && nowNanos - repair.nextReopenNanos >= 0) {
-      repair.job = Job.REOPEN;
-      host.reopen(agreed.shard());
-      return;
-    }
     IsrChange change = changeOrNull(metadata, agreed, better);
-    if (change != null) {
+    // If the lead comes back after a resignation, the unchecked members cannot run either.
+    boolean isBack =
+        change instanceof IsrChange.Resign
+            && repair.resignedEpoch != 0
+            && repair.resignedEpoch != agreed.epoch();
+    if ((better.isEmpty() || isBack) && nowNanos - repair.nextReopenNanos >= 0) {
+      repair.job = Job.REOPEN;
+      repair.resignedEpoch = 0;
+      host.reopen(agreed.shard());
+    } else if (isBack) {
+      repair.nextStepNanos = nowNanos + AGAIN_NANOS;
+    } else if (change != null) {
+      repair.resignedEpoch =
+          change instanceof IsrChange.Resign ? agreed.epoch() : repair.resignedEpoch;
       repair.nextStepNanos = nowNanos + AGAIN_NANOS;
       repair.proposedAtVersion = agreed.version();
       if (change.applyTo(metadata) instanceof ChangeResult.Applied) {
@@ -221,7 +232,7 @@ public final class Repairs {
     }
     if (agreed.leader() == self.nodeId()) {
       // The other members may be on lost disks, which leaves this one as the last copy.
-      // A transfer is refused if its target has left the ISR meanwhile, but a resignation is not.
+      // A transfer needs a checked target, and a resignation does not.
       IsrChange transfer = transferOrNull(metadata, agreed, better);
       return better.isEmpty() || transfer != null
           ? transfer

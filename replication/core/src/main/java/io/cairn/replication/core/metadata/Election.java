@@ -3,7 +3,7 @@ package io.cairn.replication.core.metadata;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rules by which a shard without a leader gets one. */
+/** The rules by which a shard without a leader gets one, and keeps a replica that can lead. */
 record Election(ClusterMetadata metadata) {
 
   /**
@@ -33,6 +33,26 @@ record Election(ClusterMetadata metadata) {
   private boolean hasCheckedToElect(ShardMetadata shard) {
     return shard.isr().stream()
         .anyMatch(m -> metadata.isElectable(m) && metadata.isChecked(shard, m));
+  }
+
+  /**
+   * True if the ISR may be replaced by these members. If one leaves, a member must remain that runs
+   * and has been checked: a stopped one may have lost its disk, and a restarted one may be damaged
+   * or an old copy.
+   */
+  boolean mayShrink(ShardMetadata shard, List<IsrMember> remaining) {
+    return metadata.level() < FeatureLevel.CHECKED_REMAINS
+        || remaining.containsAll(shard.isr())
+        || remaining.stream()
+            .anyMatch(m -> metadata.isElectable(m) && metadata.isChecked(shard, m));
+  }
+
+  static ChangeResult noCheckedRemains(int shard) {
+    return ClusterMetadata.refused(
+        ChangeResult.Refusal.TOO_FEW_IN_SYNC,
+        "the other in-sync replicas of shard "
+            + shard
+            + " are down, or have restarted and are not checked yet: try again in a moment");
   }
 
   /**

@@ -43,7 +43,8 @@ public sealed interface IsrChange extends MetadataChange {
    *
    * <p>A learner that enters the ISR becomes a replica, and the replica that it replaces is
    * removed. The change is refused if the replaced replica is in sync, and too few in-sync replicas
-   * for a STRONG write would remain.
+   * for a STRONG write would remain. Any removal needs a {@linkplain Election#mayShrink checked
+   * member that remains}.
    *
    * <p>Setting the same ISR again counts as a change. After it no earlier proposal can be accepted,
    * so the leader need not count their members any longer. It also records that the leader has seen
@@ -136,7 +137,16 @@ public sealed interface IsrChange extends MetadataChange {
                 + needed
                 + " others are in sync");
       }
-      return null;
+      // A member that is named with its present process has just been seen by the leader.
+      boolean isSeen =
+          isr.stream()
+              .anyMatch(
+                  named ->
+                      named.equals(before.processOrNull(named.nodeId()))
+                          && before.isElectable(named.member()));
+      return isSeen || before.election().mayShrink(old, after.isr())
+          ? null
+          : Election.noCheckedRemains(shard);
     }
 
     /** Returns the shard with this change applied. The change must have been checked. */
@@ -215,8 +225,11 @@ public sealed interface IsrChange extends MetadataChange {
 
   /**
    * The leader's log lacks something that was committed, because its disk was reverted to an older
-   * state. An in-sync replica has revealed this. The leader leaves the ISR, and another replica
-   * leads.
+   * state, or the leader is too damaged to run. It leaves the ISR, and another replica leads.
+   *
+   * <p>If {@linkplain Election#mayShrink no checked member would remain}, the leader stays in the
+   * ISR and only passes the lead to the next member that runs. That member removes it once it has
+   * opened its own log.
    */
   record Resign(int shard, int leader, long epoch) implements IsrChange {
     @Override
@@ -238,7 +251,18 @@ public sealed interface IsrChange extends MetadataChange {
             Refusal.TOO_FEW_IN_SYNC,
             "node " + leader + " is the only in-sync replica of shard " + shard);
       }
-      return new Applied(before.withShard(old.withoutLeader()));
+      ShardMetadata after = old.withoutLeader();
+      if (before.election().mayShrink(old, after.isr())) {
+        return new Applied(before.withShard(after));
+      }
+      int own = old.isr().indexOf(old.memberOrNull(leader));
+      for (int i = 1; i < old.isr().size(); i++) {
+        IsrMember next = old.isr().get((own + i) % old.isr().size());
+        if (before.isElectable(next)) {
+          return new Applied(before.withShard(old.withLeader(next.nodeId())));
+        }
+      }
+      return Election.noCheckedRemains(shard);
     }
   }
 

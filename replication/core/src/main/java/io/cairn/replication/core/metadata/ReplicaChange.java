@@ -230,6 +230,9 @@ public sealed interface ReplicaChange extends MetadataChange {
                 + needed
                 + ": add a replica first, or wait until one has caught up");
       }
+      if (!before.election().mayShrink(old, isr)) {
+        return Election.noCheckedRemains(shard);
+      }
       return new Applied(before.withShard(withReplicas(before, old, replicas, isr)));
     }
   }

@@ -150,6 +150,56 @@ class ClusterMetadataTest {
     assertThat(cluster.isr()).containsExactly(1, 2, 3);
   }
 
+  /** Node 2 has left because of its own damage, while the resignation was under way. */
+  @Test
+  void aLeaderThatResignsStaysInSyncWhileNoCheckedReplicaWouldRemain() {
+    cluster.metadata = MetadataFixture.atNewestLevel().metadata;
+    cluster.restart(3);
+    cluster.apply(leaving(2));
+
+    cluster.apply(new IsrChange.Resign(SHARD, 1, 1));
+    assertThat(cluster.shard().leader()).isEqualTo(3);
+    assertThat(cluster.isr()).containsExactly(1, 3);
+    cluster.refuse(leaving(1), Refusal.TOO_FEW_IN_SYNC);
+
+    cluster.apply(cluster.alterIsr(3)); // the new leader has opened its log
+    assertThat(cluster.isr()).containsExactly(3);
+  }
+
+  @Test
+  void aLeaderCannotResignInFavourOfStoppedReplicas() {
+    cluster.metadata = MetadataFixture.atNewestLevel().metadata;
+    cluster.fail(2);
+    cluster.fail(3);
+    cluster.refuse(new IsrChange.Resign(SHARD, 1, 1), Refusal.TOO_FEW_IN_SYNC);
+
+    cluster.ready(3);
+    cluster.apply(new IsrChange.Resign(SHARD, 1, 1));
+    assertThat(cluster.isr()).containsExactly(2, 3);
+  }
+
+  @Test
+  void theLastCheckedReplicaIsNotRemoved() {
+    cluster.metadata = MetadataFixture.atNewestLevel().metadata;
+    cluster.restart(2);
+    cluster.restart(3);
+    cluster.refuse(new ReplicaChange.RemoveReplica(SHARD, 1), Refusal.TOO_FEW_IN_SYNC);
+
+    cluster.apply(cluster.alterIsr(1, 2, 3));
+    cluster.apply(new ReplicaChange.RemoveReplica(SHARD, 1));
+  }
+
+  /** The proposal of a damaged follower, which has seen nobody's log. */
+  private IsrChange.AlterIsr leaving(int nodeId) {
+    ShardMetadata shard = cluster.shard();
+    List<ProcessId> others =
+        shard.isr().stream()
+            .filter(member -> member.nodeId() != nodeId)
+            .map(m -> new ProcessId(m.nodeId(), m.storeId(), IsrChange.AlterIsr.NOT_SEEN))
+            .toList();
+    return new IsrChange.AlterIsr(SHARD, shard.leader(), shard.epoch(), shard.version(), others);
+  }
+
   @Test
   void aLeaderThatLacksSomethingLeavesTheIsr() {
     cluster.refuse(new IsrChange.Resign(SHARD, 2, 1), Refusal.STALE_EPOCH);

@@ -82,6 +82,30 @@ public final class MetadataFixture {
     ready(nodeId);
   }
 
+  /** Returns three nodes at the newest level, with a shard that node 1 leads in epoch 1. */
+  public static MetadataFixture atNewestLevel() {
+    MetadataFixture fixture = ofNodes(3);
+    List.of(1, 2, 3).forEach(fixture::restart);
+    fixture.apply(
+        new ReplicaChange.CreateShards(
+            List.of(new ReplicaChange.CreateShard(SHARD, List.of(1, 2, 3), 0))));
+    return fixture;
+  }
+
+  /** Starts another process on the node's disk, with a release that knows all levels. */
+  public void restart(int nodeId) {
+    NodeMetadata node = node(metadata, nodeId);
+    apply(
+        new NodeChange.Register(
+            nodeId,
+            node.storeId(),
+            node.incarnation() + 1,
+            node.endpoints(),
+            metadata.version(),
+            new Release("", 1, FeatureLevel.NEWEST)));
+    ready(nodeId);
+  }
+
   void ready(int nodeId, LogEnd... ends) {
     NodeMetadata node = node(metadata, nodeId);
     apply(new NodeChange.Ready(nodeId, node.storeId(), node.incarnation(), List.of(ends)));
