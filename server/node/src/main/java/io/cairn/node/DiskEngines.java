@@ -31,6 +31,7 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -163,8 +164,11 @@ final class DiskEngines implements Engines {
   }
 
   @Override
-  public void saveNewEpochs() {
-    marks.saveNewEpochs();
+  public void saveMarks(Collection<Shard> shards) {
+    if (config.cluster() != null) {
+      marks.noteAll(shards);
+      marks.save(false);
+    }
   }
 
   @Override
@@ -275,7 +279,7 @@ final class DiskEngines implements Engines {
 
   @Override
   public void close() {
-    marks.saveNewEpochs();
+    marks.save(true);
     storeResources.close();
     try {
       journal.close();

@@ -2,6 +2,7 @@ package io.cairn.node.cluster;
 
 import com.google.protobuf.ByteString;
 import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.quorum.ForkCheck;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
@@ -208,7 +209,9 @@ final class Heartbeats {
           new IllegalStateException(
               "version "
                   + heartbeat.metadata().version()
-                  + " is not the same here: run the same version of Cairn on all nodes, and"
+                  + " is not the same here. Perhaps "
+                  + ForkCheck.ADVICE
+                  + ". If no disk was rolled back, run the same version of Cairn on all nodes, and"
                   + " report this as a bug"));
     }
     StandAside standAside = controllerRole.standAside();

@@ -41,8 +41,7 @@ public final class DamagedReplica {
   private final Path draft;
 
   /**
-   * @param applied a record that the replica has applied. It names an epoch even if the log is
-   *     lost.
+   * @param applied a committed record of the replica. It names an epoch even if the log is lost.
    * @param led the last epoch that this process led, with its last high watermark; or {@link
    *     CommitMark#NONE}. Only a leader knows that the records after it were never committed.
    */

@@ -4,6 +4,7 @@ import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.CommitMark;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -79,6 +80,18 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs) {
       }
     }
     return common;
+  }
+
+  /**
+   * True if this history is certain to lack the marked record. False if it has the record, or does
+   * not reach back far enough to tell.
+   */
+  public boolean lacks(CommitMark mark) {
+    TreeMap<Long, Long> ends = new TreeMap<>(epochEnds);
+    ends.remove(0L);
+    Map.Entry<Long, Long> last = ends.floorEntry(mark.epoch());
+    last = last == null ? ends.firstEntry() : last;
+    return last != null && last.getValue() < mark.endOffset();
   }
 
   /** Returns "epoch:end" or "epoch:end:crc" for each epoch, with commas between them. */

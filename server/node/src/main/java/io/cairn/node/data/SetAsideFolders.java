@@ -39,8 +39,8 @@ public final class SetAsideFolders {
   static String problem(Path folder) {
     return "Shard "
         + folder.toFile().getName().replaceFirst("\\..*", "")
-        + " may lack confirmed writes that only a damaged replica on this node had, whose files were"
-        + " set aside: save their keys with `cairn backup salvage TARGET --data-dir "
+        + " may lack confirmed writes that only the replica on this node had, whose files were set"
+        + " aside: save their keys with `cairn backup salvage TARGET --data-dir "
         + folder
         + "`, restore those that you need, and then remove that folder.";
   }

@@ -203,6 +203,7 @@ final class QuorumFounding implements MemberHost {
         .setAskerForgotten(metadata.current().forgotten().contains(nodeId))
         .setNewestStart(newestStarts.of(nodeId, storeId))
         .setReplacedVersion(newestStarts.replacedVersion(nodeId, storeId))
+        .putAllRegisteredVersions(ForkCheck.registeredVersions(metadata.current()))
         .setLevel(metadata.current().level())
         .setRandomId(peers.randomId().get())
         .setNewestLevel(CairnVersion.release().newestLevel())

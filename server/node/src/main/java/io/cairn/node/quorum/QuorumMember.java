@@ -8,6 +8,7 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
@@ -34,6 +35,9 @@ public final class QuorumMember {
   private static final long TICK_MILLIS = 1_000;
   private static final long ANSWER_SECONDS = 2;
 
+  /** A fork can only have happened while this member was away, so it is looked for afterwards. */
+  private static final long FORK_TICKS = 10;
+
   private final RatisMetadata metadata;
   private final ScheduledExecutorService timer;
   private final FailStop failStop;
@@ -43,6 +47,12 @@ public final class QuorumMember {
   private final QuorumAnswers answers;
   private final QuorumPeers peers;
   private final ClosedPorts closedPorts;
+  private final ForkCheck forkCheck;
+
+  private int controller = NodeMetadata.NONE;
+
+  /** The ticks for which the cluster has worked under that controller. */
+  private long workingTicks;
 
   /** For each node, the process to which this node last connected. */
   private final Map<Integer, ProcessId> answered = new ConcurrentHashMap<>();
@@ -58,6 +68,7 @@ public final class QuorumMember {
     this.failStop = failStop;
     this.founding = founding;
     this.peers = peers;
+    forkCheck = new ForkCheck(peers.others().size() + 1);
     randomId = peers.randomId();
     closedPorts = new ClosedPorts(peers.others());
     seats = new QuorumSeats(metadata);
@@ -235,27 +246,37 @@ public final class QuorumMember {
 
   /** A node of a cluster that works has no problem of its own: the status names broken links. */
   private void checkPorts() {
-    boolean works =
-        metadata.controllerOrNone() != NodeMetadata.NONE && !metadata.current().shards().isEmpty();
+    int before = controller;
+    controller = metadata.controllerOrNone();
+    boolean works = controller != NodeMetadata.NONE && !metadata.current().shards().isEmpty();
     if (works) {
       closedPorts.reset();
     } else {
       closedPorts.onRound(metadata.unreachedMembers());
-      peers.others().forEach(this::askWhetherRunning);
+    }
+    workingTicks = works && controller == before ? workingTicks + 1 : 0;
+    if (workingTicks <= FORK_TICKS) {
+      peers.others().forEach(this::ask);
     }
   }
 
-  private void askWhetherRunning(NodeConfig.Member other) {
+  private void ask(NodeConfig.Member other) {
     int nodeId = other.nodeId();
     peers
         .stub(other, ANSWER_SECONDS)
         .askFounding(
             FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
             peers.answer(
-                answer ->
-                    closedPorts.onPeerPort(
-                        nodeId, answer.getFounding() != Founding.FOUNDING_NOT_BEGUN),
-                () -> closedPorts.onPeerPort(nodeId, false)));
+                answer -> onAnswer(nodeId, answer), () -> closedPorts.onPeerPort(nodeId, false)));
+  }
+
+  private void onAnswer(int nodeId, FoundingAnswer answer) {
+    closedPorts.onPeerPort(nodeId, answer.getFounding() != Founding.FOUNDING_NOT_BEGUN);
+    if (forkCheck.isStranded(metadata.current(), nodeId, answer.getRegisteredVersionsMap())) {
+      failStop.fail(
+          "The cluster has lost changes of its metadata that this node has",
+          new IllegalStateException(ForkCheck.ADVICE));
+    }
   }
 
   /** Closes the connections to the other members. The metadata is closed separately. */

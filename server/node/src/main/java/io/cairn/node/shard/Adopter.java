@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.data.History;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.Host;
@@ -7,6 +8,8 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys.Origin;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreClosedException;
@@ -32,6 +35,9 @@ public final class Adopter implements Host {
   /** The longest time that a split waits for the parent's replica, before it is tried again. */
   private static final long INHERIT_SECONDS = 2;
 
+  /** A replica was away if it has not had all of its leader's writes within this time. */
+  private static final long AWAY_NANOS = TimeUnit.SECONDS.toNanos(20);
+
   private interface Job {
     void run() throws IOException;
   }
@@ -40,6 +46,7 @@ public final class Adopter implements Host {
   private final Engines engines;
   private final NodeThread thread;
   private final Adoption adoption;
+  private final Repairer.Links links;
   private final Repairer repairer;
   private @Nullable Future<?> nextStep;
   private boolean isDone = true;
@@ -47,6 +54,7 @@ public final class Adopter implements Host {
   public Adopter(Shards shards, ProcessId self, NodeThread thread, Repairer.Links links) {
     this.shards = shards;
     this.thread = thread;
+    this.links = links;
     engines = shards.engines();
     adoption = new Adoption(self, this);
     repairer = new Repairer(shards, self, adoption, thread, links, this::advance);
@@ -154,21 +162,55 @@ public final class Adopter implements Host {
     return copy;
   }
 
+  /**
+   * A replica that was away has not compared its log with the leader's, and may have the last copy
+   * of confirmed writes. So the leader is asked what it has.
+   */
   @Override
   public void delete(int shard) {
-    begin(shard, () -> shards.delete(shard));
+    RunningReplica own = shards.shard(shard).slot().held();
+    CommitMark committed = own.committed();
+    ClusterMetadata metadata = shards.table().metadata();
+    ShardMetadata agreed = metadata.shards().get(shard);
+    if (agreed == null) {
+      delete(shard, committed, History.of(metadata, shard));
+    } else if (committed.endOffset() == 0
+        || agreed.forcedEpoch() > committed.epoch()
+        || own.replica.status().isFresh(AWAY_NANOS, System.nanoTime())) {
+      begin(shard, () -> shards.delete(shard));
+    } else {
+      links.askHistory(agreed, successor -> delete(shard, committed, successor));
+    }
+  }
+
+  /** Any thread. */
+  private void delete(int shard, CommitMark committed, @Nullable History successor) {
+    if (successor == null) {
+      end(shard, AGAIN_MILLIS);
+      return;
+    }
+    begin(
+        shard,
+        () -> {
+          if (successor.lacks(committed)) {
+            shards.damage().add(shard, Damage.DIVERGED);
+          }
+          shards.delete(shard, successor);
+        });
   }
 
   private void begin(int shard, Job job) {
-    shards.inBackground(
-        () ->
-            thread.after(
-                succeeds(shard, job) ? 0 : AGAIN_MILLIS,
-                TimeUnit.MILLISECONDS,
-                () -> {
-                  adoption.onJobEnded(shard);
-                  advance();
-                }));
+    shards.inBackground(() -> end(shard, succeeds(shard, job) ? 0 : AGAIN_MILLIS));
+  }
+
+  private void end(int shard, long delayMillis) {
+    thread.after(
+        delayMillis,
+        TimeUnit.MILLISECONDS,
+        () -> {
+          adoption.onJobEnded(shard);
+          advance();
+        });
   }
 
   private boolean succeeds(int shard, Job job) {

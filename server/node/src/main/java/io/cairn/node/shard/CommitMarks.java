@@ -9,42 +9,49 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves how far each shard is committed, whenever the node has applied some megabytes. A start can
- * then replay into the stores what their write buffers held. Without the marks, all of it would
- * wait in the heap for a leader. Any thread.
+ * Saves how far each shard is committed. After a crash, the marks tell confirmed writes from those
+ * that a new leader may cut off, so that a leader on an old copy of its disk is noticed. A start
+ * also replays the marked records into the stores, which would otherwise wait in the heap for a
+ * leader. And if a log is lost, a mark tells a repair to which epoch the store's offset belongs.
+ * Any thread.
  *
  * <p>Two files are overwritten in turn and in place, which takes one force and no free space. An
  * entry has shard (4 bytes), epoch (8), end offset (8) and CRC32C (4), big-endian. Each intact
- * entry is true, however old. A lost one costs only memory.
+ * entry is true, however old.
  *
- * <p>The marks are also saved soon after an epoch begins. If a log is lost, they tell a repair to
- * which epoch the offset of its store belongs.
+ * <p>New marks are written several times a second, which is enough if only the process crashes.
+ * They are forced once a second, and whenever the node has applied some megabytes.
  */
 public final class CommitMarks {
   private static final Logger LOG = LoggerFactory.getLogger(CommitMarks.class);
   private static final int CHECKED_BYTES = 20;
   private static final int ENTRY_BYTES = CHECKED_BYTES + Integer.BYTES;
+  private static final long FORCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path directory;
   private final long stepBytes;
   private final Map<Integer, CommitMark> marks = new ConcurrentHashMap<>();
   private final AtomicLong unsavedBytes = new AtomicLong();
 
-  private volatile boolean hasNewEpoch;
+  private volatile boolean hasNews;
 
   // Guarded by this
   private long saves;
+  private boolean isForced = true;
+  private long forcedAtNanos = System.nanoTime();
   private boolean hasWarned;
 
   /** Reads the marks of these shards. */
@@ -91,12 +98,29 @@ public final class CommitMarks {
     marks.remove(shard);
   }
 
+  /** Notes the high watermarks of the replicas that run, for the next {@link #save}. */
+  public void noteAll(Collection<Shard> shards) {
+    for (Shard shard : shards) {
+      RunningReplica own = shard.slot().runningOrNull();
+      if (own != null && own.replica.status().highWatermark() != of(shard.number()).endOffset()) {
+        note(shard.number(), own.committed());
+      }
+    }
+  }
+
+  /** Another epoch wins even if it is older, because a snapshot may have replaced the log. */
+  private void note(int shard, CommitMark mark) {
+    CommitMark known = of(shard);
+    if (mark.endOffset() > 0
+        && (mark.epoch() != known.epoch() || mark.endOffset() > known.endOffset())) {
+      marks.put(shard, mark);
+      hasNews = true;
+    }
+  }
+
   /** Notes a batch that a store has taken. Waits for the disk if the marks are due. */
   public void onApplied(int shard, CommitMark mark, long memoryBytes) {
-    CommitMark before = marks.put(shard, mark);
-    if (before == null || before.epoch() != mark.epoch()) {
-      hasNewEpoch = true;
-    }
+    note(shard, mark);
     if (unsavedBytes.addAndGet(memoryBytes) >= stepBytes) {
       maybeSave();
     }
@@ -106,19 +130,27 @@ public final class CommitMarks {
     if (unsavedBytes.get() < stepBytes) {
       return; // another thread has saved them
     }
-    save();
+    write(true);
   }
 
-  /** Saves the marks if a shard has reached another epoch since they were last saved. */
-  public synchronized void saveNewEpochs() {
-    if (hasNewEpoch) {
-      save();
+  /**
+   * Writes the marks if they have changed.
+   *
+   * @param isLast true to force them even if the last force was a moment ago
+   */
+  public synchronized void save(boolean isLast) {
+    boolean forces = isLast || System.nanoTime() - forcedAtNanos >= FORCE_NANOS;
+    if (hasNews || (forces && !isForced)) {
+      write(forces);
     }
   }
 
-  private void save() {
-    hasNewEpoch = false;
-    unsavedBytes.set(0);
+  /** Turns to the other file only after a force, so that a power cut cannot tear both. */
+  private void write(boolean forces) {
+    hasNews = false;
+    if (forces) {
+      unsavedBytes.set(0);
+    }
     Path file = file(saves);
     try (FileChannel channel =
         DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -126,9 +158,11 @@ public final class CommitMarks {
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
-      channel.force(false);
-      if (saves < 2) {
-        DurableFiles.forceDirectory(directory);
+      if (forces) {
+        channel.force(false);
+        if (saves < 2) {
+          DurableFiles.forceDirectory(directory);
+        }
       }
       hasWarned = false;
     } catch (IOException failed) {
@@ -138,7 +172,11 @@ public final class CommitMarks {
       }
       hasWarned = true;
     }
-    saves++;
+    isForced = forces;
+    if (forces) {
+      saves++;
+      forcedAtNanos = System.nanoTime();
+    }
   }
 
   private static ByteBuffer encode(Map<Integer, CommitMark> marks) {

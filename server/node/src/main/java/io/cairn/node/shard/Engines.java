@@ -12,6 +12,7 @@ import io.cairn.storage.RowCacheStatistics;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,8 +52,8 @@ public interface Engines extends AutoCloseable {
     return CommitMark.NONE;
   }
 
-  /** See {@link CommitMarks#saveNewEpochs}. Called regularly. */
-  default void saveNewEpochs() {}
+  /** Saves the {@link CommitMarks} of these shards. Called several times a second. */
+  default void saveMarks(Collection<Shard> shards) {}
 
   /** Notes the epoch that a damaged replica has led, and its high watermark when it stopped. */
   default void noteLed(int shard, CommitMark led) {}

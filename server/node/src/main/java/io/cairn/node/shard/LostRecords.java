@@ -25,8 +25,9 @@ final class LostRecords {
   void keepBeforeCut(Effect.CutLog cut) {
     String where = keep(cut.lost());
     LOG.warn(
-        "Shard {}: {} operations from offset {} on were never committed, and the leader lacks"
-            + " them. They are cut off and kept in {}. The EVENTUAL ones are offered to the leader.",
+        "Shard {}: {} operations from offset {} on are not known to be committed, and the leader"
+            + " lacks them. They are cut off and kept in {}. The EVENTUAL ones are offered to the"
+            + " leader.",
         shard,
         count(cut.lost()),
         cut.endOffset(),

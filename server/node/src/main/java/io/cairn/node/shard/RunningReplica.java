@@ -10,6 +10,7 @@ import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.NodeBudget;
@@ -269,8 +270,18 @@ final class RunningReplica {
     }
   }
 
+  /** Returns the mark of the newest record that is known to be committed. Any thread. */
+  CommitMark committed() {
+    long highWatermark = replica.status().highWatermark();
+    return new CommitMark(
+        EpochHistory.epochBefore(log.epochHistory(), highWatermark), highWatermark);
+  }
+
   /** Returns the first damage that anybody has met in the log or the store, or null. */
   @Nullable String damageOrNull() {
+    if (replica.status().divergenceOrNull() != null && around.config().cluster() != null) {
+      return Damage.DIVERGED;
+    }
     RuntimeException repeated = store.takeRepeatedFailureOrNull();
     // A member gives way to a sound replica, whatever keeps its store from working.
     if (repeated != null && (around.config().cluster() != null || Damage.isCauseOf(repeated))) {
@@ -341,8 +352,9 @@ final class RunningReplica {
               + missing.nodeId()
               + " has confirmed operations, up to offset "
               + missing.endOffset()
-              + ", that its leader lacks. The data directory of one of the two is an old copy: put"
-              + " the newest one back.");
+              + ", that its leader lacks, because a node runs on an old copy of its disk. Unless"
+              + " that node sets its files aside, stop it and save their keys with `cairn backup"
+              + " salvage`.");
     }
     return problems;
   }

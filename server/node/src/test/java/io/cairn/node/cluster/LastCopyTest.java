@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.node.shard.CommitMarks;
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of a damaged replica are deleted only if another replica has all that they held. */
+/** The files of a replica are deleted only if another replica has all that they held. */
 @Tag("cluster")
 @Timeout(180)
 class LastCopyTest {
@@ -48,7 +52,7 @@ class LastCopyTest {
   void aRepairFromAnOlderCopyKeepsTheFilesUntilTheOperatorRemovesThem() throws IOException {
     leaveTheLastCopyOnNode2();
     damageStore(2);
-    cluster.start(2);
+    startStrandedNode2();
     Path folder = awaitSetAside();
     cluster.awaitInSync(3);
 
@@ -64,8 +68,49 @@ class LastCopyTest {
     leaveTheLastCopyOnNode2();
     damageStore(2);
     moveFrom(2);
+    startStrandedNode2();
+    awaitSetAside();
+  }
+
+  @Test
+  void anIntactReplicaKeepsWhatItHadConfirmedBeforeItCrashed() throws IOException {
+    Path older = copyNode1AndWriteOn(() -> {});
+    long end = cluster.shard(cluster.node(2)).status().logEndOffset();
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                new CommitMarks(cluster.dataDirectory(2), List.of(0), 1).of(0).endOffset() >= end);
+    Path crashed = cluster.copy(2);
+    cluster.stopAll();
+    putBack(crashed, 2);
+    continueWithout2(older);
+
     cluster.start(2);
     awaitSetAside();
+    cluster.awaitInSync(3);
+  }
+
+  @Test
+  @Tag("soak")
+  void aMoveKeepsAnIntactLastCopy() throws IOException {
+    leaveTheLastCopyOnNode2();
+    moveFrom(2);
+    startStrandedNode2();
+    awaitSetAside();
+  }
+
+  @Test
+  @Tag("soak")
+  void anIntactReplicaKeepsTheEpochsThatTheMetadataHasForgotten() throws IOException {
+    Path older = copyNode1AndWriteOn(() -> List.of(1, 2, 1, 2, 1, 2).forEach(this::makeLeader));
+    cluster.stopAll();
+    continueWithout2(older);
+
+    startStrandedNode2();
+    awaitSetAside();
+    cluster.awaitInSync(3);
+    TestCalls.put(cluster, "key", "on all nodes again");
   }
 
   @Test
@@ -92,6 +137,14 @@ class LastCopyTest {
 
   /** The others then continue in a newer epoch. */
   private void stopAsLeader(int node) {
+    makeLeader(node);
+    TestCalls.put(cluster, "key", "before");
+    cluster.stop(node);
+    cluster.awaitInSync(2);
+    TestCalls.put(cluster, "key", "after");
+  }
+
+  private void makeLeader(int node) {
     await()
         .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(AssertionError.class)
@@ -102,35 +155,68 @@ class LastCopyTest {
               }
               return cluster.leader() == node;
             });
-    TestCalls.put(cluster, "key", "before");
-    cluster.stop(node);
-    cluster.awaitInSync(2);
-    TestCalls.put(cluster, "key", "after");
   }
 
-  /** Node 1 leads from an older copy of its disk, and its offsets pass those of stopped node 2. */
+  /**
+   * Node 1 leads from an older copy of its disk, which has forgotten changes of the metadata too.
+   */
   private void leaveTheLastCopyOnNode2() throws IOException {
+    Path older = copyNode1AndWriteOn(this::changeMetadata);
+    cluster.stop(2);
+    cluster.stop(1);
+    continueWithout2(older);
+  }
+
+  private void changeMetadata() {
+    for (int hold : List.of(1, 0, 1, 0)) {
+      cluster.propose(new ChangeSetting(ClusterSetting.UPGRADE_HOLD, hold));
+    }
+  }
+
+  private Path copyNode1AndWriteOn(Runnable afterTheCopy) throws IOException {
     cluster.stop(3);
     cluster.awaitInSync(2);
     TestCalls.put(cluster, "early", "on two nodes");
     Path older = cluster.copy(1);
+    afterTheCopy.run();
     TestCalls.put(cluster, "late", LATE);
-    long epoch = cluster.epoch();
-    cluster.stop(2);
-    cluster.stop(1);
-    // The quorum's log stays, or its history would fork as well, and node 2 could not always
-    // follow.
-    DurableFiles.delete(older.resolve("metadata-quorum"));
-    Files.move(
-        cluster.dataDirectory(1).resolve("metadata-quorum"), older.resolve("metadata-quorum"));
-    cluster.wipe(1);
-    Files.move(older, cluster.dataDirectory(1));
+    return older;
+  }
+
+  /** The offsets of the new leader pass those of node 2. */
+  private void continueWithout2(Path olderOf1) throws IOException {
+    putBack(olderOf1, 1);
     cluster.start(1);
     cluster.start(3);
-    await().atMost(PATIENCE).until(() -> cluster.leader() % 2 == 1 && cluster.epoch() > epoch);
-    for (int i = 0; i < 10; i++) {
+    await().atMost(PATIENCE).until(() -> leads(1) || leads(3));
+    for (int i = 0; i < 20; i++) {
       TestCalls.put(cluster, "newer" + i, "in another epoch");
     }
+  }
+
+  private boolean leads(int node) {
+    return cluster.leader() == node
+        && cluster.shard(cluster.node(node)).status().role() == ReplicaStatus.Role.LEADER;
+  }
+
+  private void putBack(Path copy, int node) throws IOException {
+    cluster.wipe(node);
+    Files.move(copy, cluster.dataDirectory(node));
+  }
+
+  /** Node 2 names the cause, and returns as docs/run/troubleshooting.md says. */
+  private void startStrandedNode2() throws IOException {
+    Path quorum = cluster.dataDirectory(2).resolve("metadata-quorum");
+    cluster.start(2);
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(String.valueOf(cluster.node(2).failureOrNull()))
+                    .contains("old copy of its disk", "metadata-quorum"));
+    cluster.stop(2);
+    Files.move(quorum, directory.resolve("forked-quorum"));
+    cluster.start(2);
   }
 
   private void moveFrom(int node) {

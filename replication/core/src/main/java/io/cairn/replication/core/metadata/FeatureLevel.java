@@ -35,6 +35,9 @@ public final class FeatureLevel {
   /** The level from which a replica leaves the ISR only if a checked one remains. */
   public static final int CHECKED_REMAINS = 3;
 
+  /** The level from which a follower learns that its leader lacks committed records of its log. */
+  public static final int DIVERGED_FOLLOWER = 3;
+
   /** The newest level. A release that changes a format, a message or a rule adds one. */
   public static final int NEWEST = 3;
 

@@ -43,6 +43,9 @@ final class Follower {
    */
   private boolean joined;
 
+  /** True once a record of the leader has continued the log, which confirms the Join's answer. */
+  private boolean hasAppended;
+
   /** True if the leader has not been heard since the newest Join. */
   private boolean isAsking;
 
@@ -184,7 +187,7 @@ final class Follower {
     restTicks = 0;
     turnedAway = false;
     silentTicks = 0;
-    if (leader != null) {
+    if (leader != null && status.divergenceOrNull() == null) {
       send(
           new PeerMessage.Join(
               status.epoch(),
@@ -218,6 +221,10 @@ final class Follower {
       rebuild("an operator has forced a leader that lacks committed records of this log", effects);
       return;
     }
+    if (answer.commonEndOffset() < status.highWatermark()) {
+      diverge(Divergence.COMMITTED_RECORDS);
+      return;
+    }
     List<LogRecord> lost = log.cut(answer.commonEndOffset(), effects);
     context.cutOff().add(answer.commonEndOffset(), lost);
     joined = true;
@@ -229,6 +236,12 @@ final class Follower {
     isAsking = false;
     silentTicks = 0;
     unheardTicks = 0;
+  }
+
+  private void diverge(Divergence evidence) {
+    status.diverged(evidence);
+    joined = false;
+    outdatedJoinNumber = joinNumber;
   }
 
   private void rebuild(String reason, Consumer<Effect> effects) {
@@ -247,6 +260,10 @@ final class Follower {
     context.clock().onHeard(append.clockMillis());
     List<LogRecord> records = append.records();
     for (int i = 0; i < records.size(); i++) {
+      if (!hasAppended && contradictsLog(records.get(i))) {
+        diverge(Divergence.REUSED_EPOCH);
+        return;
+      }
       answer |= !maybeAppend(records.get(i), effects);
     }
     if (freshNanos == 0) { // else keep the older report, or under load none might be reached
@@ -257,6 +274,14 @@ final class Follower {
     if (answer) {
       acknowledge(effects);
     }
+  }
+
+  /** True if the record reaches beyond the log end, but does not continue this log. */
+  private boolean contradictsLog(LogRecord record) {
+    long end = status.logEndOffset();
+    return record.baseOffset() == end
+        ? record.previousCrc() != log.lastRecordCrc()
+        : record.baseOffset() < end && end < record.endOffset();
   }
 
   /**
@@ -284,6 +309,7 @@ final class Follower {
       return false;
     }
     log.appendReceived(record, effects);
+    hasAppended = true;
     outdatedJoinNumber = joinNumber;
     return true;
   }

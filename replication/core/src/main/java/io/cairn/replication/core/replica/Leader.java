@@ -5,6 +5,7 @@ import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -310,7 +311,7 @@ final class Leader {
     // Operations below the log start are in the store, which keeps no epochs to compare.
     boolean isMissing = join.highWatermark() > Math.max(common.offset(), log.logStartOffset());
     if (isMissing && !isForcedAfter(join)) {
-      onCommittedMissing(from, join, effects);
+      onCommittedMissing(from, join, common.offset(), effects);
       return;
     }
     status.notMissing(from.nodeId());
@@ -381,14 +382,18 @@ final class Leader {
   /**
    * The follower has committed operations that this leader lacks. A leader has all that was
    * committed, so one of the two disks has reverted to an older state. If the follower is in sync,
-   * it is believed and this leader resigns. The follower gets no answer, so that it keeps its log.
+   * it is believed and this leader resigns. Otherwise the shard has moved on without those
+   * operations, and the answer tells the follower that it has {@linkplain Divergence diverged}.
    */
-  private void onCommittedMissing(ProcessId from, PeerMessage.Join join, Consumer<Effect> effects) {
+  private void onCommittedMissing(
+      ProcessId from, PeerMessage.Join join, long commonEndOffset, Consumer<Effect> effects) {
     status.missing(new ReplicaStatus.Missing(from.nodeId(), join.highWatermark()));
     if (isInSync(from)) {
       effects.accept(
           new Effect.Resign(
               new IsrChange.Resign(context.shard(), context.self().nodeId(), status.epoch())));
+    } else if (metadata.level() >= FeatureLevel.DIVERGED_FOLLOWER) {
+      answer(from, join, commonEndOffset, false, effects);
     }
   }
 

@@ -107,6 +107,7 @@ public final class ReplicaStatus {
   private volatile List<Integer> isr = List.of();
   private volatile List<Follower> followers = List.of();
   private volatile @Nullable Missing missing;
+  private volatile @Nullable Divergence divergence;
   private volatile @Nullable Due due;
   private volatile Due overdue = NOTHING_OVERDUE;
   private volatile long logEpoch;
@@ -165,6 +166,10 @@ public final class ReplicaStatus {
    */
   public @Nullable Missing missingOrNull() {
     return missing;
+  }
+
+  public @Nullable Divergence divergenceOrNull() {
+    return divergence;
   }
 
   /**
@@ -367,6 +372,10 @@ public final class ReplicaStatus {
 
   void missing(@Nullable Missing value) {
     missing = value;
+  }
+
+  void diverged(Divergence value) {
+    divergence = value;
   }
 
   void overdue(Due value) {

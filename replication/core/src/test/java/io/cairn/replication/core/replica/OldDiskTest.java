@@ -3,11 +3,22 @@ package io.cairn.replication.core.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.MetadataFixture;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A follower joins a leader, and one of their two disks has reverted to an older state. */
 class OldDiskTest {
@@ -19,20 +30,27 @@ class OldDiskTest {
   /** The leader still has 60 operations of epoch 1. */
   private static final List<EpochStart> HISTORY = List.of(new EpochStart(1, 0));
 
-  private final Replica leader =
-      new Replica(
-          ONE,
-          0,
-          ReplicaOptions.defaults(),
-          new Start(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE));
+  private final Replica leader = replica(ONE, HISTORY);
+
+  private static Replica replica(ProcessId process, List<EpochStart> history) {
+    return new Replica(
+        process,
+        0,
+        ReplicaOptions.defaults(),
+        new Start(60, 60, 7, history, 60, 60, 60, 0, ShardClock.Mark.NONE));
+  }
 
   private List<Effect> lead(List<ProcessId> isr) {
     return step(new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, isr), 0, 0));
   }
 
   private List<Effect> step(Input input) {
+    return step(leader, input);
+  }
+
+  private static List<Effect> step(Replica replica, Input input) {
     List<Effect> effects = new ArrayList<>();
-    leader.step(input, effects::add);
+    replica.step(input, effects::add);
     return effects;
   }
 
@@ -55,6 +73,68 @@ class OldDiskTest {
     lead(List.of(ONE, TWO));
     assertThat(join(THREE, 100, 90)).isEmpty();
     assertThat(leader.status().missingOrNull()).isEqualTo(new ReplicaStatus.Missing(3, 90));
+  }
+
+  @Test
+  void itTellsOneThatIsNotInSyncWhereTheirLogsDiverge() {
+    ClusterMetadata old = TestMetadata.of(1, 2, 1, ALL, List.of(ONE, TWO));
+    TreeMap<Integer, NodeMetadata> nodes =
+        new TreeMap<>(MetadataFixture.atNewestLevel().metadata.nodes());
+    ProcessId three = Objects.requireNonNull(nodes.get(3)).process();
+    Replica upgraded = replica(Objects.requireNonNull(nodes.get(1)).process(), HISTORY);
+    step(
+        upgraded,
+        new Input.MetadataChanged(
+            new ClusterMetadata(
+                99, FeatureLevel.NEWEST, old.settings(), nodes, old.shards(), old.forgotten()),
+            0,
+            0));
+
+    PeerMessage join = new PeerMessage.Join(2, 1, HISTORY, 100, 90, 99);
+    assertThat(step(upgraded, new Input.Received(three, join)))
+        .containsExactly(new Effect.Send(three, new PeerMessage.JoinAnswer(2, 1, 60, false)));
+  }
+
+  @Test
+  void aFollowerKeepsTheCommittedRecordsThatItsLeaderLacks() {
+    Replica follower = follower(HISTORY);
+    assertThat(answer(follower, 50)).isEmpty();
+    assertThat(follower.status().divergenceOrNull()).isEqualTo(Divergence.COMMITTED_RECORDS);
+    assertThat(follower.status().logEndOffset()).isEqualTo(60);
+  }
+
+  /** The follower's log ends at offset 60, with a record whose CRC is 7. */
+  @ParameterizedTest
+  @CsvSource({"60, 7, ", "60, 8, REUSED_EPOCH", "59, 7, REUSED_EPOCH"})
+  void theFirstRecordOfTheLeaderMustContinueTheLog(
+      long offset, int previousCrc, @Nullable Divergence expected) {
+    Replica follower = follower(List.of(new EpochStart(2, 0)));
+    answer(follower, 60);
+    byte[] noOp = Operation.noOp();
+    LogRecord record =
+        LogRecord.of(LogRecord.Type.DATA, 2, offset, previousCrc, 0, List.of(noOp, noOp));
+    step(
+        follower, new Input.Received(ONE, new PeerMessage.Append(2, List.of(record), 60, 1, 0, 0)));
+    assertThat(follower.status().divergenceOrNull()).isEqualTo(expected);
+    assertThat(follower.status().logEndOffset()).isEqualTo(expected == null ? 62 : 60);
+  }
+
+  @Test
+  void aLogWithAnEpochThatTheMetadataLacksHasDiverged() {
+    assertThat(follower(List.of(new EpochStart(3, 0))).status().divergenceOrNull())
+        .isEqualTo(Divergence.FORGOTTEN_EPOCH);
+  }
+
+  private static Replica follower(List<EpochStart> history) {
+    Replica follower = replica(THREE, history);
+    step(follower, new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, List.of(ONE)), 0, 0));
+    return follower;
+  }
+
+  private static List<Effect> answer(Replica follower, long commonEndOffset) {
+    return step(
+        follower,
+        new Input.Received(ONE, new PeerMessage.JoinAnswer(2, 1, commonEndOffset, false)));
   }
 
   @Test

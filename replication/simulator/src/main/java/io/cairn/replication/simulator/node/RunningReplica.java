@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.Divergence;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
@@ -15,6 +16,7 @@ import io.cairn.replication.simulator.check.ReplicaChecks;
 import io.cairn.replication.simulator.check.Waiter;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.Machine;
 import io.cairn.replication.simulator.world.SimulatedLog;
@@ -212,11 +214,26 @@ public final class RunningReplica implements Effect.Handler {
     checks.onInput(input);
     machine.step(input, effects::add);
     checks.onStepped();
+    checkDivergence();
     List<Effect> now = List.copyOf(effects);
     effects.clear();
     now.forEach(this::carryOut);
     checks.checkAlways();
     feeds.onStepped();
+  }
+
+  /**
+   * The simulated metadata never forks, and few faults give a shard a leader that lacks records.
+   */
+  private void checkDivergence() {
+    Divergence found = machine.status().divergenceOrNull();
+    if (found == Divergence.COMMITTED_RECORDS) {
+      if (!world.shape.has(Trait.OLD_COPIES) && !world.shape.has(Trait.FORCED_LEADERS)) {
+        throw new Failure("I5: a follower is told to cut its log below its high watermark");
+      }
+    } else if (found != null) {
+      throw new Failure("I6: a log contradicts its leader's epoch: " + found);
+    }
   }
 
   private void carryOut(Effect effect) {

@@ -1,0 +1,28 @@
+package io.cairn.node.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.cairn.replication.core.replica.CommitMark;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HistoryTest {
+
+  /** The marked record is of epoch 3, and ends at offset 60. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          3:60,4:90      | false
+          0:10,2:10,3:70 | false
+          3:59,4:90      | true
+          2:50,4:90      | true
+          4:90,5:99      | false
+          4:59           | true
+          0:10           | false
+          """)
+  void aRecordIsLackingOnlyIfTheHistoryProvesIt(String history, boolean lacks) {
+    assertThat(History.parse(history).lacks(new CommitMark(3, 60))).isEqualTo(lacks);
+  }
+}
