@@ -80,10 +80,10 @@ public final class Upkeep {
     long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
     return List.of(
         new Chore(On.FLUSH, 200, 25, () -> stayAwakeIf(shards.engines().deleteMore())),
-        new Chore(On.FLUSH, 1_000, 5, () -> shards.engines().saveNewEpochs()),
         new Chore(On.FLUSH, 200, 5, () -> flusher.maybeFlush(shards.known())),
         new Chore(On.FLUSH, 200, 25, () -> memory.maybeFlush(stores())),
         new Chore(On.DAMAGE, 200, 5, shards.damage()::collect),
+        new Chore(On.DAMAGE, 100, 10, () -> shards.engines().saveMarks(shards.known())),
         new Chore(On.WATCHDOG, watchMillis, 4, disk::checkSyncs),
         new Chore(On.USAGE, 1_000, 3, this::measure),
         new Chore(

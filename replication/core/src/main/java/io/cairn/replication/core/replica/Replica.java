@@ -263,6 +263,10 @@ public final class Replica {
     metadataVersion = metadata.version();
     if (status.role() == Role.RECOVERING) {
       recovery.checkWhole();
+      // A log from before this process has no newer epoch than the metadata of its registration.
+      if (agreed != null && joinNumber == 0 && agreed.epoch() < log.lastEpoch()) {
+        status.diverged(Divergence.FORGOTTEN_EPOCH);
+      }
       clock.begin(changed.earliestMillis(), changed.nowNanos());
       becomeFollower(status.epoch(), effects);
     }
