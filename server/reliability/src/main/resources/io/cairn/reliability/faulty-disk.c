@@ -16,6 +16,7 @@
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { NONE, NO_SPACE, IO_ERROR, CRASH };
@@ -101,10 +102,23 @@ static void strike(const char *call, const char *path) {
   pthread_rwlock_unlock(&moment);
 }
 
+static long now_micros(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+// Waits in short steps, because the delay may change. It goes by the clock, so that late wake-ups do not add up.
+static void linger(_Atomic long *millis) {
+  long began = now_micros();
+  for (long waited = 0, wanted; waited / 1000 < (wanted = *millis); waited = now_micros() - began)
+    usleep(wanted - waited / 1000 > 5 ? 5000 : 1000 * wanted - waited);
+}
+
 // Returns the error of an operation, or 0. The caller then shares `moment`.
 static int begin(const char *call, int kind, const char *path, int fd, off_t position, size_t bytes) {
   _Atomic long *delay = kind & SYNCS ? &disk->sync_millis : kind & READS ? &disk->read_millis : 0;
-  for (long waited = 0, left; delay && (left = *delay - waited) > 0; waited += 5) usleep(1000 * (left < 5 ? left : 5));
+  if (delay && *delay) linger(delay);
   if (position < 0) position = lseek(fd, 0, fcntl(fd, F_GETFL) & O_APPEND ? SEEK_END : SEEK_CUR);
   long fault = disk->fault;
   int can_fail = fault == IO_ERROR || (fault == CRASH && !(kind & READS)) ||
