@@ -99,7 +99,7 @@ final class ClusterAdvice {
     if (status.getHealth() == NodeHealth.NODE_HEALTH_FAILED) {
       return; // it has stopped measuring
     }
-    if (network.getPauseMillis() >= LONG_PAUSE_MILLIS) {
+    if (hasPaused(network)) {
       advice.add(pause(nodeId, network));
     }
     if (network.getThreadWaitMicros() >= LONG_WAIT_MICROS) {
@@ -116,6 +116,10 @@ final class ClusterAdvice {
               + nodeId
               + " replicates asynchronously, because it is far away and has cluster.distant: false. It may lack the newest STRONG writes.");
     }
+  }
+
+  static boolean hasPaused(NetworkStatus network) {
+    return network.getPauseMillis() >= LONG_PAUSE_MILLIS;
   }
 
   static String pause(int nodeId, NetworkStatus network) {

@@ -131,6 +131,11 @@ record ClusterLinks(ClusterView view) {
               || own.getHealth() == NodeHealth.NODE_HEALTH_READ_ONLY)
           && (!own.getNetwork().getStalled() || asideOrNull(nodeId) != null);
     }
+    if (view.silent().containsKey(nodeId)
+        && view.agreed().getNodesList().stream()
+            .allMatch(node -> asideOrNull(node.getNodeId()) == null)) {
+      return false; // a starved node answers only some callers in time, and no link is blamed
+    }
     return asideOrNull(nodeId) != null
         || view.statuses().values().stream()
             .flatMap(status -> status.getNetwork().getLinksList().stream())

@@ -169,7 +169,10 @@ final class ClusterProblems {
           nodeId,
           kindOf(status.getHealth()),
           name + " is " + ClusterView.word(status.getHealth()) + ".");
-    } else if (!node.getAlive() && aside == null && status.getNetwork().getStalled()) {
+    } else if (!node.getAlive()
+        && aside == null
+        && status.getNetwork().getStalled()
+        && ClusterAdvice.hasPaused(status.getNetwork())) {
       report(nodeId, ClusterAdvice.pause(nodeId, status.getNetwork()));
     }
     if (!node.getAlive() && aside == null) {

@@ -188,6 +188,17 @@ class ClusterLinksTest {
   }
 
   @Test
+  void aSilentNodeThatAnswersOnlyOnePeerInTimeHasNoBrokenLink() {
+    start(3);
+    link(2, 3).setState(LINK_STATE_UNREACHABLE);
+    agreed.getNodesBuilder(2).setAlive(false);
+    silence(3);
+    assertThat(problem()).isEqualTo("Node 3 is not alive.");
+    standAside(3, ASIDE_REASON_BROKEN_LINK);
+    assertThat(problem()).startsWith("Node 2 cannot reach node 3");
+  }
+
+  @Test
   void aPastPauseAndAShortageOfCpuAreAdvice() {
     start(3);
     node(1).getNetworkBuilder().setThreadWaitMicros(5_000).setPauseMillis(600);

@@ -36,8 +36,8 @@ public record LinkReport(
    * The delays within the node's own process; see {@link StallMeter}.
    *
    * @param waitMicros the time that work has often had to wait for a thread in the last seconds
-   * @param stalledMillis the time since a pause began, if it or a later one has only just ended;
-   *     otherwise 0
+   * @param stalledMillis the time since a long wait began, if it or a later one has only just
+   *     ended; otherwise 0
    * @param pauseMillis the longest pause of the last minute; 0 if there was none
    */
   public record Stalls(long waitMicros, long stalledMillis, long pauseMillis) {

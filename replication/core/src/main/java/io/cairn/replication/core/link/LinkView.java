@@ -48,7 +48,7 @@ public final class LinkView {
   private final Set<Integer> doubted = new TreeSet<>();
 
   /** Outlasts the reports, but not for ever: the node may return with a release that sends none. */
-  private final Map<Integer, Long> reportedAt = new TreeMap<>();
+  private final Map<Integer, Entry> lastEntries = new TreeMap<>();
 
   private long now;
 
@@ -58,9 +58,10 @@ public final class LinkView {
     report.links().forEach(link -> byPeer.put(link.peer(), link));
     Entry before = entries.get(nodeId);
     long votesSince = before != null && before.report.votes() ? before.votesSince : now;
-    entries.put(nodeId, new Entry(report, byPeer, now, votesSince));
+    Entry entry = new Entry(report, byPeer, now, votesSince);
+    entries.put(nodeId, entry);
     doubted.remove(nodeId);
-    reportedAt.put(nodeId, now);
+    lastEntries.put(nodeId, entry);
   }
 
   /** A connection to the node has broken, so its last report no longer vouches for its links. */
@@ -71,7 +72,7 @@ public final class LinkView {
   public void tick(int ticks) {
     now += ticks;
     entries.values().removeIf(entry -> now - entry.at > EXPIRY_TICKS);
-    reportedAt.values().removeIf(at -> now - at > 5 * EXPIRY_TICKS);
+    lastEntries.values().removeIf(entry -> now - entry.at > 5 * EXPIRY_TICKS);
   }
 
   /** Returns the reports of the last two seconds, by node. */
@@ -90,18 +91,27 @@ public final class LinkView {
     return entry == null ? Distant.UNSET : entry.report.distant();
   }
 
-  /** Returns the time since the node's process began to pause; 0 unless it has just resumed. */
+  /**
+   * Returns the time since the node's process began to stall; 0 unless it was stalled when it last
+   * reported. A starved node reports only now and then.
+   */
   public long stalledTicks(int nodeId) {
-    Entry entry = entries.get(nodeId);
+    Entry entry = lastEntries.get(nodeId);
     return entry == null || !entry.report.stalls().isStalled()
         ? 0
         : entry.report.stalls().stalledMillis() / TICK_MILLIS + now - entry.at;
   }
 
+  /** Returns the longest recent pause of the node's process. */
+  public long pauseTicks(int nodeId) {
+    Entry entry = lastEntries.get(nodeId);
+    return entry == null ? 0 : entry.report.stalls().pauseMillis() / TICK_MILLIS;
+  }
+
   /** True if the node reported until some seconds ago, and its next report should have come. */
   public boolean isOverdue(int nodeId) {
-    Long at = reportedAt.get(nodeId);
-    return at != null && now - at > TICKS_PER_REPORT * 3 / 2;
+    Entry last = lastEntries.get(nodeId);
+    return last != null && now - last.at > TICKS_PER_REPORT * 3 / 2;
   }
 
   /** True if the node has voted for so long that a silent metadata port is the network's fault. */

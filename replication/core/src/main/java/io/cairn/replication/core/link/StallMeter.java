@@ -10,10 +10,13 @@ import java.util.Arrays;
  */
 public final class StallMeter {
 
-  /** A wait of this length is a pause. Shorter ones cannot make a link seem broken. */
+  /** A wait of this length is a pause. */
   public static final long PAUSE_MILLIS = 500;
 
-  /** After a pause, the links need this long to answer again, or to reconnect. */
+  /** An answer passes several threads, so waits of this length can make a link seem broken. */
+  private static final long STALL_MILLIS = 200;
+
+  /** After a stall, the links need this long to answer again, or to reconnect. */
   private static final long RECOVERY_MILLIS = 3_000;
 
   private static final long MEMORY_MILLIS = 60_000;
@@ -37,14 +40,14 @@ public final class StallMeter {
     samples[(int) (sampleCount++ % SAMPLES)] = waitMicros;
     longestMillis = nowMillis < longestUntilMillis ? longestMillis : 0;
     long waitMillis = waitMicros / 1_000;
-    if (waitMillis >= PAUSE_MILLIS) {
+    if (waitMillis >= STALL_MILLIS) {
       long beganMillis = nowMillis - waitMillis;
       stalledSinceMillis =
           beganMillis < stalledUntilMillis
               ? Math.min(stalledSinceMillis, beganMillis)
               : beganMillis;
       stalledUntilMillis = nowMillis + RECOVERY_MILLIS;
-      if (waitMillis >= longestMillis) {
+      if (waitMillis >= Math.max(PAUSE_MILLIS, longestMillis)) {
         longestMillis = waitMillis;
         longestUntilMillis = nowMillis + MEMORY_MILLIS;
       }

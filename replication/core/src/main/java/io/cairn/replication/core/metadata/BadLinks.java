@@ -49,6 +49,9 @@ final class BadLinks {
   /** The time that a new process may take to connect. It gets no work meanwhile. */
   private static final int STARTING_TICKS = 200;
 
+  /** A link that fails without a break for this much longer than any pause is really bad. */
+  private static final int EXCUSED_TICKS = 100;
+
   private final LinkView view;
   private final SickDisks disks;
   private final Map<Integer, Probation> probations = new TreeMap<>();
@@ -102,7 +105,7 @@ final class BadLinks {
                 case FALSE -> false;
                 case UNSET -> !isQuick && isSecondZone(nodeId, quick, metadata);
               };
-          probation.onStalled(view.stalledTicks(nodeId));
+          probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
           if (isCutOff(nodeId)) {
             probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
           } else if (!isQuick && !probation.isDistant && !view.sendsMost(nodeId)) {
@@ -342,8 +345,8 @@ final class BadLinks {
     }
 
     /** A paused process looks cut off, until it resumes and says since when it was paused. */
-    void onStalled(long stalledTicks) {
-      isExcused = stalledTicks > troubleTicks;
+    void onStalled(long stalledTicks, long pauseTicks) {
+      isExcused = stalledTicks > troubleTicks && outsideTicks < pauseTicks + EXCUSED_TICKS;
       if (isExcused && fault != null) {
         fault = null;
         faults--;

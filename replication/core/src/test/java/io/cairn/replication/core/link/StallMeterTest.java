@@ -21,6 +21,12 @@ class StallMeterTest {
   }
 
   @Test
+  void aShorterWaitIsAStallButNoPause() {
+    waits(50, 0);
+    assertThat(waits(1, 300)).isEqualTo(new Stalls(0, 300, 0));
+  }
+
+  @Test
   void onlyFrequentWaitsCount() {
     waits(50, 0);
     assertThat(waits(3, 80)).isEqualTo(Stalls.NONE);

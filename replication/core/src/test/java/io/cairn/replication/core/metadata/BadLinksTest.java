@@ -127,6 +127,21 @@ class BadLinksTest {
   }
 
   @Test
+  void aStarvedNodeIsNotBlamedWhileItsReportsAreMissing() {
+    stalls.put(3, new Stalls(0, 1_000, 1_000));
+    asideAfter(1, third(State.UP, 1, 0));
+    silent = 3;
+    assertThat(asideAfter(4, third(State.UNHEARD, 1, 0))).isEmpty();
+  }
+
+  @Test
+  void stallsDoNotExcuseALinkThatStaysBroken() {
+    stalls.put(3, new Stalls(0, 600_000, 1_000));
+    assertThat(asideAfter(5, third(State.UNREACHABLE, 1, 0))).isEmpty();
+    assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+  }
+
+  @Test
   void aDelayThatTheThreadsOfEitherEndExplainIsNoSlowLink() {
     stalls.put(3, new Stalls(45_000, 0, 0));
     assertThat(asideAfter(60, third(State.UP, 100, 0))).isEmpty();
