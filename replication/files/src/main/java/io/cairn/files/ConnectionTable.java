@@ -1,9 +1,7 @@
 package io.cairn.files;
 
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionTable {
   /** A connection that has made calls counts as idle when it was seen without any for this long. */
   static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A new connection may need this long for its handshakes and its first call. */
+  private static final long GREETING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** Bounds the search for an idle connection. The next search continues where this one ends. */
   private static final int MOST_LOOKS = 1_024;
@@ -35,8 +36,8 @@ public final class ConnectionTable {
 
   private final LongSupplier limit;
 
-  /** The connections on which no call has been seen, oldest first. */
-  private final Set<Connection> unused = new LinkedHashSet<>();
+  /** The connections on which no call has been seen, oldest first, with their arrival. */
+  private final Map<Connection, Long> unused = new LinkedHashMap<>();
 
   private final Map<Connection, Sighting> used = new LinkedHashMap<>();
   private long overflows;
@@ -56,7 +57,7 @@ public final class ConnectionTable {
           return false;
         }
       }
-      unused.add(connection);
+      unused.put(connection, nowNanos);
     }
     if (idle != null) {
       idle.close();
@@ -65,15 +66,31 @@ public final class ConnectionTable {
   }
 
   private @Nullable Connection removeIdleOrNull(long nowNanos) {
+    Connection silent = oldestUnusedOrNull(nowNanos);
+    if (silent == null || nowNanos - unused.getOrDefault(silent, nowNanos) < GREETING_NANOS) {
+      Connection forgotten = removeForgottenOrNull(nowNanos);
+      if (forgotten != null) {
+        return forgotten;
+      }
+    }
+    unused.remove(silent);
+    return silent;
+  }
+
+  private @Nullable Connection oldestUnusedOrNull(long nowNanos) {
     while (!unused.isEmpty()) {
-      Connection oldest = unused.iterator().next();
-      unused.remove(oldest);
+      Connection oldest = unused.keySet().iterator().next();
       int lastCall = oldest.lastCall();
       if (lastCall == 0) {
         return oldest;
       }
+      unused.remove(oldest);
       used.put(oldest, new Sighting(lastCall, nowNanos));
     }
+    return null;
+  }
+
+  private @Nullable Connection removeForgottenOrNull(long nowNanos) {
     for (int looks = Math.min(MOST_LOOKS, used.size()); looks > 0; looks--) {
       Connection next = used.keySet().iterator().next();
       Sighting seen = used.remove(next);

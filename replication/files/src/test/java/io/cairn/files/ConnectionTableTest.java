@@ -59,6 +59,17 @@ class ConnectionTableTest {
   }
 
   @Test
+  void aConnectionThatIsStillShakingHandsStaysWhileAnotherIsIdle() {
+    List<Caller> forgotten = List.of(connect(1, 0), connect(1, 0), connect(1, 0));
+    assertThat(table.admit(new Caller(), 0)).isFalse();
+
+    List<Caller> arriving = List.of(connect(0, IDLE_NANOS), connect(0, IDLE_NANOS));
+
+    assertThat(arriving).noneMatch(one -> one.isClosed);
+    assertThat(forgotten).filteredOn(one -> one.isClosed).hasSize(2);
+  }
+
+  @Test
   void aConnectionInUseStaysAndOneThatHasFallenSilentGoes() {
     Caller calling = connect(1, 0);
     Caller watching = connect(1, 0);
