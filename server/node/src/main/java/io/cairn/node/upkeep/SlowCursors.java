@@ -41,6 +41,9 @@ final class SlowCursors {
   /** Stores may have grown since their readers came, so a copy counts as at least this part. */
   private static final int ALLOWED_PARTS = 8;
 
+  /** On a full disk, ending a reader that makes progress must free at least this part. */
+  private static final int NEGLIGIBLE_PARTS = 32;
+
   private static final class Reader {
     private final OpenCursor cursor;
     private final long firstCheck;
@@ -122,9 +125,11 @@ final class SlowCursors {
     int revoked = 0;
     for (Map.Entry<Reader, Holding> candidate : candidates) {
       Holding holding = candidate.getValue();
+      boolean isRead = checks - candidate.getKey().lastReadCheck < SLOW_CHECKS;
+      long mostBytes = isRead ? Math.max(roomBytes, allowedBytes / NEGLIGIBLE_PARTS) : roomBytes;
       boolean isInTheWay =
           (furtherBytes > mostFurtherBytes && holding.furtherBytes > 0)
-              || (firstBytes + furtherBytes > roomBytes && holding.firstBytes > 0);
+              || (firstBytes + furtherBytes > mostBytes && holding.firstBytes > 0);
       if (isInTheWay) {
         if (!candidate.getKey().cursor.revoke()) {
           break; // its turn comes again, and nobody else need go in its place

@@ -129,6 +129,21 @@ class SlowCursorsTest {
     assertThat(restOf(recent)).isEqualTo(KEYS);
   }
 
+  @Test
+  void withoutRoomACursorThatIsReadMayKeepALittle() {
+    StoreCursor export = store.scan(ScanRange.all());
+    try (StoreBatch batch = store.newBatch()) {
+      batch.put(new byte[8], 0, 4, 4, 4, store.appliedOffset(), 0, 0);
+      store.apply(batch, store.appliedOffset() + 1);
+    }
+    for (int key = 0; key < KEYS / 2; key++) {
+      assertThat(export.next()).isTrue();
+      cursors.check(List.of(store), -1);
+    }
+
+    assertThat(restOf(export)).isEqualTo(KEYS / 2);
+  }
+
   private void checkUntilAllAreSlow(long roomBytes) {
     for (int i = 0; i <= SlowCursors.SLOW_CHECKS; i++) {
       cursors.check(List.of(store), roomBytes);
