@@ -8,7 +8,10 @@ from cairn_client import _wire as wire
 
 
 class OverloadedNode(grpc.GenericRpcHandler):
-    """Refuses each get, and says which attempt it was. Keys with "burst" succeed at the third."""
+    """Refuses each get, and says which attempt it was.
+
+    Keys with "burst" succeed at the third attempt, if that is willing to wait for 5 s.
+    """
 
     def __init__(self, node, stack):
         self._real = stack.enter_context(grpc.insecure_channel(node.address))
@@ -25,7 +28,8 @@ class OverloadedNode(grpc.GenericRpcHandler):
             if details.method.endswith("/Get"):
                 key = wire.GetRequest.FromString(request).key
                 self._attempts[key] += 1
-                if b"burst" not in key or self._attempts[key] < 3:
+                is_patient = self._attempts[key] >= 3 and context.time_remaining() > 5
+                if b"burst" not in key or not is_patient:
                     context.set_trailing_metadata([("cairn-reason", "OVERLOADED")])
                     message = f"Attempt {self._attempts[key]}."
                     context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, message)

@@ -79,8 +79,9 @@ export class Attempts {
       if (!this.#budget.onRefusal()) throw this.#final(error);
     }
     if (!repeatable || this.#refusals > this.#nodes.endpoints.length) throw this.#final(error);
-    if (reason === 'DEADLINE_EXCEEDED') this.#attemptMillis *= 2;
-    else this.#cause = error;
+    // A node refuses an attempt whose time is too short for its queue.
+    if (reason === 'DEADLINE_EXCEEDED' || reason === 'OVERLOADED') this.#attemptMillis *= 2;
+    if (reason !== 'DEADLINE_EXCEEDED') this.#cause = error;
     const pauseMillis = (Math.min(500, 10 * 2 ** this.#failures) * (1 + Math.random())) / 2;
     if (pauseMillis >= this.leftMillis) throw this.#final(this.#cause ?? error);
     await sleep(pauseMillis);

@@ -76,9 +76,10 @@ class Attempts:
             repeatable &= self._budget.on_refusal()
         if not repeatable or self._refusals > len(self._nodes.endpoints):
             raise self._final(error) from None
-        if error.reason == "DEADLINE_EXCEEDED":
+        # A node refuses an attempt whose time is too short for its queue.
+        if error.reason in ("DEADLINE_EXCEEDED", "OVERLOADED"):
             self.timeout *= 2
-        else:
+        if error.reason != "DEADLINE_EXCEEDED":
             self._cause = error
         pause = min(0.5, 0.01 * 2 ** min(self._failures, 6)) * random.uniform(0.5, 1)
         if pause >= self.left():
