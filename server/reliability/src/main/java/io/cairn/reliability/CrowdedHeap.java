@@ -16,6 +16,7 @@ import io.cairn.v1.GetRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.SetSetting;
 import io.cairn.v1.TransferLeadership;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
@@ -76,11 +77,20 @@ final class CrowdedHeap {
       return true;
     }
     TransferLeadership.Builder transfer = TransferLeadership.newBuilder().setTo(leader.id());
-    statusOf(
-        ClusterGrpc.newFutureStub(leader.channel())
-            .withDeadlineAfter(30, TimeUnit.SECONDS)
-            .change(ChangeRequest.newBuilder().setTransfer(transfer).build()));
+    tryChange(ChangeRequest.newBuilder().setTransfer(transfer));
     return false;
+  }
+
+  /** Otherwise the controller would spread the leaders of a busy node again. */
+  private boolean tryHoldPlacement() {
+    SetSetting.Builder hold = SetSetting.newBuilder().setName("placement-hold").setValue("on");
+    return tryChange(ChangeRequest.newBuilder().setSetSetting(hold));
+  }
+
+  private boolean tryChange(ChangeRequest.Builder change) {
+    ClusterGrpc.ClusterFutureStub operator =
+        ClusterGrpc.newFutureStub(leader.channel()).withDeadlineAfter(30, TimeUnit.SECONDS);
+    return statusOf(operator.change(change.build())).isOk();
   }
 
   /** Returns true if no node has ended, and the leader takes a large STRONG put afterwards. */
@@ -97,6 +107,7 @@ final class CrowdedHeap {
     try (LocalCluster cluster = new LocalCluster(small, folder, 200)) {
       cluster.start("crowded", 3, Map.of("split-keys", NewKeys.splitKeys(SHARDS)));
       CrowdedHeap run = new CrowdedHeap(cluster);
+      cluster.await("placement is on hold", PATIENCE, run::tryHoldPlacement);
       cluster.await("one node leads all shards", PATIENCE, run::leadsAll);
       int watches = run.watchUntilRefused();
       run.load();
@@ -105,7 +116,10 @@ final class CrowdedHeap {
         experiment.out().println("a node ended by itself, see its log");
         return false;
       }
-      cluster.await("a large put succeeds", PATIENCE, () -> statusOf(run.largePut(0)).isOk());
+      cluster.await(
+          "a large put succeeds",
+          PATIENCE,
+          () -> run.leadsAll() && statusOf(run.largePut(0)).isOk());
       return watches > 0;
     }
   }
