@@ -76,7 +76,7 @@ final class ClockExchange {
    * further answer is needed to break a tie. Asks those that have not answered yet.
    */
   boolean isSettled() {
-    others().stream().filter(nodeId -> !answered.contains(nodeId)).forEach(this::ask);
+    askNewNodes();
     long heard = members.stream().filter(answered::contains).count();
     if (heard == members.size() || (2 * heard > members.size() && !clock.isTied())) {
       return true;
@@ -89,6 +89,11 @@ final class ClockExchange {
       patientUntilMillis = monotonicMillis() + PATIENCE_MILLIS;
     }
     return monotonicMillis() - patientUntilMillis >= 0;
+  }
+
+  /** Asks the nodes that have not answered yet, so that they vote before a shard gets a leader. */
+  void askNewNodes() {
+    others().stream().filter(nodeId -> !answered.contains(nodeId)).forEach(this::ask);
   }
 
   private Set<Integer> others() {

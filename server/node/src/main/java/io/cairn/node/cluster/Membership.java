@@ -355,6 +355,9 @@ final class Membership {
       return;
     }
     connect();
+    if (clocks != null) {
+      clocks.askNewNodes();
+    }
     controllerRole.onMetadata(newer);
     adopter.onMetadata(newer);
     controllerRole.decide(0);

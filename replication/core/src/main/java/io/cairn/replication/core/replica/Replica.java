@@ -292,6 +292,7 @@ public final class Replica {
         becomeFollower(agreed.epoch(), effects);
       }
     } else if (agreed.leader() == self.nodeId() && agreed.epoch() > lastLedEpoch) {
+      clock.maybeGuessAgain(changed.earliestMillis(), changed.nowNanos());
       clock.lead(changed.nowNanos(), agreed.isr().size() == 1);
       lead(metadata, agreed, changed.nowMillis(), effects);
     }

@@ -190,6 +190,16 @@ public final class ShardClock {
   }
 
   /**
+   * Lowers a guess that {@link #begin} took from a wall time which other nodes have outvoted since.
+   */
+  void maybeGuessAgain(long wallMillis, long nanos) {
+    long millis = mark.millis + Math.max(0, wallMillis - mark.wallMillis);
+    if (isGuess && !mark.equals(Mark.NONE) && millis < at(nanos)) {
+      set(millis, nanos);
+    }
+  }
+
+  /**
    * Called when this replica becomes the leader. The time never falls below that of the last {@link
    * Mark}, because the {@link ExpirySweep} no longer looks for deadlines up to that mark.
    *

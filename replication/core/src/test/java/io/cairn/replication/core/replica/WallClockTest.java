@@ -151,6 +151,14 @@ class WallClockTest {
   }
 
   @Test
+  void aNodeThatBeganAloneWithAWrongClockGuessesAgainWhenItLeads() {
+    Replica replica = open(ONE);
+    agree(replica, 1, 2, WALL + JUMP, 0);
+    leadAlone(replica, 2, WALL + 9_000, 0);
+    assertThat(lastMark().millis()).isEqualTo(14_000);
+  }
+
+  @Test
   void ofTwoWallClocksThatDifferTheEarlierTellsTheDowntimeAndTheLaterDatesTheMark() {
     Replica leader = open(ONE);
     step(
