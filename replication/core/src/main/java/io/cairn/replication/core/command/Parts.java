@@ -161,7 +161,10 @@ public final class Parts {
    * @param written what all shards have logged for that attempt
    */
   public Reply joinRepeated(Answer earlier, List<Written> written) {
-    if (!earlier.done() && whole.checks().isEmpty() && whole.scanned().isEmpty()) {
+    if (!earlier.done()
+        && whole.checks().isEmpty()
+        && whole.scanned().isEmpty()
+        && whole.fence() == null) {
       return problem != null ? problem : Judgement.noSum("A value to increment");
     }
     seen.addAll(earlier.seen());
