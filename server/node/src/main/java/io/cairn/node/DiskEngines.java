@@ -193,6 +193,7 @@ final class DiskEngines implements Engines {
           ReceivedSnapshot.install(directory, shard, () -> openLog(shard));
       if (at != null) {
         led.remove(shard);
+        marks.forget(shard); // the copy may have other records under the same epoch
         onApplied(shard, new CommitMark(at.previousEpoch(), at.appliedOffset()), 0);
       }
     } catch (IOException failed) {

@@ -32,6 +32,10 @@ public final class DamagedReplica {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedReplica.class);
   static final String SET_ASIDE = ".set-aside";
 
+  /** Stands for the damage of a replica whose files are sound, but have diverged from the shard. */
+  public static final String DIVERGED =
+      "it has writes that its leader lacks, because another node runs on an old copy of its disk";
+
   private final DataDirectory directory;
   private final int shard;
   private final CommitMark applied;
@@ -79,7 +83,9 @@ public final class DamagedReplica {
       ends.put(epoch, end);
       LogRecord first = remains.epochStartOrNull();
       Map<Long, Integer> crcs = first == null ? Map.of() : Map.of(first.epoch(), first.crc());
-      long common = new History(ends, crcs).commonEndOffset(successor);
+      // After a divergence, epochs with the same number need not have the same records.
+      boolean hasDiverged = DIVERGED.equals(directory.shards().damageOrNull(shard));
+      long common = hasDiverged ? 0 : new History(ends, crcs).commonEndOffset(successor);
       return common >= end || hasOnlyEpochStarts(remains, common, end);
     } catch (IOException | StoreException | ReplicaLog.LogFailedException unreadable) {
       LOG.warn("Shard {}: its damaged files cannot be examined: {}", shard, unreadable.toString());

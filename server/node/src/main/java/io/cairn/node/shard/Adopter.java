@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.History;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.host.Adoption;
@@ -193,7 +194,7 @@ public final class Adopter implements Host {
         shard,
         () -> {
           if (successor.lacks(committed)) {
-            shards.damage().add(shard, Damage.DIVERGED);
+            shards.damage().add(shard, DamagedReplica.DIVERGED);
           }
           shards.delete(shard, successor);
         });

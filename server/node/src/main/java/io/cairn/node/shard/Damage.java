@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
 import com.google.common.base.Throwables;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -25,10 +26,6 @@ import org.slf4j.LoggerFactory;
 public final class Damage {
   private static final Logger LOG = LoggerFactory.getLogger(Damage.class);
   private static final long REPORTED_NANOS = TimeUnit.DAYS.toNanos(1);
-
-  /** Stands for the damage of a replica whose files are sound, but have diverged from the shard. */
-  static final String DIVERGED =
-      "it has writes that its leader lacks, because another node runs on an old copy of its disk";
 
   private record Repair(String sentence, long atNanos) {}
 
@@ -142,7 +139,7 @@ public final class Damage {
   /** Called when a copy has replaced the shard's log and store. */
   synchronized void onReplaced(int shard) {
     String damage = found.remove(shard);
-    if (damage != null && !damage.equals(DIVERGED)) {
+    if (damage != null && !damage.equals(DamagedReplica.DIVERGED)) {
       String sentence = "Shard " + shard + " was damaged, and was copied anew: " + damage;
       LOG.warn("{}. Check the disk.", sentence);
       repairs.put(shard, new Repair(sentence + ". Check the disk.", System.nanoTime()));

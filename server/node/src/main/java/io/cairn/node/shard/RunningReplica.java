@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -280,7 +281,7 @@ final class RunningReplica {
   /** Returns the first damage that anybody has met in the log or the store, or null. */
   @Nullable String damageOrNull() {
     if (replica.status().divergenceOrNull() != null && around.config().cluster() != null) {
-      return Damage.DIVERGED;
+      return DamagedReplica.DIVERGED;
     }
     RuntimeException repeated = store.takeRepeatedFailureOrNull();
     // A member gives way to a sound replica, whatever keeps its store from working.

@@ -147,6 +147,12 @@ class DamagedReplicaTest {
   }
 
   @Test
+  void aReplicaThatHasDivergedStaysAlthoughTheNumbersOfItsEpochsMatch() throws IOException {
+    directory.shards().noteDamage(0, DamagedReplica.DIVERGED);
+    assertThat(problemsAfter(WHOLE)).hasSize(1);
+  }
+
+  @Test
   void aLeaderKnowsWhatItNeverCommitted() throws IOException {
     led = new CommitMark(2, 9);
     assertThat(problemsAfter(endingEpoch2At(9))).isEmpty();
