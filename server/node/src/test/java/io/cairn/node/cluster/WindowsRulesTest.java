@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.files.DurableFiles;
 import io.cairn.files.WindowsRules;
-import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.SplitChange;
@@ -23,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -92,11 +92,11 @@ class WindowsRulesTest {
   }
 
   @Test
-  void aSegmentThatAReaderHoldsIsDeletedAtTheNextStart() {
+  void aSegmentThatAnotherProgramHoldsIsDeletedAtTheNextStart() throws IOException {
     try (ChronicleLog log = ChronicleLog.open(directory, SMALL, null)) {
       append(log, 50);
-      try (ReplicaLog.Reader reader = log.read(0)) {
-        assertThat(reader.nextOrNull()).isNotNull();
+      try (FileChannel held = FileChannel.open(firstSegmentFile())) {
+        assertThat(held.size()).isPositive();
         log.trim(50);
         // The held segment is the first in line, so the others go only after it was given up.
         await().atMost(PATIENCE).until(() -> segments() == 2);
@@ -105,6 +105,12 @@ class WindowsRulesTest {
       }
     }
     ChronicleLog.open(directory, SMALL, null).close();
+  }
+
+  private Path firstSegmentFile() throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.filter(file -> file.toString().endsWith(".cq4")).sorted().findFirst().get();
+    }
   }
 
   private long segments() throws IOException {
