@@ -94,8 +94,16 @@ class RatisFaultsTest {
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
       int first = cluster.controller();
       int second = first % 3 + 1;
-      cluster.member(second).campaign();
-      await().atMost(LIMIT).until(() -> cluster.member(second).isController());
+      // An election can be lost, to a newer entry or a late vote, so it is repeated.
+      await()
+          .atMost(LIMIT)
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofSeconds(2))
+          .until(
+              () -> {
+                cluster.member(second).campaign();
+                return cluster.member(second).isController();
+              });
       cluster.member(second).campaign();
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(2)));
       assertThat(cluster.controller()).isEqualTo(second);
