@@ -11,6 +11,10 @@ import java.util.concurrent.TimeUnit;
  * refused until that wait exceeds half of the call's own time. From then on, a call enters only
  * behind as much work as the queue has really just served in three quarters of that time.
  *
+ * <p>Refusals shorten the waits, and so remove their own evidence. The evidence is therefore
+ * remembered for as long as calls keep being refused. Otherwise the queue would swing between empty
+ * and far too long.
+ *
  * <p>Both shares apply to the time that is left beyond the latency without a queue, such as an
  * fsync and a round trip, because refusing calls would not shorten that latency.
  */
@@ -37,15 +41,38 @@ public final class StandingQueue {
   private long lastServed;
 
   /**
+   * The standing wait that has caused refusals, and the work per nanosecond that was served then.
+   */
+  private long rememberedNanos;
+
+  private double rememberedRate;
+  private long refusedAtNanos;
+
+  /**
    * True if a call that arrives now is to be refused.
    *
    * @param leftNanos the time until its deadline
    */
-  public boolean refuses(long size, long leftNanos) {
+  public boolean refuses(long size, long leftNanos, long nowNanos) {
     long fixedNanos = Math.min(latencyNanos, leftNanos / 2);
     long spareNanos = leftNanos - fixedNanos;
-    return standingNanos > Math.max(0, fixedNanos + spareNanos / 2)
-        && (double) (length + size) * lastWaitNanos > (fixedNanos + 0.75 * spareNanos) * lastServed;
+    long evidenceNanos = Math.max(0, fixedNanos + spareNanos / 2);
+    boolean stands = standingNanos > evidenceNanos;
+    long stoodNanos = nowNanos - refusedAtNanos < 2 * rememberedNanos ? rememberedNanos : 0;
+    if (!stands && stoodNanos <= evidenceNanos) {
+      return false;
+    }
+    double rate = (double) lastServed / Math.max(1, lastWaitNanos);
+    rate = stands ? rate : Math.max(rate, rememberedRate);
+    if (length == 0 || length + size <= (fixedNanos + 0.75 * spareNanos) * rate) {
+      return false;
+    }
+    if (stands) {
+      rememberedNanos = Math.max(stoodNanos, Math.min(standingNanos, leftNanos));
+      rememberedRate = rate;
+    }
+    refusedAtNanos = nowNanos;
+    return true;
   }
 
   /** Adds a call. Returns its ticket for {@link #onServed}. */
@@ -76,7 +103,7 @@ public final class StandingQueue {
     intervalShortestNanos = Long.MAX_VALUE;
   }
 
-  /** Removes a call that was not served. An empty queue forgets all evidence. */
+  /** Removes a call that was not served. An empty queue no longer stands. */
   public void onDropped(long size) {
     length -= size;
     if (length == 0) {

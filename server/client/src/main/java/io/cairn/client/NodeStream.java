@@ -201,7 +201,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     private boolean enterBacklog() {
       synchronized (backlog) {
-        if (backlog.refuses(bytes, latestDeadlineNanos - startNanos - latencyNanos)) {
+        if (backlog.refuses(bytes, latestDeadlineNanos - startNanos - latencyNanos, startNanos)) {
           return false;
         }
         ticket = backlog.enter(bytes);

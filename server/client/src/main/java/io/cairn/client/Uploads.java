@@ -37,7 +37,7 @@ final class Uploads {
   /** Returns false if the request, which has this much time left, is refused. */
   boolean tryAdd(SingleExchange<?, ?> request, long leftNanos) {
     synchronized (this) {
-      if (rule.refuses(request.bytes(), leftNanos - latencyNanos)) {
+      if (rule.refuses(request.bytes(), leftNanos - latencyNanos, System.nanoTime())) {
         return false;
       }
       waiting.add(new Upload(request, System.nanoTime(), rule.enter(request.bytes())));

@@ -28,7 +28,7 @@ final class WriteQueue {
       if (leftNanos <= 0) {
         return Limit.DEADLINE;
       }
-      if (queue.refuses(bytes, leftNanos)) {
+      if (queue.refuses(bytes, leftNanos, nowNanos)) {
         return Limit.WRITE_QUEUE;
       }
     }

@@ -106,7 +106,8 @@ public final class DiskReads implements Executor {
     boolean isRefused;
     boolean needsReader = false;
     synchronized (this) {
-      isRefused = deadlineNanos != Long.MAX_VALUE && rule.refuses(1, deadlineNanos - nowNanos);
+      isRefused =
+          deadlineNanos != Long.MAX_VALUE && rule.refuses(1, deadlineNanos - nowNanos, nowNanos);
       if (!isRefused) {
         maybeSweep();
         waiting.add(new Waiting(read, nowNanos, rule.enter(1)));
