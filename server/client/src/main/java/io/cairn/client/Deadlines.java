@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -23,6 +24,7 @@ final class Deadlines {
   private static final Timer TIMER = new SystemTimer();
 
   private final Supplier<? extends Iterable<? extends Exchange>> exchanges;
+  private final ObjLongConsumer<Runnable> planner;
 
   /** When the next check for timeouts is due; {@link Long#MAX_VALUE} if none is planned. */
   private final AtomicLong nextNanos = new AtomicLong(Long.MAX_VALUE);
@@ -34,7 +36,17 @@ final class Deadlines {
    *     ended
    */
   Deadlines(Supplier<? extends Iterable<? extends Exchange>> exchanges) {
+    this(exchanges, Deadlines::runLater);
+  }
+
+  /**
+   * @param planner runs a check after so many nanoseconds
+   */
+  Deadlines(
+      Supplier<? extends Iterable<? extends Exchange>> exchanges,
+      ObjLongConsumer<Runnable> planner) {
     this.exchanges = exchanges;
+    this.planner = planner;
   }
 
   /**
@@ -46,7 +58,7 @@ final class Deadlines {
     while (deadlineNanos < planned) {
       if (nextNanos.compareAndSet(planned, deadlineNanos)) {
         long pause = Math.max(PAUSE_NANOS, deadlineNanos - System.nanoTime());
-        runLater(this::endLate, pause);
+        planner.accept(() -> endLate(deadlineNanos), pause);
         return;
       }
       planned = nextNanos.get();
@@ -67,8 +79,10 @@ final class Deadlines {
     thread.start();
   }
 
-  private void endLate() {
-    nextNanos.set(Long.MAX_VALUE);
+  private void endLate(long plannedNanos) {
+    if (!nextNanos.compareAndSet(plannedNanos, Long.MAX_VALUE)) {
+      return; // An earlier check has replaced this one, and plans the next itself.
+    }
     long nowNanos = System.nanoTime();
     long earliest = Long.MAX_VALUE;
     for (Exchange each : exchanges.get()) {
