@@ -97,6 +97,10 @@ public final class Day {
         }
         default -> throw new IllegalArgumentException("The parts are " + ALL_PARTS + ".");
       }
+      if (!allRun()) {
+        findings.add("a node has stopped during the " + part);
+        return;
+      }
     }
   }
 
@@ -127,13 +131,17 @@ public final class Day {
     List<ManagedChannel> channels = cluster.ids().stream().map(cluster::connect).toList();
     Moment began = Moment.now();
     overwrite(keys, random);
-    for (int i = 0; i < streams && began.ageSeconds() < STALL_SECONDS && findings.isEmpty(); i++) {
+    for (int i = 0; i < streams && began.ageSeconds() < STALL_SECONDS && allRun(); i++) {
       Kind kind = random.nextInt(3) == 0 ? pick(random, Kind.values()) : favourite;
       readers.open(kind, channels.get(random.nextInt(channels.size())));
       overwrite(keys, random);
     }
     Findings.note("stalled readers: " + readers.resume(findings));
     channels.forEach(ManagedChannel::shutdownNow);
+  }
+
+  private boolean allRun() {
+    return cluster.ids().stream().allMatch(id -> cluster.node(id).isRunning());
   }
 
   private void overwrite(List<ByteString> keys, SplittableRandom random) {
