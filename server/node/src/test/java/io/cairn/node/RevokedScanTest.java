@@ -26,7 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the client of a scan learns when the node needs the disk space of its snapshot. */
+/** Tests the error of a scan whose snapshot is revoked to free disk space. */
 class RevokedScanTest {
   @TempDir Path directory;
   private final List<KeyValueStore> stores = new CopyOnWriteArrayList<>();

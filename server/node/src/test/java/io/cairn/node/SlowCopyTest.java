@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a copy for a slow receiver may hold on the sender's disk. */
+/** Tests the space that a copy for a slow receiver holds on the sender's disk. */
 class SlowCopyTest {
   /** Below the time after which the source gives up a receiver that takes nothing. */
   private static final Duration PATIENCE = Duration.ofSeconds(25);

@@ -69,7 +69,7 @@ public final class HeapAccount {
     return watches.usedBytes.get() > Math.max(watches.reservedBytes, leftBytes);
   }
 
-  /** What one use holds. Each has a counter of its own, which the others only read. */
+  /** The bytes of one use. Each use has its own counter, which the others only read. */
   public static final class Part {
     private final Part[] parts;
     private final long totalBytes;

@@ -11,7 +11,7 @@ final class Observer {
   private static final int POLL_MILLIS = 500;
 
   /**
-   * What the operator is doing.
+   * The operator's current action.
    *
    * @param away the node that is being restarted; 0 for none
    * @param isCalm false while a problem may be true, because a node is starting
