@@ -1,94 +1,132 @@
 package io.cairn.node.upkeep;
 
-import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.TimeShare;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.KeyValueStore.Tidiness;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoreStatistics;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the space of deleted keys back to the disk, one store at a time. That means rewriting
- * files, so it waits until much of a store is deleted, unless the disk is short of space. Used by
- * one thread.
+ * Gives the space of deleted and replaced data back to the disk. The stores take turns. In its
+ * turn, a store is compacted if much of it is deleted or the disk is short of space, and then
+ * {@linkplain KeyValueStore#tidy searched for other garbage}. Used by one thread.
  */
 final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
 
+  /** A compaction rewrites files, so it waits for this much deleted data and this part of all. */
   private static final long LEAST_BYTES = 1 << 20;
+
   private static final int LEAST_PART = 8;
 
-  /** Each shard gets one part in this many of the time, so that the disk serves users. */
-  private static final int TIME_PARTS = 21;
+  /** Beyond the write buffers, a search may need space for a table file. */
+  private static final long SEARCH_ROOM_BYTES = 64 << 20;
 
-  private static final int TIME_PARTS_IF_SHORT = 3;
-  private static final long LEAST_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /** The least pause between two turns of a store, and the longest search in one turn. */
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** A shard's last turn. It counts in both shares, because space may run short during the rest. */
-  private record Turn(TimeShare usual, TimeShare ifShort) {}
+  /** A store pauses this many times as long as its compaction took, so the disk serves users. */
+  private static final int PAUSE_PER_COMPACTION = 20;
 
-  private record Candidate(Shard shard, KeyValueStore store, long deletedBytes) {}
+  /** Pauses are this many times shorter while the disk is short of space. */
+  private static final int HURRY = 10;
 
-  private final Map<Integer, Turn> turns = new HashMap<>();
+  /** Searches that find little take one part in this many of the thread's time. */
+  private static final int SEARCH_PARTS = 50;
 
-  /** Works on the store that has most to give back, if any is worth it. Returns true if one was. */
-  boolean maybeReclaim(List<Shard> held, long freeBytes) {
-    turns.keySet().retainAll(held.stream().map(Shard::number).toList());
-    List<Candidate> candidates = new ArrayList<>();
-    for (Shard shard : held) {
+  private record Pause(long beganNanos, long nanos) {}
+
+  /** In the order of the stores' last turns. */
+  private final Map<KeyValueStore, Pause> pauses = new LinkedHashMap<>();
+
+  private final LongSupplier nanos;
+  private final TimeShare searches;
+
+  Reclaimer(LongSupplier nanos) {
+    this.nanos = nanos;
+    searches =
+        new TimeShare(SEARCH_PARTS, PAUSE_NANOS, PAUSE_NANOS / SEARCH_PARTS, nanos.getAsLong());
+  }
+
+  /**
+   * Gives turns until a store has had work to do, because the free space may be another then.
+   * Returns true if one had.
+   */
+  boolean takeTurns(List<KeyValueStore> stores, long freeBytes, boolean isShort) {
+    long now = nanos.getAsLong();
+    pauses.keySet().retainAll(new HashSet<>(stores));
+    stores.forEach(store -> pauses.putIfAbsent(store, new Pause(now, PAUSE_NANOS)));
+    List<KeyValueStore> due =
+        pauses.entrySet().stream()
+            .filter(
+                e -> (now - e.getValue().beganNanos) * (isShort ? HURRY : 1) >= e.getValue().nanos)
+            .map(Map.Entry::getKey)
+            .toList();
+    for (KeyValueStore store : due) {
       try {
-        boolean isShort = shard.log().isShortOfSpace();
-        KeyValueStore store = shard.store();
-        long deleted = hasRested(shard, isShort) ? store.deletedBytes() : 0;
-        if (deleted > 0 && isWorthIt(deleted, store.statistics(), isShort, freeBytes)) {
-          candidates.add(new Candidate(shard, store, deleted));
+        if (takeTurn(store, freeBytes, isShort)) {
+          return true;
         }
       } catch (StoreClosedException | StoreException failed) {
-        LOG.debug("Shard {} is not measured: {}", shard.number(), failed.getMessage());
+        // Nothing is lost. If the store is broken, the applier gets the same error and decides.
+        LOG.debug("A store keeps its deleted data for now: {}", failed.getMessage());
+        pause(store, PAUSE_NANOS);
       }
     }
-    candidates.stream()
-        .max(Comparator.comparing(Candidate::deletedBytes))
-        .ifPresent(best -> reclaim(best, freeBytes));
-    return !candidates.isEmpty();
+    return false;
   }
 
-  private boolean hasRested(Shard shard, boolean isShort) {
-    Turn last = turns.get(shard.number());
-    return last == null || (isShort ? last.ifShort : last.usual).isDue(System.nanoTime());
-  }
-
-  /** The work begins with a flush. One that finds no space would stop the store's deletes, too. */
-  static boolean isWorthIt(long deleted, StoreStatistics store, boolean isShort, long freeBytes) {
-    long bytes = store.diskBytes() + store.memoryBytes();
-    return freeBytes > store.memoryBytes() + LEAST_BYTES
-        && (isShort || deleted >= Math.max(LEAST_BYTES, bytes / LEAST_PART));
-  }
-
-  private void reclaim(Candidate candidate, long freeBytes) {
-    int number = candidate.shard.number();
-    long began = System.nanoTime();
-    try {
-      candidate.store.reclaim(freeBytes / 2);
-    } catch (StoreClosedException | StoreException failed) {
-      // Nothing is lost. If the store is broken, the applier gets the same error and decides.
-      LOG.info("Shard {}: its deleted keys stay on disk for now: {}", number, failed.getMessage());
+  private boolean takeTurn(KeyValueStore store, long freeBytes, boolean isShort) {
+    long began = nanos.getAsLong();
+    long deleted = store.deletedBytes();
+    StoreStatistics sizes = store.statistics();
+    // The work begins with a flush. One that finds no space would stop the store's deletes, too.
+    long roomBytes = freeBytes - sizes.memoryBytes();
+    long leastBytes = Math.max(LEAST_BYTES, (sizes.diskBytes() + sizes.memoryBytes()) / LEAST_PART);
+    boolean compacts = roomBytes > LEAST_BYTES && deleted >= (isShort ? 1 : leastBytes);
+    if (compacts) {
+      store.reclaim(freeBytes / 2);
+    } else if (!searches.isDue(began)) {
+      return false; // it keeps its place in the queue
     }
-    turns.put(number, new Turn(spent(TIME_PARTS, began), spent(TIME_PARTS_IF_SHORT, began)));
+    long pauseNanos = Math.max(PAUSE_NANOS, PAUSE_PER_COMPACTION * (nanos.getAsLong() - began));
+    boolean hasGarbage = roomBytes > SEARCH_ROOM_BYTES && search(store, freeBytes / 2);
+    pause(store, hasGarbage ? 0 : pauseNanos);
+    return compacts || hasGarbage;
   }
 
-  private static TimeShare spent(int parts, long beganNanos) {
-    long tookNanos = Math.max(System.nanoTime() - beganNanos, LEAST_PERIOD_NANOS / parts);
-    TimeShare share = new TimeShare(parts, 0, tookNanos, beganNanos);
-    share.onWork(beganNanos, tookNanos);
-    return share;
+  /**
+   * Removing garbage gets the time that it needs, so that it keeps up with the writers. Returns
+   * true if some is left.
+   */
+  private boolean search(KeyValueStore store, long roomBytes) {
+    long end = nanos.getAsLong() + PAUSE_NANOS;
+    while (true) {
+      long began = nanos.getAsLong();
+      Tidiness left = store.tidy(roomBytes);
+      long now = nanos.getAsLong();
+      if (left != Tidiness.MORE_GARBAGE) {
+        searches.onWork(began, now - began);
+        if (left == Tidiness.DONE || !searches.isDue(now)) {
+          return false;
+        }
+      } else if (now - end >= 0) {
+        return true;
+      }
+    }
+  }
+
+  private void pause(KeyValueStore store, long pauseNanos) {
+    pauses.remove(store);
+    pauses.put(store, new Pause(nanos.getAsLong(), pauseNanos));
   }
 }

@@ -56,6 +56,7 @@ public final class Upkeep {
   private final Scrub scrub;
   private final FileBudget files = FileBudget.ofThisProcess();
   private final KeyCounts keyCounts = new KeyCounts(System::nanoTime);
+  private final Reclaimer reclaimer = new Reclaimer(System::nanoTime);
   private final Map<On, NodeThread> threads = new ConcurrentHashMap<>();
   private final List<Chore> chores;
 
@@ -71,9 +72,6 @@ public final class Upkeep {
 
   private List<Chore> table(NodeConfig config, DataDirectory directory, WriteMemory memory) {
     Flusher flusher = new Flusher();
-
-    Reclaimer reclaimer = new Reclaimer();
-    TidyTurns tidyTurns = new TidyTurns();
     SlowCursors cursors = new SlowCursors();
     long reserveBytes = config.log().diskReserveBytes();
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
@@ -95,13 +93,7 @@ public final class Upkeep {
         new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
         new Chore(On.UPKEEP, 5_000, 1, directory.setAside()::look),
         new Chore(On.UPKEEP, 5_000, 1, () -> files.check(stores())),
-        new Chore(
-            On.RECLAIM,
-            1_000,
-            5,
-            () -> stayAwakeIf(reclaimer.maybeReclaim(shards.held(), freeBytes()))),
-        new Chore(
-            On.RECLAIM, 100, 50, () -> stayAwakeIf(tidyTurns.maybeTidy(stores(), freeBytes()))),
+        new Chore(On.RECLAIM, 1_000, 5, this::reclaim),
         new Chore(On.PROBE, DiskWatch.PROBE_MILLIS, 1, probe::run),
         new Chore(On.SCRUB, scrubMillis, 5, scrub::scrubDue));
   }
@@ -109,6 +101,11 @@ public final class Upkeep {
   private void measure() {
     meter.measure(shards.held(), shards.table().metadata());
     stayAwakeIf(!usage().copied().isEmpty());
+  }
+
+  private void reclaim() {
+    boolean isShort = shards.held().stream().anyMatch(shard -> shard.log().isShortOfSpace());
+    stayAwakeIf(reclaimer.takeTurns(stores(), freeBytes(), isShort));
   }
 
   private void stayAwakeIf(boolean hasWork) {
