@@ -1,9 +1,9 @@
 // Validates the arguments of calls, and converts them to and from their wire form. Callers in plain
 // JavaScript have no compiler to do that.
 import { isUint8Array } from 'node:util/types';
-import type { Draft } from './connection';
 import { CairnError } from './errors';
 import { type Long, toLong } from './long';
+import type { Draft } from './messages';
 import type { PutOptions } from './options';
 import type { Condition } from './wire';
 

@@ -1,6 +1,6 @@
-import type { Draft, Method, Request, Stream } from './connection';
 import { CairnError } from './errors';
 import { toLong } from './long';
+import type { Draft, Method, Request, Stream } from './messages';
 import type { PipelineAnswer, PipelineOperation, PipelineResponse } from './wire';
 
 export type Field = 'get' | 'exists' | 'put' | 'delete' | 'increment';

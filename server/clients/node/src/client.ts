@@ -1,10 +1,10 @@
 import * as check from './arguments';
 import { type Decode, encode } from './arguments';
 import { Calls, type Scan } from './calls';
-import type { Request } from './connection';
 import { CairnError, required } from './errors';
-import { Lock } from './lock';
+import { Lock, type TransactOptions } from './lock';
 import { fromLong, toLong } from './long';
+import type { Request } from './messages';
 import { Nodes } from './nodes';
 import type {
   ClearOptions,
@@ -17,7 +17,6 @@ import type {
   PutOptions,
   ReadOptions,
   ScanOptions,
-  TransactOptions,
   WatchOptions,
   WriteOptions,
 } from './options';

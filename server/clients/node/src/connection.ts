@@ -3,31 +3,9 @@ import * as grpc from '@grpc/grpc-js';
 import { Root, type Type } from 'protobufjs/light';
 import { Batch, type Field, FIELDS, MAX_REQUEST_BYTES } from './batch';
 import { CairnError, type Outcome } from './errors';
-import type { Long } from './long';
+import type { Method, Request, Response, Stream } from './messages';
 import type { Credentials } from './settings';
-import {
-  type Calls,
-  type ErrorInfo,
-  type PipelineFailure,
-  schema,
-  type WriteFailure,
-} from './wire';
-
-/** A message to send, in which every field is optional. */
-export type Draft<M> = M extends Buffer | Long
-  ? M
-  : M extends (infer E)[]
-    ? Draft<E>[]
-    : { [F in keyof M]?: Draft<M[F]> };
-export type Method = keyof Calls;
-export type Request<M extends Method> = Draft<Calls[M]['request']>;
-export type Response<M extends Method> = Calls[M]['response'];
-
-export interface Stream<R> {
-  /** Returns the next message, or undefined at the end of the stream. */
-  read(timeoutMillis: number): Promise<R | undefined>;
-  close(): void;
-}
+import { type ErrorInfo, type PipelineFailure, schema, type WriteFailure } from './wire';
 
 const OPTIONS = {
   'grpc.enable_retries': 0,

@@ -2,7 +2,7 @@ export { connect } from './client';
 export type { Client, Entry } from './client';
 export { CairnError } from './errors';
 export type { Outcome } from './errors';
-export type { Lock } from './lock';
+export type { Lock, TransactOptions } from './lock';
 export type * from './options';
 export type { Transaction } from './transaction';
 export type { Change, Watch } from './watch';

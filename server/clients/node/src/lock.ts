@@ -1,13 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Calls } from './calls';
-import type { Draft, Request, Response } from './connection';
 import { CairnError, clientClosed, requireFailure } from './errors';
 import { fromLong, toLong } from './long';
+import type { Draft, Request, Response } from './messages';
 import type { Condition } from './wire';
 
 const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
 const WAIT_AT_NODE_MILLIS = 250;
+
+export interface TransactOptions {
+  /** The commit fails with LOCK_LOST unless this lock is still held. */
+  lock?: Lock;
+}
 
 /**
  * A held lock, which timers renew. It is stored in the same way as the locks of the Java client and

@@ -1,5 +1,3 @@
-import type { Lock } from './lock';
-
 /** A key or value. Text is stored as UTF-8. */
 export type Data = string | Uint8Array;
 
@@ -66,11 +64,6 @@ export interface TransactionScanOptions extends KeyRange {
 
 export interface ScanOptions extends TransactionScanOptions {
   level?: 'strong' | 'eventual' | 'session' | 'one_moment';
-}
-
-export interface TransactOptions {
-  /** The commit fails with LOCK_LOST unless this lock is still held. */
-  lock?: Lock;
 }
 
 export interface LockOptions {
