@@ -8,16 +8,16 @@
   <packaging>pom</packaging>
   <name>Cairn</name>
   <description>A durable, replicated key-value store</description>
-  <url>https://cairn.io</url>
+  <url>https://example.org/cairn</url>
   <licenses>
     <license><name>MIT</name><url>https://opensource.org/license/mit</url></license>
   </licenses>
   <developers>
-    <developer><name>The Cairn authors</name><organization>Cairn</organization><organizationUrl>https://cairn.io</organizationUrl></developer>
+    <developer><name>The Cairn authors</name><organization>Cairn</organization><organizationUrl>https://example.org/cairn</organizationUrl></developer>
   </developers>
   <scm child.scm.connection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
-    <connection>scm:git:https://cairn.io/cairn.git</connection>
-    <url>https://cairn.io/cairn</url>
+    <connection>scm:git:https://example.org/cairn.git</connection>
+    <url>https://example.org/cairn</url>
   </scm>
 
   <modules>

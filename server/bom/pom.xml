@@ -9,14 +9,14 @@
   <packaging>pom</packaging>
   <name>Cairn BOM</name>
   <description>The versions of Cairn's artifacts, which belong together</description>
-  <url>https://cairn.io</url>
+  <url>https://example.org/cairn</url>
   <licenses>
     <license><name>MIT</name><url>https://opensource.org/license/mit</url></license>
   </licenses>
   <developers>
-    <developer><name>The Cairn authors</name><organization>Cairn</organization><organizationUrl>https://cairn.io</organizationUrl></developer>
+    <developer><name>The Cairn authors</name><organization>Cairn</organization><organizationUrl>https://example.org/cairn</organizationUrl></developer>
   </developers>
-  <scm><connection>scm:git:https://cairn.io/cairn.git</connection><url>https://cairn.io/cairn</url></scm>
+  <scm><connection>scm:git:https://example.org/cairn.git</connection><url>https://example.org/cairn</url></scm>
 
   <dependencyManagement>
     <dependencies>
