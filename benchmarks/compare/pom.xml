@@ -9,7 +9,7 @@
   <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>Cairn compared</name>
-  <description>Cairn, etcd, Redis and RheaKV at the same work</description>
+  <description>Cairn, etcd and Redis at the same work</description>
 
   <modules>
     <module>../..</module>
@@ -17,7 +17,6 @@
     <module>cairn</module>
     <module>etcd</module>
     <module>redis</module>
-    <module>rheakv</module>
   </modules>
 
   <properties>
@@ -26,7 +25,6 @@
     <jetcd.version>0.8.6</jetcd.version>
     <lettuce.version>7.6.0.RELEASE</lettuce.version>
     <lettuce.netty.version>4.2.13.Final</lettuce.netty.version>
-    <rheakv.version>1.3.14</rheakv.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -43,7 +41,6 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>0.6.0</version></dependency>
       <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
       <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>${lettuce.version}</version></dependency>
-      <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-rheakv-core</artifactId><version>${rheakv.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${slf4j.version}</version></dependency>

@@ -12,7 +12,7 @@
   <dependencies>
     <dependency><groupId>io.cairn.compare</groupId><artifactId>compare-harness</artifactId></dependency>
     <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId></dependency>
-    <!-- Lettuce uses epoll when it is there; Cairn's and RheaKV's clients bring it along. -->
+    <!-- Lettuce uses epoll when it is there; Cairn's client brings it along. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${lettuce.netty.version}</version><classifier>linux-x86_64</classifier><scope>runtime</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${lettuce.netty.version}</version><classifier>linux-aarch_64</classifier><scope>runtime</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><scope>runtime</scope></dependency>

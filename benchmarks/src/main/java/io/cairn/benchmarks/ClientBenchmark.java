@@ -120,17 +120,6 @@ public class ClientBenchmark {
         });
   }
 
-  /** Increments of a single key, all of which depend on each other. */
-  @Benchmark
-  @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
-  public void incrementOneKey() throws InterruptedException {
-    byte[] counter = {'n'};
-    Lanes.run(
-        inFlight,
-        RawGrpcEcho.OPERATIONS,
-        (number, answer) -> answer.from(async.increment(counter, 1)));
-  }
-
   @Benchmark
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void get() throws InterruptedException {

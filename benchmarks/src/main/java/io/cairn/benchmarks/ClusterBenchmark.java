@@ -19,9 +19,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Puts and gets as unary calls to the leader of one shard, on one or three nodes on this machine.
- * With three nodes, a STRONG put is on three disks before it returns, and both followers confirm
- * the leadership for each STRONG get.
+ * Puts as unary calls to the leader of one shard, on one or three nodes on this machine. With three
+ * nodes, a STRONG put is on three disks before it returns.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -70,11 +69,5 @@ public class ClusterBenchmark {
   @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
   public void eventualPut() throws InterruptedException {
     Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.puts(Consistency.CONSISTENCY_EVENTUAL));
-  }
-
-  @Benchmark
-  @OperationsPerInvocation(RawGrpcEcho.OPERATIONS)
-  public void strongGet() throws InterruptedException {
-    Lanes.run(inFlight, RawGrpcEcho.OPERATIONS, calls.gets());
   }
 }

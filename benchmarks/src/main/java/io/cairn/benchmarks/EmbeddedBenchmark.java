@@ -50,12 +50,6 @@ public class EmbeddedBenchmark {
   }
 
   @Benchmark
-  public void put() {
-    Planted.maybeSlowDown();
-    store.put(randomKey(), value);
-  }
-
-  @Benchmark
   public @Nullable String get() {
     Planted.maybeSlowDown();
     return store.get(randomKey());

@@ -23,9 +23,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appends a group of 64 puts as one record and forces it. The baselines force the same bytes,
- * written with Chronicle Queue alone or with one write to a plain file. A third baseline appends
- * each put as an entry of its own. All files are pre-filled with zeros.
+ * Appends a group of 64 puts as one record and forces it. The baseline forces the same bytes,
+ * written with Chronicle Queue alone. All files are pre-filled with zeros.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -44,17 +43,7 @@ public class JournalForceBenchmark {
 
   private static final int FILE_BYTES = 64 << 20;
 
-  private static final int PUTS = 128;
-
-  /**
-   * How many groups of puts fit into a file's pre-filled part if each put is its own queue entry.
-   */
-  private static final int GROUPS_OF_PUTS = 2_500;
-
-  private static final int PUT_BYTES = 144;
-
   private final List<LogRecord> groups = JournalBenchmark.chain(GROUPS, OPERATIONS);
-  private final byte[] put = new byte[PUT_BYTES];
 
   /** A new log for each iteration. */
   @State(Scope.Thread)
@@ -97,8 +86,8 @@ public class JournalForceBenchmark {
     }
 
     /** Returns the index of the next group. Starts a new queue when this one is full. */
-    int next(int limit) throws IOException {
-      if (next == limit) {
+    int next() throws IOException {
+      if (next == GROUPS) {
         close();
         open();
       }
@@ -109,32 +98,6 @@ public class JournalForceBenchmark {
     public void close() throws IOException {
       channel.close();
       queue.close();
-    }
-  }
-
-  /** A new file for each iteration. */
-  @State(Scope.Thread)
-  public static class RawFile {
-    private TemporaryDirectory directory;
-    private FileChannel channel;
-    private long position;
-    private int next;
-
-    @Setup(Level.Iteration)
-    public void open() throws IOException {
-      directory = new TemporaryDirectory();
-      channel =
-          FileChannel.open(
-              directory.resolve("file"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-      fill(channel, 0, FILE_BYTES);
-      position = 0;
-      next = 0;
-    }
-
-    @TearDown(Level.Iteration)
-    public void close() throws IOException {
-      channel.close();
-      directory.close();
     }
   }
 
@@ -162,34 +125,7 @@ public class JournalForceBenchmark {
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
   public void rawAppendAndForce64(RawQueue state) throws IOException {
-    state.queue.append(groups.get(state.next(GROUPS)).bytes());
-    state.channel.force(false);
-  }
-
-  /**
-   * The throughput limit of a bare log: one Chronicle Queue entry for each put, one force for 128
-   * puts.
-   */
-  @Benchmark
-  @OperationsPerInvocation(PUTS)
-  public void rawAppend128AndForce(RawQueue state) throws IOException {
-    state.next(GROUPS_OF_PUTS);
-    for (int i = 0; i < PUTS; i++) {
-      state.queue.append(put);
-    }
-    state.channel.force(false);
-  }
-
-  @Benchmark
-  @OperationsPerInvocation(OPERATIONS)
-  public void rawWriteAndForce64(RawFile state) throws IOException {
-    ByteBuffer bytes = ByteBuffer.wrap(groups.get(state.next++ % GROUPS).bytes());
-    if (state.position + bytes.remaining() > FILE_BYTES) {
-      state.position = 0;
-    }
-    int length = bytes.remaining();
-    state.channel.write(bytes, state.position);
-    state.position += length;
+    state.queue.append(groups.get(state.next()).bytes());
     state.channel.force(false);
   }
 }

@@ -107,20 +107,6 @@ public final class Main {
   }
 
   @Command(
-      name = "spread",
-      description =
-          "[N...]: measure puts over N shards (4, 24, 200) on three nodes, relative to one shard.%n"
-              + "-Dwarm-up=SECONDS (90), -Dturn=SECONDS (10), -Drounds=N (3)")
-  int spread(@Parameters(paramLabel = "N", arity = "0..*") @Nullable List<Integer> shards)
-      throws IOException, InterruptedException {
-    List<Integer> counts = shardCounts(shards, List.of(4, 24, 200));
-    int rounds = within(Integer.getInteger("rounds", 3), 1, 9_999);
-    return SpreadPuts.run(counts, seconds("warm-up", 90), seconds("turn", 10), rounds, System.out)
-        ? 0
-        : 1;
-  }
-
-  @Command(
       name = "forward",
       description =
           "Compare puts that a follower forwards with those sent to the leader.%n"
@@ -189,14 +175,6 @@ public final class Main {
     if (rounds > 0) {
       costs.runFollow(rounds, seconds("turn", 10));
     }
-  }
-
-  @Command(
-      name = "rights",
-      description = "[SECONDS]: measure puts and gets with rights, relative to those without (30).")
-  int rights(@Parameters(paramLabel = "SECONDS", arity = "0..1", defaultValue = "30") int seconds)
-      throws IOException, InterruptedException {
-    return RightsCost.run(Duration.ofSeconds(within(seconds, 1, 9_999)), System.out) ? 0 : 1;
   }
 
   @Command(

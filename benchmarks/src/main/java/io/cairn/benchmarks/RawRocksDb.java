@@ -83,12 +83,6 @@ public class RawRocksDb {
     directory.close();
   }
 
-  /** One operation and the applied offset, written in one batch. */
-  @Benchmark
-  public void apply1() throws RocksDBException {
-    apply(1);
-  }
-
   /** A group of operations and the applied offset, written in one batch. */
   @Benchmark
   @OperationsPerInvocation(64)

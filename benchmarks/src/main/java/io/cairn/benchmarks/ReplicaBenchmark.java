@@ -103,21 +103,14 @@ public class ReplicaBenchmark {
   @OperationsPerInvocation(OPERATIONS)
   public void strong256(Blackhole blackhole) {
     Planted.maybeSlowDown(OPERATIONS);
-    write(Operation.NO_CLIENT, Consistency.STRONG, blackhole);
+    write(Operation.NO_CLIENT, blackhole);
   }
 
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
   public void identified256(Blackhole blackhole) {
     Planted.maybeSlowDown(OPERATIONS);
-    write(7, Consistency.STRONG, blackhole);
-  }
-
-  @Benchmark
-  @OperationsPerInvocation(OPERATIONS)
-  public void eventual256(Blackhole blackhole) {
-    Planted.maybeSlowDown(OPERATIONS);
-    write(Operation.NO_CLIENT, Consistency.EVENTUAL, blackhole);
+    write(7, blackhole);
   }
 
   private List<byte[]> nextOperations() {
@@ -125,11 +118,12 @@ public class ReplicaBenchmark {
     return operations.subList(next, next + OPERATIONS);
   }
 
-  private void write(long clientId, Consistency consistency, Blackhole blackhole) {
+  private void write(long clientId, Blackhole blackhole) {
     List<Proposal> proposals = new ArrayList<>(OPERATIONS);
     for (byte[] operation : nextOperations()) {
       long seen = replica.status().highWatermark();
-      proposals.add(new Proposal(operation, consistency, clientId, ++sequence, seen, true, this));
+      proposals.add(
+          new Proposal(operation, Consistency.STRONG, clientId, ++sequence, seen, true, this));
     }
     replica.step(new Input.Propose(proposals, 0, 0), effect -> consume(effect, blackhole));
     long end = replica.status().logEndOffset();

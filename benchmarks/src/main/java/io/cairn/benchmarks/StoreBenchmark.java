@@ -81,11 +81,6 @@ public class StoreBenchmark {
   }
 
   @Benchmark
-  public void apply1() {
-    apply(1);
-  }
-
-  @Benchmark
   @OperationsPerInvocation(64)
   public void apply64() {
     apply(64);

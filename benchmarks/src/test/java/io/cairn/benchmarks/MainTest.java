@@ -38,7 +38,7 @@ class MainTest {
   @Test
   void wrongArgumentsPrintTheUsage() {
     for (String line :
-        List.of("", "shards 2", "spread 0", "load 1 x", "rights 1 2", "report a b")) {
+        List.of("", "shards 2", "shards 1 0", "load 1 x", "backup 1 2", "report a b")) {
       StringWriter errors = new StringWriter();
       assertThat(Main.commandLine().setErr(new PrintWriter(errors)).execute(line.split(" ", -1)))
           .as(line)

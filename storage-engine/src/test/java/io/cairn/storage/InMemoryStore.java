@@ -36,7 +36,6 @@ public final class InMemoryStore implements KeyValueStore {
   private @Nullable ClockMark clockMark;
   private long appliedOffset;
   private boolean closed;
-  private @Nullable StoreException refusal;
 
   public InMemoryStore() {
     this(new Disk());
@@ -63,11 +62,6 @@ public final class InMemoryStore implements KeyValueStore {
   public synchronized void crash() {
     closed = true;
     disk.open = false;
-  }
-
-  /** Makes each {@link #apply} throw this exception; null makes it succeed again. */
-  public synchronized void refuseApply(@Nullable StoreException exception) {
-    refusal = exception;
   }
 
   @Override
@@ -152,9 +146,6 @@ public final class InMemoryStore implements KeyValueStore {
     if (newAppliedOffset < appliedOffset) {
       throw new IllegalArgumentException(
           "applied offset " + newAppliedOffset + " is below " + appliedOffset);
-    }
-    if (refusal != null) {
-      throw refusal;
     }
     own.changes.forEach(change -> change.accept(this));
     appliedOffset = newAppliedOffset;

@@ -9,7 +9,6 @@ import io.cairn.compare.servers.EchoStore;
 import io.cairn.compare.servers.EtcdStore;
 import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.RedisStore;
-import io.cairn.compare.servers.RheaKvStore;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -120,7 +119,6 @@ public final class Main {
             new EtcdStore(installation),
             new RedisStore(installation, "Redis"),
             new RedisStore(installation, "Valkey"),
-            new RheaKvStore(installation),
             new EchoStore(installation));
     return all.stream().filter(store -> options.stores().contains(store.name())).toList();
   }

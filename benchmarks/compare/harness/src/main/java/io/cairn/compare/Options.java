@@ -52,7 +52,6 @@ record Options(
           "etcd",
           "redis",
           "valkey",
-          "rheakv",
           "echo");
 
   static final int SMALL_BYTES = 128;

@@ -33,8 +33,6 @@ record Side(String name, String label, Store store) {
           "Redis",
           "valkey",
           "Valkey",
-          "rheakv",
-          "RheaKV",
           "echo",
           "gRPC echo, stores nothing");
   private static final Pattern BUILD =

@@ -106,7 +106,6 @@ record Workload(
     return switch (side.name()) {
       case "etcd" -> // Go does not force through the C library
           !hasSlowDisk && isNoneOf(EVENTUAL_PUT, INCREMENT);
-      case "rheakv" -> isNoneOf(EVENTUAL_PUT, INCREMENT, TRANSACT, TRANSFER, PUT_TWO, WATCHED_PUT);
       case "redis", "valkey" ->
           !isUnary
               && (isAlone
@@ -122,10 +121,7 @@ record Workload(
 
   /** Returns the option for the side's client. The other clients never batch their calls. */
   String variant(Side side) {
-    if (isUnary && side.store() instanceof CairnStore) {
-      return "unary";
-    }
-    return isUnary && side.name().equals("rheakv") ? "unbatched" : "";
+    return isUnary && side.store() instanceof CairnStore ? "unary" : "";
   }
 
   /** Returns the side's name in the samples. */

@@ -51,7 +51,7 @@ class OptionsTest {
     wrong("--rounds takes numbers from 1 on", "--rounds", "0");
     wrong("--nodes is 1, 3 or 1,3", "--nodes", "5");
     wrong(
-        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-3-shards,cairn-24-shards,etcd,redis,valkey,rheakv,echo",
+        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-3-shards,cairn-24-shards,etcd,redis,valkey,echo",
         "--stores",
         "zookeeper");
     wrong("--seconds takes seconds, more than 0, below 3600", "--seconds", "-1");

@@ -73,10 +73,6 @@ public final class ConfirmedKeys {
     return lastFailure;
   }
 
-  public synchronized long nanosSinceConfirmed() {
-    return System.nanoTime() - lastConfirmedNanos;
-  }
-
   /** Returns the longest time between two confirmations since {@link #forgetGaps}. */
   public synchronized long longestGapNanos() {
     return longestGapNanos;

@@ -20,10 +20,7 @@ import java.util.regex.Pattern;
  */
 public record Installation(Path home, Path cairn, Path temporary) {
 
-  /**
-   * The flags that Cairn's launcher sets for a node. All other Java processes get the same: all
-   * clients, and RheaKV, which has no launcher.
-   */
+  /** The flags that Cairn's launcher sets for a node. All other Java processes get the same. */
   private static final List<String> JVM_FLAGS = List.of("-Xms64m", "-Xmx1g", "-XX:+UseParallelGC");
 
   /** With protobuf, because the messages of a release may need its version. */
