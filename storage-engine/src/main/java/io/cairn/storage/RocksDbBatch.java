@@ -6,8 +6,7 @@ import java.util.List;
 
 /**
  * A batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and
- * no new object, and there is nothing native to use after closing. For a comparison with one native
- * call per operation, see docs/internals/decisions/0001-rocksdb-options.md.
+ * no new object, and there is nothing native to use after closing.
  *
  * <pre>
  *   u64 sequence number, filled in by RocksDB

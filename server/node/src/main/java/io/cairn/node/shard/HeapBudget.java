@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The sizes of the {@link HeapAccount}, and of the few caches beside it. A setting can lower a
- * size, but not raise it. The table is in docs/reference/limits.md.
+ * size, but not raise it.
  */
 public record HeapBudget(long heapBytes, NodeConfig config) {
   /** The heap of a shard without pending writes: its queues, its metrics, and two open segments. */
