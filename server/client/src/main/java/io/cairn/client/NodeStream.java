@@ -6,7 +6,6 @@ import io.cairn.api.CombiningQueue;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
-import io.cairn.api.StandingQueue;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
@@ -38,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
  * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
  * not time out while the node keeps answering those ahead of it, and a write does not while the
- * connection has a {@link Pulse}. A queue that stands refuses operations ({@link StandingQueue}).
+ * connection has a {@link Pulse}. A queue that stands refuses operations ({@link Backlog}).
  */
 final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -68,12 +67,7 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private final CombiningQueue<Operation<?>> outgoing = new CombiningQueue<>(this::write);
   private final Map<Long, Operation<?>> unanswered = new ConcurrentHashMap<>();
 
-  /** Observes the operations that start while {@link #isBacklogged}. Guarded by itself. */
-  private final StandingQueue backlog = new StandingQueue();
-
-  /** True if the last operation had to wait. Until then, callers share no lock. */
-  private volatile boolean isBacklogged;
-
+  private final Backlog[] backlogs = Backlog.ofStream();
   private final AtomicLong unansweredBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
   private final Deadlines deadlines = new Deadlines(this::operations);
@@ -84,9 +78,6 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   /** The id of an answered operation. All operations with lower ids have reached the node. */
   private volatile long answeredId;
-
-  /** The time from departure to answer, of the last operation that succeeded. */
-  private volatile long latencyNanos;
 
   private volatile boolean started;
   private volatile boolean retired;
@@ -166,7 +157,8 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     private final Function<PipelineAnswer, @Nullable A> reader;
     private final Call<?, A, ?> caller;
     private long departedNanos; // published by the map of unanswered operations
-    private long ticket = -1; // in the backlog, unless negative; published by the queue
+    private final Backlog backlog;
+    private long ticket; // published by the queue
     private volatile boolean departed;
     private volatile boolean over;
 
@@ -184,11 +176,13 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       this.latestDeadlineNanos = startNanos + longestNanos;
       this.reader = reader;
       this.caller = caller;
+      backlog = Backlog.of(backlogs, caller.route().attemptedShard(), caller.waitsAtLiveNode());
     }
 
     @Override
     public void start() {
-      if (isBacklogged && !enterBacklog()) {
+      ticket = backlog.enter(bytes, latestDeadlineNanos - startNanos, startNanos);
+      if (ticket == Backlog.REFUSED) {
         if (endNow()) {
           caller.onFailure(node, Failures.shed(node.name()), null, false);
         }
@@ -199,33 +193,13 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       sendSoon();
     }
 
-    private boolean enterBacklog() {
-      synchronized (backlog) {
-        if (backlog.refuses(bytes, latestDeadlineNanos - startNanos - latencyNanos, startNanos)) {
-          return false;
-        }
-        ticket = backlog.enter(bytes);
-        return true;
-      }
-    }
-
     /** Called when its turn has come. Returns false if the exchange has already ended. */
     boolean depart(long nowNanos) {
       departedNanos = nowNanos;
       departed = !over; // set first, so that any later failure treats the request as sent
       boolean isSent = !over;
-      if (ticket >= 0) {
-        synchronized (backlog) {
-          if (isSent) {
-            backlog.onServed(bytes, ticket, Math.max(0, nowNanos - startNanos), nowNanos);
-          } else {
-            backlog.onDropped(bytes);
-          }
-        }
-      }
-      boolean hasWaited = nowNanos - startNanos > BRIEF_NANOS;
-      if (hasWaited != isBacklogged) {
-        isBacklogged = hasWaited;
+      if (!isSent) {
+        backlog.onDropped(bytes, ticket);
       }
       return isSent;
     }
@@ -249,6 +223,11 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     }
 
     void onAnswer(PipelineAnswer answer) {
+      if (answer.hasFailure()) {
+        backlog.onDropped(bytes, ticket);
+      } else {
+        backlog.onServed(bytes, ticket, Math.max(0, heardNanos - startNanos), heardNanos);
+      }
       if (!endNow()) {
         return;
       }
@@ -448,9 +427,6 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     Operation<?> operation = unanswered.remove(answer.getId());
     if (operation != null) {
       unansweredBytes.addAndGet(-operation.bytes);
-      if (!answer.hasFailure()) {
-        latencyNanos = heardNanos - operation.departedNanos;
-      }
       operation.onAnswer(answer);
     }
   }

@@ -5,11 +5,13 @@ import java.util.concurrent.TimeUnit;
 /**
  * Stops the retries of calls that a node refuses as overloaded, so that they do not keep it
  * overloaded. As in gRPC's retry throttling, a failure costs a token, a success earns a tenth, and
- * retries need more than half of the ten tokens. Only a call that fails <i>in the end</i> counts as
- * a failure, so a burst whose retries succeed costs nothing. Thread-safe.
+ * retries stop while five tokens are missing. Many more can be missing, or each large group commit
+ * would allow retries again. Only a call that fails <i>in the end</i> counts as a failure, so a
+ * burst whose retries succeed costs nothing. Thread-safe.
  */
 final class RetryBudget {
-  private static final int FULL_TENTHS = 100;
+  private static final int FULL_TENTHS = 1_000;
+  private static final int RETRY_TENTHS = 950;
 
   /** An overload is over after this time without a refusal. Longer than any {@link Backoff}. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -23,7 +25,7 @@ final class RetryBudget {
       tenths = FULL_TENTHS;
     }
     refusedNanos = nowNanos;
-    return tenths > FULL_TENTHS / 2;
+    return tenths > RETRY_TENTHS;
   }
 
   /** A call that was refused has failed for good. */

@@ -46,6 +46,7 @@ final class Route {
   private @Nullable Node failed;
   private boolean awaitsLeader;
   private int soughtShard = NONE;
+  private int attemptedShard = NONE;
   private int redirections;
   private int lostNodes;
   private int pauses;
@@ -84,6 +85,11 @@ final class Route {
     return shardIn(map());
   }
 
+  /** The shard of the newest attempt; {@link #NONE} if it followed no map. */
+  int attemptedShard() {
+    return attemptedShard;
+  }
+
   int shardIn(ShardMap map) {
     return map.shardOf(keys.get(0));
   }
@@ -116,12 +122,13 @@ final class Route {
       named = null;
       return node;
     }
-    if (toLeader) {
-      return map().leaderOrNull(shard());
+    if (keys.isEmpty()) {
+      return client.nodes().preferred();
     }
-    return keys.isEmpty()
-        ? client.nodes().preferred()
-        : client.nodes().replica(map(), shard(), lostNodes);
+    attemptedShard = shard();
+    return toLeader
+        ? map().leaderOrNull(attemptedShard)
+        : client.nodes().replica(map(), attemptedShard, lostNodes);
   }
 
   /** True if the call must be divided by shard, because its shards may have different leaders. */

@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -268,6 +269,16 @@ class RetryTest {
     }
     node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
     client.put(KEY, VALUE);
+  }
+
+  @Test
+  void oneGroupCommitDoesNotMakeUpForManyFailures() {
+    RetryBudget budget = new RetryBudget();
+    budget.onRefusal(1);
+    IntStream.range(0, 400).forEach(call -> budget.onFailure());
+    IntStream.range(0, 200).forEach(call -> budget.onSuccess());
+
+    assertThat(budget.onRefusal(2)).isFalse();
   }
 
   @Test
