@@ -10,7 +10,8 @@ from cairn_client import _wire as wire
 class OverloadedNode(grpc.GenericRpcHandler):
     """Refuses each get, and says which attempt it was.
 
-    Keys with "burst" succeed at the third attempt, if that is willing to wait for 5 s.
+    Keys with "burst" succeed at the third attempt, if that is willing to wait for 5 s. Those with
+    "whole" succeed at the first, if that waits for over 0.5 s.
     """
 
     def __init__(self, node, stack):
@@ -29,7 +30,8 @@ class OverloadedNode(grpc.GenericRpcHandler):
                 key = wire.GetRequest.FromString(request).key
                 self._attempts[key] += 1
                 is_patient = self._attempts[key] >= 3 and context.time_remaining() > 5
-                if b"burst" not in key or not is_patient:
+                is_whole = self._attempts[key] == 1 and context.time_remaining() > 0.5
+                if not (b"burst" in key and is_patient) and not (b"whole" in key and is_whole):
                     context.set_trailing_metadata([("cairn-reason", "OVERLOADED")])
                     message = f"Attempt {self._attempts[key]}."
                     context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, message)

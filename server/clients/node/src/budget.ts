@@ -1,11 +1,12 @@
-const FULL_TENTHS = 100;
+const FULL_TENTHS = 1000;
+const RETRY_TENTHS = 950;
 /** An overload is over after this time without a refusal. */
 const QUIET_MILLIS = 2000;
 
 /**
  * Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded. As in gRPC's
- * retry throttling, a failure costs a token, a success earns a tenth, and retries need more than
- * half of the ten tokens. Only a call that fails in the end counts as a failure, so a burst whose
+ * retry throttling, a failure costs a token, a success earns a tenth, and retries stop while five
+ * tokens are missing. Only a call that fails in the end counts as a failure, so a burst whose
  * retries succeed costs nothing.
  */
 export class RetryBudget {
@@ -17,7 +18,7 @@ export class RetryBudget {
     const now = performance.now();
     if (now - this.#refusedAt > QUIET_MILLIS) this.#tenths = FULL_TENTHS;
     this.#refusedAt = now;
-    return this.#tenths > FULL_TENTHS / 2;
+    return this.#tenths > RETRY_TENTHS;
   }
 
   onFailure(): void {

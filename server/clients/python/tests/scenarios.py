@@ -322,7 +322,7 @@ def overload():
             hasty.get(key)
         except CairnError as error:
             return error.message
-        raise AssertionError("no refusal")
+        return "served"
 
     with connect(os.environ["OVERLOADED_NODE"]) as patient:
         for number in range(8):  # retries that succeed cost nothing
@@ -331,6 +331,8 @@ def overload():
         parallel(6, lambda number: refusal(f"{P}first{number}"))
         keys = (f"{P}later{number}" for number in range(20))
         assert any(refusal(key).endswith("Attempt 1.") for key in keys)
+        # An attempt that will not be repeated gets all of the call's time.
+        assert any(refusal(f"{P}whole{number}") == "served" for number in range(20))
 
 
 def runtime():

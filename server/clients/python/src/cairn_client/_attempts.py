@@ -32,6 +32,7 @@ class Attempts:
     maybe_applied = False
     _connection: Connection | None = None
     _cause: CairnError | None = None
+    _sent_at = 0.0
     _failures = 0
     _refusals = 0
     _was_overloaded = False
@@ -42,9 +43,12 @@ class Attempts:
         self._deadline = monotonic() + timeout
         # The time for the next attempt. It starts short, so that a hung node cannot use it all.
         self.timeout = min(_FIRST_ATTEMPT_SECONDS, timeout / 3)
+        if budget and budget.is_spent():  # the node is alive, and would do a retry's work twice
+            self.timeout = timeout
 
     def connect(self) -> Connection:
         self._connection = self._nodes.current(self.timeout)
+        self._sent_at = monotonic()
         if self._failures:
             self.timeout = min(self.timeout, self.left())
         return self._connection
@@ -66,7 +70,7 @@ class Attempts:
         if error.reason not in TRANSIENT and error.reason not in _TRY_EACH_NODE:
             raise self._final(error) from None
         if self._connection and error.reason not in _TRY_SAME_NODE:
-            self._nodes.leave(self._connection)
+            self._nodes.leave(self._connection, self._sent_at)
         self._connection = None
         self._failures += 1
         if error.reason in _TRY_EACH_NODE or self._is_wrong_certificate(error):

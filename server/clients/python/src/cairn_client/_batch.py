@@ -20,19 +20,26 @@ MAX_REQUEST_BYTES = 4096
 _FULL_BYTES = 48 << 10
 _OPERATION_BYTES = 160
 _LINGER_SECONDS = 0.003
+_LINGER_SHARE = 0.1
+_GRACE_SECONDS = 0.1
 _MAX_MILLIS = 2**31 - 1
 
 Send = Callable[[wire.PipelineRequest, float], Iterator[wire.PipelineResponse]]
 
 
 class Batch:
-    """Collects requests while the previous batch is in flight, but only briefly."""
+    """Collects requests while the previous batch is in flight, but only briefly.
 
-    def __init__(self, send: Send, timeout: float, previous_done: threading.Event) -> None:
+    At a slow node it collects for a tenth of the node's latency. Otherwise most requests would
+    travel alone, and a batch of one costs more than a call.
+    """
+
+    def __init__(self, send: Send, latency: float, previous_done: threading.Event) -> None:
         self.done = threading.Event()
         self._previous_done = previous_done
         self._send = send
-        self._timeout = timeout
+        self._latency = latency
+        self._timeout = 0.0
         self._mutex = threading.Lock()
         self._request = wire.PipelineRequest()
         self._room = _FULL_BYTES
@@ -44,8 +51,9 @@ class Batch:
         operation = wire.PipelineOperation(timeout_millis=int(min(timeout * 1000 + 1, _MAX_MILLIS)))
         setattr(operation, field, data)
         with self._mutex:
-            if self._room <= 0 or timeout != self._timeout:
+            if self._room <= 0:
                 return None
+            self._timeout = max(self._timeout, timeout)
             self._room -= len(data) + _OPERATION_BYTES
             operation.id = len(self._waiting) + 1
             self._request.operations.append(operation)
@@ -56,16 +64,19 @@ class Batch:
             except RuntimeError:  # no thread can start, as while the interpreter exits
                 self._run()
         try:
-            answer = inbox.get(timeout=timeout + 1)
-        except queue.Empty:  # an interrupt has kept the first caller from starting the thread
+            answer = inbox.get(timeout=timeout + self._linger(timeout) + _GRACE_SECONDS)
+        except queue.Empty:  # the others may wait longer, or an interrupt has started no thread
             self._room = 0
             answer = CairnError("DEADLINE_EXCEEDED", "The request got no answer.", "UNKNOWN")
         if isinstance(answer, CairnError):
             raise answer
         return answer
 
+    def _linger(self, timeout: float) -> float:
+        return max(_LINGER_SECONDS, _LINGER_SHARE * min(self._latency, timeout))
+
     def _run(self) -> None:
-        self._previous_done.wait(_LINGER_SECONDS)
+        self._previous_done.wait(self._linger(self._timeout))
         with self._mutex:
             self._room = 0
         reason, message = "UNREACHABLE", "The node has not answered the request."

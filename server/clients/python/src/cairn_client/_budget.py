@@ -3,7 +3,8 @@
 import threading
 from time import monotonic
 
-_FULL_TENTHS = 100
+_FULL_TENTHS = 1000
+_RETRY_TENTHS = 950
 _QUIET_SECONDS = 2.0  # an overload is over after this time without a refusal
 
 
@@ -11,8 +12,8 @@ class RetryBudget:
     """Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded.
 
     As in gRPC's retry throttling, a failure costs a token, a success earns a tenth, and retries
-    need more than half of the ten tokens. Only a call that fails in the end counts as a failure,
-    so a burst whose retries succeed costs nothing. Thread-safe.
+    stop while five tokens are missing. Only a call that fails in the end counts as a failure, so a
+    burst whose retries succeed costs nothing. Thread-safe.
     """
 
     def __init__(self) -> None:
@@ -27,7 +28,10 @@ class RetryBudget:
             if now - self._refused_at > _QUIET_SECONDS:
                 self._tenths = _FULL_TENTHS
             self._refused_at = now
-            return self._tenths > _FULL_TENTHS // 2
+            return self._tenths > _RETRY_TENTHS
+
+    def is_spent(self) -> bool:
+        return self._tenths <= _RETRY_TENTHS and monotonic() - self._refused_at <= _QUIET_SECONDS
 
     def on_failure(self) -> None:
         with self._mutex:

@@ -6,6 +6,7 @@ import queue
 import sys
 import threading
 from collections.abc import Iterator
+from time import monotonic
 from typing import Any, Generic, TypeVar
 
 import grpc
@@ -44,6 +45,7 @@ class Connection:
         self._methods: dict[type[Message], Any] = {}
         self._in_flight: list[None] = []  # a counter that needs no lock
         self._batch = Batch(self._pipeline, 0, threading.Event())
+        self._latency = 0.0  # of the newest answer in a batch
         if credentials.ca is None:
             self._channel = grpc.insecure_channel(f"dns:///{endpoint}", _OPTIONS)
         else:
@@ -69,12 +71,13 @@ class Connection:
             self._in_flight.pop()
 
     def _call_in_batch(self, field: str, data: bytes, timeout: float) -> bytes:
-        batch = self._batch
+        batch, began = self._batch, monotonic()
         while (answer := batch.call(field, data, timeout)) is None:
-            batch = self._batch = Batch(self._pipeline, timeout, batch.done)
+            batch = self._batch = Batch(self._pipeline, self._latency, batch.done)
         if answer.HasField("failure"):
             failure = answer.failure
             raise self._error(_CODES[failure.code], failure.message, trailers_of(failure))
+        self._latency = monotonic() - began
         return bytes(getattr(answer, field))
 
     def _pipeline(

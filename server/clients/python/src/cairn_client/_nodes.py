@@ -33,6 +33,7 @@ class Nodes:
         self._credentials = credentials
         self._cluster_id = ""
         self._described_at = 0.0
+        self._greeted_at = 0.0  # without the handshakes that only refresh the offsets
         self._handshake = threading.Lock()
         self._mutex = threading.RLock()  # guards the fields below; a signal handler may close
         self._connections: dict[str, Connection] = {}
@@ -73,6 +74,7 @@ class Nodes:
         return monotonic() > self._described_at + _REFRESH_SECONDS
 
     def _greet(self, timeout: float) -> Connection:
+        is_refresh = self._ready is not None
         connection = self._open()
         try:
             described = connection.call(wire.DescribeRequest(), wire.DescribeResponse, timeout)
@@ -90,6 +92,8 @@ class Nodes:
             if self.closed.is_set():
                 raise client_closed()
             self._ready = connection
+            if not is_refresh:
+                self._greeted_at = self._described_at
         return connection
 
     def _open(self) -> Connection:
@@ -114,10 +118,14 @@ class Nodes:
         if described.header.cluster_id != self._cluster_id:
             raise CairnError("OTHER_CLUSTER", f"{endpoint} belongs to another cluster.")
 
-    def leave(self, failed: Connection) -> None:
-        """Sends new calls to the next endpoint. Calls in flight may still complete."""
+    def leave(self, failed: Connection, sent_at: float) -> None:
+        """Sends new calls to the next endpoint. Calls in flight may still complete.
+
+        An attempt says nothing against a node that has answered a handshake since. Otherwise each
+        timeout at a busy node would make all callers wait for another handshake.
+        """
         with self._mutex:
-            if self._ready is failed:
+            if self._ready is failed and sent_at >= self._greeted_at:
                 self._ready = None
                 self._index = (self._index + 1) % len(self.endpoints)
 
