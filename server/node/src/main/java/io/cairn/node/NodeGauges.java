@@ -28,6 +28,12 @@ final class NodeGauges {
         admission,
         Admission::inFlightBytes);
     metrics.gauge(
+        "cairn.unread",
+        "bytes",
+        "Bytes in flight that wait for a slow reader, and do not count against the limit",
+        admission,
+        Admission::unreadBytes);
+    metrics.gauge(
         "cairn.problems",
         "",
         "Number of problems that cairn status reports for the node",

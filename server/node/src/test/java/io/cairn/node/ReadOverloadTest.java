@@ -164,12 +164,16 @@ class ReadOverloadTest {
       idle.sendMessage(scan);
       idle.halfClose();
       await().until(() -> inFlightBytes(node) > 40 * (64 << 10));
-
-      assertThat(failureOf(() -> kv.scan(scan).forEachRemaining(message -> {})).failure())
-          .isEqualTo(Failure.OVERLOADED);
       idle.cancel("enough", null);
       await().until(() -> inFlightBytes(node) == 0);
       kv.scan(scan).forEachRemaining(message -> {});
+
+      for (int i = 40; i < 50; i++) {
+        kv.put(put("k" + i, 64 << 10).toBuilder().setConsistency(EVENTUAL).build());
+      }
+      await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") == 0);
+      assertThat(failureOf(() -> kv.scan(scan).forEachRemaining(message -> {})).failure())
+          .isEqualTo(Failure.OVERLOADED);
       await().until(() -> inFlightBytes(node) == 0);
       engines().failApplies(null);
       TestNodes.close(channel);

@@ -22,7 +22,6 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -169,21 +168,54 @@ class SlowReadersTest {
   }
 
   @Test
-  void aPipelineThatNobodyReadsGivesUpItsAnswersWhenOtherCallsNeedTheMemory() {
+  void aPipelineThatNobodyReadsRefusesNoPutAndIsResetOnlyForWantOfRoom() {
     put("a", 64 << 10);
+    Queue<Status.Code> ends = new ConcurrentLinkedQueue<>();
+    AtomicInteger answers = new AtomicInteger();
+    ClientCall<?, ?> slow = stalledPipeline(answers, ends);
+    await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") > 2.5 * (1 << 20));
+
+    put("b", 1 << 20);
+
+    slow.request(100);
+    await().until(() -> answers.get() == 44);
+    await().until(() -> TestNodes.inFlightBytes(node) == 0);
+    assertThat(ends).isEmpty();
+
+    ClientCall<?, ?> oldest = stalledPipeline(answers, ends);
+    await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") > 2.5 * (1 << 20));
+    stalledPipeline(answers, new ConcurrentLinkedQueue<>());
+
+    await().until(() -> TestNodes.metric(node, "cairn_pipelines_open") == 2);
+    oldest.request(100);
+    await().untilAsserted(() -> assertThat(ends).containsExactly(Status.Code.CANCELLED));
+  }
+
+  /** Asks for 2.75 MiB, and reads nothing. */
+  private ClientCall<?, ?> stalledPipeline(AtomicInteger answers, Queue<Status.Code> ends) {
     PipelineRequest.Builder gets = PipelineRequest.newBuilder();
     for (int id = 1; id <= 44; id++) {
       gets.addOperationsBuilder().setId(id).getGetBuilder().setKey(bytes("a"));
     }
     ClientCall<PipelineRequest, PipelineResponse> unread =
         channel.newCall(KvGrpc.getPipelineMethod(), CallOptions.DEFAULT);
-    unread.start(new ClientCall.Listener<>() {}, new Metadata());
+    unread.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(PipelineResponse response) {
+            response.getAnswersList().stream()
+                .filter(answer -> answer.hasGet())
+                .forEach(answer -> answers.incrementAndGet());
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ends.add(status.getCode());
+          }
+        },
+        new Metadata());
     unread.sendMessage(gets.build());
-    await().until(() -> TestNodes.inFlightBytes(node) > 2 << 20);
-
-    await().ignoreException(StatusRuntimeException.class).untilAsserted(() -> put("b", 1 << 20));
-
-    await().until(() -> TestNodes.metric(node, "cairn_pipelines_open") == 0);
+    return unread;
   }
 
   private static WatchResponse secondOf(Iterator<WatchResponse> feed) {

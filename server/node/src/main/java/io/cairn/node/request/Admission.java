@@ -5,7 +5,6 @@ import io.cairn.node.shard.HeapAccount;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,8 @@ public final class Admission {
   private final HeapAccount.Part heap;
   private final AtomicLong inFlightBytes;
   private final CountDownLatch empty = new CountDownLatch(1);
-  private final LongAdder shortages = new LongAdder();
+  private final IdleHolders idleHolders = new IdleHolders(this);
+  private volatile long unreadBytes;
   private volatile boolean closed;
 
   public Admission(HeapAccount.Part heap) {
@@ -68,16 +68,21 @@ public final class Admission {
   }
 
   private boolean fits(long allBytes) {
-    if (heap.allows(allBytes)) {
-      return true;
-    }
-    shortages.increment();
-    return false;
+    return heap.allows(allBytes) || allBytes <= heap.limitBytes(unreadBytes);
   }
 
-  /** The number of times that the budget did not suffice. */
-  public long shortages() {
-    return shortages.sum();
+  public IdleHolders idleHolders() {
+    return idleHolders;
+  }
+
+  /** Returns the room for unread results that the heap has beside the limit now. */
+  long spareBytes() {
+    return heap.limitBytes(mostBytes()) - limitBytes();
+  }
+
+  /** Raises the limit by the results that wait for their clients, to twice its size at most. */
+  void setUnreadBytes(long bytes) {
+    unreadBytes = Math.min(bytes, mostBytes());
   }
 
   public void leave(long bytes) {
@@ -100,6 +105,11 @@ public final class Admission {
    */
   public boolean awaitEmpty(long timeoutMillis) throws InterruptedException {
     return empty.await(timeoutMillis, TimeUnit.MILLISECONDS);
+  }
+
+  /** The part of {@link #inFlightBytes} by which the limit is raised. */
+  public long unreadBytes() {
+    return unreadBytes;
   }
 
   public long inFlightBytes() {

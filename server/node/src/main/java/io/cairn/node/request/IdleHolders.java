@@ -3,19 +3,19 @@ package io.cairn.node.request;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes the memory for requests back from streams that nobody reads, but only when other calls were
- * refused for want of it. Otherwise one stalled client could have all others refused for ever. Used
- * by one thread.
+ * Keeps results that their clients do not read from displacing other calls. Such results count
+ * beside the limit of the {@link Admission}, up to as much again if the heap has room. Beyond that
+ * the streams that have been idle the longest are evicted.
  */
 public final class IdleHolders {
-  /** A stream counts as idle once its client has taken nothing for so long. */
+  /** A stream can be evicted once its client has taken nothing for so long. */
   public static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Idle streams of one kind may keep one part in this many. */
+  /** If the heap has no room beside the limit, unread results may keep one part in this many. */
   private static final int KEPT_PARTS = 4;
 
   /** A stream that holds bytes of the {@link Admission}. Any thread. */
@@ -29,39 +29,43 @@ public final class IdleHolders {
     void evict();
   }
 
-  private final Admission admission;
-  private final Collection<? extends Holder> open;
-  private long seenShortages;
+  private record Idle(Holder holder, long nanos) {}
 
-  /**
-   * @param open a live view of the streams
-   */
-  public IdleHolders(Admission admission, Collection<? extends Holder> open) {
+  private final Admission admission;
+  private final List<Collection<? extends Holder>> kinds = new CopyOnWriteArrayList<>();
+
+  IdleHolders(Admission admission) {
     this.admission = admission;
-    this.open = open;
   }
 
-  /** Evicts the streams that have been idle the longest, if a call has lacked memory meanwhile. */
+  /**
+   * @param open a live view of the streams of one kind
+   */
+  public void watch(Collection<? extends Holder> open) {
+    kinds.add(open);
+  }
+
+  /** Counts the unread results, and evicts those that do not fit. Called by one thread. */
   public void onTick(long nowNanos) {
-    long shortages = admission.shortages();
-    if (shortages == seenShortages) {
-      return;
-    }
-    seenShortages = shortages;
-    List<Map.Entry<Holder, Long>> newestFirst =
-        open.stream()
-            .map(holder -> Map.<Holder, Long>entry(holder, holder.idleNanos(nowNanos)))
-            .filter(idle -> idle.getValue() >= IDLE_NANOS)
-            .sorted(Comparator.comparingLong(Map.Entry::getValue))
+    List<Idle> newestFirst =
+        kinds.stream()
+            .flatMap(Collection::stream)
+            .map(holder -> new Idle(holder, holder.idleNanos(nowNanos)))
+            .filter(idle -> idle.nanos > 0)
+            .sorted(Comparator.comparingLong(Idle::nanos))
             .toList();
-    long leftBytes = admission.limitBytes() / KEPT_PARTS;
-    for (Map.Entry<Holder, Long> idle : newestFirst) {
-      long bytes = idle.getKey().heldBytes();
-      if (bytes <= leftBytes) {
-        leftBytes -= bytes;
+    long allowedBytes = Math.max(admission.spareBytes(), admission.limitBytes() / KEPT_PARTS);
+    long keptBytes = 0;
+    long unreadBytes = 0;
+    for (Idle idle : newestFirst) {
+      long bytes = idle.holder.heldBytes();
+      unreadBytes += bytes;
+      if (idle.nanos < IDLE_NANOS || bytes == 0 || keptBytes + bytes <= allowedBytes) {
+        keptBytes += bytes;
       } else {
-        idle.getKey().evict();
+        idle.holder.evict();
       }
     }
+    admission.setUnreadBytes(unreadBytes);
   }
 }

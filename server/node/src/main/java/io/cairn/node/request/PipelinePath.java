@@ -39,7 +39,6 @@ public final class PipelinePath {
   private final Answers answers;
   private final NodeConfig.Limits limits;
   private final Set<PipelineStream> open = ConcurrentHashMap.newKeySet();
-  private final IdleHolders idle;
   private volatile boolean ending;
 
   public PipelinePath(Gate gate, Answers answers, NodeMetrics metrics, NodeConfig.Limits limits) {
@@ -47,7 +46,7 @@ public final class PipelinePath {
     this.gate = gate;
     this.answers = answers;
     this.limits = limits;
-    idle = new IdleHolders(gate.admission(), open);
+    gate.admission().idleHolders().watch(open);
     metrics.gauge("cairn.pipelines.open", "", "Pipelined streams that are open", open, Set::size);
   }
 
@@ -105,7 +104,6 @@ public final class PipelinePath {
   public void tick() {
     long nowNanos = System.nanoTime();
     open.forEach(stream -> stream.tick(nowNanos));
-    idle.onTick(nowNanos);
   }
 
   /** Ends each stream as soon as the operations that have begun are answered. */

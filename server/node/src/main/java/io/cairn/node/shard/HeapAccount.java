@@ -101,13 +101,18 @@ public final class HeapAccount {
 
     /** Returns how much this use may hold now, including what it holds already. */
     public long limitBytes() {
+      return limitBytes(0);
+    }
+
+    /** Like {@link #limitBytes()}, if the maximum of this use were so much higher. */
+    public long limitBytes(long moreBytes) {
       long leftBytes = totalBytes;
       for (Part other : parts) {
         if (other != this) {
           leftBytes -= Math.max(other.reservedBytes, other.usedBytes.get());
         }
       }
-      return Math.max(reservedBytes, Math.min(mostBytes, leftBytes));
+      return Math.max(reservedBytes, Math.min(mostBytes + moreBytes, leftBytes));
     }
 
     /** True if this use may hold so much now. Within its reserve, no other counter is read. */

@@ -32,7 +32,7 @@ public final class ForwardedScans {
     this.forwarder = forwarder;
     around = forwarder.around();
     slots = new OpenScans(maxScans, System::nanoTime);
-    around.shards().onTick(slots.yieldingTo(around.admission()));
+    slots.yieldTo(around.admission());
   }
 
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */

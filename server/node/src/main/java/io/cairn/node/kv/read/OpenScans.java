@@ -65,10 +65,9 @@ final class OpenScans {
     }
   }
 
-  /** Returns a task for each tick, which ends idle scans when other calls need their memory. */
-  Runnable yieldingTo(Admission admission) {
-    IdleHolders idle = new IdleHolders(admission, taken);
-    return () -> idle.onTick(nanoTime.getAsLong());
+  /** Lets the node end idle scans that hold too much of its memory. */
+  void yieldTo(Admission admission) {
+    admission.idleHolders().watch(taken);
   }
 
   private @Nullable Place longestIdleOrNull() {

@@ -29,7 +29,7 @@ public final class Scans {
 
     openScans = new OpenScans(maxScans, System::nanoTime);
     memory = new ScanMemory(3 * around.admission().mostBytes());
-    around.shards().onTick(openScans.yieldingTo(around.admission()));
+    openScans.yieldTo(around.admission());
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
 

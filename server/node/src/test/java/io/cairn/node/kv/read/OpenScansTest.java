@@ -43,9 +43,9 @@ class OpenScansTest {
   }
 
   @Test
-  void anIdleScanGivesUpItsMemoryOnlyWhenACallLacksIt() {
+  void withoutSpareHeapIdleScansKeepOnlyAQuarterOfTheLimit() {
     Admission admission = new Admission(HeapAccount.Part.fixed(100));
-    Runnable tick = scans.yieldingTo(admission);
+    scans.yieldTo(admission);
     for (int bytes : List.of(70, 20)) {
       assertThat(admission.enterOrRefuse(bytes)).isNull();
       OpenScans.Place place = take("of " + bytes);
@@ -53,11 +53,8 @@ class OpenScansTest {
       place.onIdle();
       pass(1_000);
     }
-    tick.run();
-    assertThat(lost).isEmpty();
 
-    assertThat(admission.enterOrRefuse(11)).isNotNull();
-    tick.run();
+    admission.idleHolders().onTick(nowNanos);
 
     assertThat(lost).containsExactly("of 70");
   }
