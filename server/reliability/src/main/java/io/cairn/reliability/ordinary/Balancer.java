@@ -18,27 +18,25 @@ import java.util.concurrent.atomic.AtomicInteger;
  * one pod does.
  */
 final class Balancer {
-  private static final int CHECK_MILLIS = 1_000;
-
   /** The number of failed checks in a row that close an address; the default of Kubernetes. */
   private static final int FALL = 3;
 
   private final HostedCluster cluster;
   private final Router router;
-  private final String probe;
+  private final Installation installation;
   private final Set<Integer> open = ConcurrentHashMap.newKeySet();
   private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final AtomicInteger turn = new AtomicInteger();
 
-  Balancer(HostedCluster cluster, Router router, String probe) {
+  Balancer(HostedCluster cluster, Router router, Installation installation) {
     this.cluster = cluster;
     this.router = router;
-    this.probe = probe;
+    this.installation = installation;
   }
 
   void start() {
     for (int id : cluster.ids()) {
-      if (probe.isEmpty()) {
+      if (installation.probe().isEmpty()) {
         open.add(id);
       } else {
         router.close(id, HostedCluster.CLIENT_PORT);
@@ -48,9 +46,11 @@ final class Balancer {
   }
 
   private void follow(int id) {
-    for (int failures = 0; ; Waits.pauseMillis(CHECK_MILLIS)) {
-      failures = HostedCluster.probe(id, probe) == 200 ? 0 : failures + 1;
-      if (failures == 0 && !open.contains(id)) {
+    int successes = 0;
+    for (int failures = 0; ; Waits.pauseMillis(1_000L * installation.probeSeconds())) {
+      failures = HostedCluster.probe(id, installation.probe()) == 200 ? 0 : failures + 1;
+      successes = failures == 0 ? successes + 1 : 0;
+      if (successes >= installation.rise() && !open.contains(id)) {
         router.open(id, HostedCluster.CLIENT_PORT);
         open.add(id);
       } else if (failures >= FALL && open.remove(id)) {
@@ -77,7 +77,7 @@ final class Balancer {
   void drain(int id) {
     ManagedChannel channel = channels.remove(id);
     if (channel != null) {
-      Waits.pauseMillis(CHECK_MILLIS); // a caller may just have chosen it
+      Waits.pauseMillis(1_000); // a caller may just have chosen it
       channel.shutdown();
       Waits.until(Duration.ofSeconds(70), 20, channel::isTerminated);
     }

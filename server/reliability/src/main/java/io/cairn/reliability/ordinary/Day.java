@@ -58,7 +58,7 @@ public final class Day {
       router.delay(ids, ids, installation.roundTripMillis());
     }
     cluster = new HostedCluster(ids.size(), installation.hasTls(), equipment.folder(), equipment);
-    balancer = new Balancer(cluster, router, installation.probe());
+    balancer = new Balancer(cluster, router, installation);
     observer = new Observer(cluster, findings);
     traffic = new Traffic(balancer, findings);
   }

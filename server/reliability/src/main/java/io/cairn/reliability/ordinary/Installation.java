@@ -13,6 +13,8 @@ import java.util.stream.IntStream;
  * @param memoryMib each node's memory limit; 0 for none
  * @param isCold true if the load meets JVMs that have compiled nothing yet
  * @param probe the path that the load balancer checks; empty without a load balancer
+ * @param probeSeconds the time between two checks
+ * @param rise the number of good checks in a row that open an address
  */
 record Installation(
     int nodes,
@@ -23,7 +25,9 @@ record Installation(
     int memoryMib,
     boolean hasTls,
     boolean isCold,
-    String probe) {
+    String probe,
+    int probeSeconds,
+    int rise) {
 
   static Installation of(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -36,7 +40,9 @@ record Installation(
         pick(random, 512, 512, 1024, 1024, 0),
         random.nextBoolean(),
         random.nextBoolean(),
-        pick(random, "", "/servez", "/readyz?strict"));
+        pick(random, "", "/servez", "/readyz?strict"),
+        pick(random, 1, 1, 5),
+        pick(random, 1, 2));
   }
 
   /** The number of nodes that vote in the metadata quorum, which must be odd. */

@@ -1,7 +1,6 @@
 package io.cairn.reliability.size;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.FailureStatus;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.reliability.FaultyDisk;
@@ -43,6 +42,11 @@ public final class Overload {
   private static final Duration DEADLINE = Duration.ofSeconds(1);
   private static final int UNDER_WAY = 40_000;
   private static final int SECONDS = 12;
+
+  /** Beyond this capacity a stub of grpc-java would overload itself; see {@link WireCalls}. */
+  private static final int MOST_OF_STUB = 1_000;
+
+  private static final Duration WARM_UP = Duration.ofSeconds(60);
 
   /** A small cache and small records, so that the disk is the limit and not the processors. */
   private static final Map<String, String> SMALL =
@@ -86,6 +90,7 @@ public final class Overload {
       Overload overload = new Overload(node);
       overload.documents.load(patient);
       boolean passed = true;
+      overload.warmUp(patient);
       for (Load load : LOADS) {
         disk.delayReads(load.valueBytes == 0 ? load.diskMillis : 0);
         disk.delaySyncs(load.valueBytes == 0 ? 0 : load.diskMillis);
@@ -95,15 +100,42 @@ public final class Overload {
     }
   }
 
-  private boolean holds(Load load, CairnClient patient) throws InterruptedException {
+  /**
+   * Lets the node's JVM compile each kind of call and of failure, as it has in a node that serves.
+   * Few calls are under way, which leaves the compiler a processor.
+   */
+  private void warmUp(CairnClient client) throws InterruptedException {
+    byte[] key = {'w'};
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFrom(key)).build();
+    KvGrpc.KvStub stub = KvGrpc.newStub(node.channel());
+    List<Operations> kinds =
+        List.of(
+            calls(client, new byte[0]),
+            (number, answer) -> answer.from(client.async().put(key, key)),
+            plainCalls(new byte[0]),
+            (number, answer) ->
+                stub.withDeadlineAfter(1, TimeUnit.MINUTES).put(put, new Outcome<>(answer)),
+            (number, answer) -> stub.get(GetRequest.getDefaultInstance(), new Outcome<>(answer)));
+    Lanes.runFor(
+        kinds.size(),
+        WARM_UP,
+        (number, answer) -> kinds.get((int) (number % kinds.size())).start(number, answer));
+  }
+
+  private boolean holds(Load load, CairnClient patient) throws IOException, InterruptedException {
     byte[] value = Documents.value(load.valueBytes);
     double capacity =
         Lanes.runFor(load.saturating, Duration.ofSeconds(SECONDS / 2), calls(patient, value))
             .perSecond();
     try (CairnClient hasty =
-        CairnClient.builder().endpoints(node.address()).deadline(DEADLINE).build()) {
+            CairnClient.builder().endpoints(node.address()).deadline(DEADLINE).build();
+        WireCalls wire = new WireCalls(node.address(), DEADLINE)) {
       boolean clientHolds = holds(load.name + ", Java client", capacity, calls(hasty, value));
-      return holds(load.name + ", plain stub", capacity, plainCalls(value)) && clientHolds;
+      boolean plainHolds =
+          capacity < MOST_OF_STUB
+              ? holds(load.name + ", plain stub", capacity, plainCalls(value))
+              : holds(load.name + ", plain calls", capacity, wireCalls(wire, value));
+      return clientHolds && plainHolds;
     }
   }
 
@@ -124,6 +156,19 @@ public final class Overload {
       } else {
         hasty.put(
             PutRequest.newBuilder().setKey(key).setValue(data).build(), new Outcome<>(answer));
+      }
+    };
+  }
+
+  private Operations wireCalls(WireCalls wire, byte[] value) {
+    ByteString data = ByteString.copyFrom(value);
+    return (number, answer) -> {
+      ByteString key = ByteString.copyFrom(documents.anyKey());
+      if (data.isEmpty()) {
+        wire.start(KvGrpc.getGetMethod(), GetRequest.newBuilder().setKey(key).build(), answer);
+      } else {
+        PutRequest put = PutRequest.newBuilder().setKey(key).setValue(data).build();
+        wire.start(KvGrpc.getPutMethod(), put, answer);
       }
     };
   }
@@ -182,11 +227,12 @@ public final class Overload {
     }
 
     private static String reasonOf(Throwable cause) {
+      if (cause instanceof WireCalls.Ended) {
+        return String.valueOf(cause.getMessage());
+      }
       return cause instanceof CairnException known
           ? known.reason().name()
-          : FailureStatus.read(Status.fromThrowable(cause), Status.trailersFromThrowable(cause))
-              .failure()
-              .name();
+          : Status.fromThrowable(cause).getCode().name();
     }
 
     double quickShare() {
