@@ -91,6 +91,9 @@ final class BadLinks {
     List<Integer> candidates = new ArrayList<>(running);
     quick.forEach(kept -> candidates.removeIf(other -> view.isBroken(kept, other)));
     connected = choose(candidates, metadata, quorum.members(), view::isBroken);
+    if (connected.size() < running.size() && connected.stream().allMatch(view::hasJustStopped)) {
+      connected = new TreeSet<>(); // the last reports of a stopped majority blame nobody
+    }
     Set<Integer> closed = closedToClients(quorum.members());
     probations.forEach(
         (nodeId, probation) -> {

@@ -269,6 +269,23 @@ class BadLinksTest {
     assertThat(seemsStopped(State.UP, State.UP)).isFalse();
   }
 
+  @Test
+  void aNodeDoesNotBlameItselfWhenTheOnlyMemberStops() {
+    asideAfter(1, third(State.UP, 1, 0));
+    StandAside.Quorum alone = new StandAside.Quorum(1, List.of(1));
+    for (int tick = 0; tick < 200; tick++) {
+      for (int node : List.of(2, 3)) {
+        Link lost = new Link(1, State.UNREACHABLE, 1_000, 0, false);
+        Link other = new Link(5 - node, State.UP, 1_000, 0, false);
+        rule.view()
+            .onReport(
+                node, new LinkReport(List.of(lost, other), false, Distant.UNSET, 0, Stalls.NONE));
+      }
+      rule.tick(1, alone);
+      assertThat(List.of(2, 3)).noneMatch(rule::standsAside);
+    }
+  }
+
   private boolean seemsStopped(State toNode, State fromNode) {
     asideAfter(
         1,
