@@ -409,13 +409,7 @@ final class LeaderWrites {
   }
 
   private boolean hasMemoryFor(long bytes) {
-    return fitsShard(bytes) && account.mayAccept(heapBytes(), bytes);
-  }
-
-  /** If nothing else is under way, a single write fits, however large it is. */
-  private boolean fitsShard(long bytes) {
-    long used = log.unappliedBytes() + bytesBesideLog();
-    return used == 0 || used + bytes <= options.maxUnappliedBytes();
+    return account.mayAccept(heapBytes(), bytes);
   }
 
   long heapBytes() {
@@ -473,8 +467,7 @@ final class LeaderWrites {
   }
 
   private boolean storeLags() {
-    return log.unappliedBytes() > options.maxUnappliedBytes() / 2
-        || account.isTight(log.pendingTail.heapBytes());
+    return account.isTight(log.pendingTail.heapBytes());
   }
 
   /**
@@ -527,8 +520,9 @@ final class LeaderWrites {
   // Writes cut off from a replica's log, and keys copied for a merge: no client waits for them
 
   boolean canTakeOffered(long bytes, LogSpace spaceNow) {
+    long used = log.unappliedBytes() + bytesBesideLog();
     return spaceNow == LogSpace.AVAILABLE
-        && fitsShard(bytes)
+        && (used == 0 || used + bytes <= options.maxUnappliedBytes())
         && account.mayFollow(heapBytes(), false);
   }
 

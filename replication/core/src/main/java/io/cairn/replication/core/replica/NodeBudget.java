@@ -29,7 +29,10 @@ public final class NodeBudget {
    */
   public record Limits(
       long pendingBytes, long followerBytes, long windowOperations, long windowLogBytes) {
-    public static final Limits NONE = new Limits(1L << 50, 1L << 50, 1L << 50, 1L << 50);
+    /** The limits of a node whose heap is so large that only the options count. */
+    public static Limits of(ReplicaOptions options) {
+      return new Limits(options.maxUnappliedBytes(), 1L << 50, 1L << 50, 1L << 50);
+    }
   }
 
   private final Limits limits;

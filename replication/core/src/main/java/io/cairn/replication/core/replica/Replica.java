@@ -59,7 +59,7 @@ public final class Replica {
 
   /** Creates a replica that shares no memory with others. */
   public Replica(ProcessId self, int shard, ReplicaOptions options, Start start) {
-    this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.NONE).open());
+    this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.of(options)).open());
   }
 
   /**
@@ -111,8 +111,8 @@ public final class Replica {
 
   /**
    * True if somebody waits until the records of {@link Effect.Apply} are in the store, or memory is
-   * short. Otherwise unapplied records may pile up, to half of {@link
-   * ReplicaOptions#maxUnappliedBytes}. Beyond that STRONG writes wait for the store.
+   * short. Otherwise unapplied records may pile up, to half of what the {@link NodeBudget} allows.
+   * Beyond that STRONG writes wait for the store.
    */
   public boolean waitsForStore() {
     return (leader != null && leader.waitsForStore())

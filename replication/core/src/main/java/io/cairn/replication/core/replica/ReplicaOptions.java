@@ -8,7 +8,8 @@ import io.cairn.replication.core.record.Operation;
  * @param maxRecordBytes size of the largest record that this replica makes when it leads. Each
  *     proposed operation must fit, with the record's header.
  * @param maxUnappliedBytes memory for operations that are accepted and not yet applied ({@link
- *     Operation#memoryBytes}); beyond it writes are refused
+ *     Operation#memoryBytes}); beyond it a follower takes no records, and a leader no offered
+ *     writes. Clients' writes are limited by the {@link NodeBudget}.
  * @param maxUnsyncedRecords records that were appended and are not durable yet; beyond it accepted
  *     operations gather for the next record
  * @param maxWaitingReads reads that wait at the same time; beyond it reads are refused

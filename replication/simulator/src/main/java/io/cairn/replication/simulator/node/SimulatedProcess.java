@@ -50,7 +50,8 @@ public final class SimulatedProcess {
             cluster.parts.incarnation(cluster.nextIncarnation(), disk.starts));
     options = world.shape.optionsOf(node.id(), node.starts());
     budget =
-        new NodeBudget(world.shape.has(Trait.SMALL_HEAPS) ? smallLimits() : NodeBudget.Limits.NONE);
+        new NodeBudget(
+            world.shape.has(Trait.SMALL_HEAPS) ? smallLimits() : NodeBudget.Limits.of(options));
     agent =
         new MetadataAgent(this, new Registration(self, disk.starts, world.shape.timeoutTicks()));
     disk.starts.add(self.incarnation());
@@ -61,7 +62,7 @@ public final class SimulatedProcess {
   }
 
   private NodeBudget.Limits smallLimits() {
-    int pending = chance.between(1_000, 8_000);
+    long pending = Math.min(options.maxUnappliedBytes(), chance.between(1_000, 8_000));
     return new NodeBudget.Limits(
         pending, 2L * pending, chance.between(20, 400), chance.between(200, 20_000));
   }

@@ -32,7 +32,7 @@ public class Machine {
       ProcessId self, int shard, ReplicaOptions options, Start start, NodeBudget.Account account) {
     /** For a replica that shares no memory with others. */
     public Setup(ProcessId self, int shard, ReplicaOptions options, Start start) {
-      this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.NONE).open());
+      this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.of(options)).open());
     }
   }
 
