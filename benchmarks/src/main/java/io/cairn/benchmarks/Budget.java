@@ -80,6 +80,10 @@ record Budget(String subject, @Nullable String baseline, double limit, String ki
     return kind.equals("node-time");
   }
 
+  boolean isBriefTime() {
+    return kind.equals("time");
+  }
+
   /** The most measurements whose median decides. Bytes vary far less than times. */
   int rounds() {
     return baseline == null ? 3 : 15;

@@ -69,9 +69,15 @@ final class BudgetCheck {
     return run(budgets, Tally::isOpen);
   }
 
-  /** Like {@link #run(List)}, but a budget that is kept in its first round gets no other. */
+  /**
+   * Like {@link #run(List)}, but a budget that is kept in its first round gets no other. Brief
+   * times are the exception, because one round of them says too little.
+   */
   boolean runShort(List<Budget> budgets) throws Exception {
-    return run(budgets, tally -> tally.isOpen() && (tally.kept == 0 || tally.broken > 0));
+    return run(
+        budgets,
+        tally ->
+            tally.isOpen() && (tally.kept == 0 || tally.broken > 0 || tally.budget.isBriefTime()));
   }
 
   private boolean run(List<Budget> budgets, Predicate<Tally> needsRound) throws Exception {

@@ -59,7 +59,9 @@ public final class Main {
 
   @Command(
       name = "budgets",
-      description = "[NAME]: fail if a budget of budgets.txt (whose name holds NAME) is broken.")
+      description =
+          "[NAME]: fail if a budget of budgets.txt (whose name holds NAME) is broken.%n"
+              + "-Dshort=true: one round for each count that is kept in it")
   int budgets(@Parameters(paramLabel = "NAME", arity = "0..1", defaultValue = "") String part)
       throws Exception {
     return checkBudgets(false, part) ? 0 : 1;

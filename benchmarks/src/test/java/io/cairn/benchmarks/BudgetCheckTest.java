@@ -85,6 +85,17 @@ class BudgetCheckTest {
     assertThat(measured).hasSize(2 * times.length());
   }
 
+  @Test
+  void aShortCheckRepeatsABriefTimeButNoCountThatWasKept() throws Exception {
+    answer("Raw", "11111");
+    answer("Ours", "19999");
+    answer("Counted", "1");
+
+    assertThat(budgetCheck().runShort(Budget.parseAll("time Ours Raw 5\nbytes Counted 5")))
+        .isFalse();
+    assertThat(measured).containsOnlyOnce("Counted");
+  }
+
   @ParameterizedTest
   @CsvSource({"55, true", "655, true", "66, false", "566, false"})
   void bytesAreJudgedAloneByTheMedianOfThree(String bytes, boolean isKept) throws Exception {
