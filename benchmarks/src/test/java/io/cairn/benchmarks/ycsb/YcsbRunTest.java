@@ -46,13 +46,23 @@ class YcsbRunTest {
   }
 
   @Test
+  void aWorkloadRunsWithItsOperations() throws Exception {
+    assertRun(List.of(Phase.LOAD, Phase.F));
+  }
+
+  @Test
+  @Tag("soak")
   void everyWorkloadRunsWithItsOperations() throws Exception {
+    assertRun(Phase.parse("all"));
+  }
+
+  private void assertRun(List<Phase> phases) throws Exception {
     properties.put("recordcount", "200");
     properties.put("operationcount", "300");
     properties.put("threadcount", "4");
     YcsbRun run = new YcsbRun(directory, QUICK_START, properties);
 
-    for (Phase phase : Phase.parse("all")) {
+    for (Phase phase : phases) {
       PhaseResult result = run.run(phase);
 
       assertThat(result.failures()).as("%s", phase).isEmpty();
