@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnMember;
+import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import java.lang.reflect.Method;
 import java.net.URL;
@@ -53,7 +54,7 @@ class MemberSampleTest {
       try (DistributedKVStore store = members.get(0).store()) {
         assertThat(store.keys()).containsExactly("visitor/1", "visitor/2", "visitor/3");
       } finally {
-        members.parallelStream().forEach(CairnMember::close);
+        AtOnce.forEach(members, CairnMember::close);
       }
     } finally {
       programs.shutdown();

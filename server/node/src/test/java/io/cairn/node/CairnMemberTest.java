@@ -8,6 +8,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.config.ConfigException;
+import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -91,7 +92,7 @@ class CairnMemberTest {
       members.remove(1).close();
       assertThat(text(client)).as("read without any other node").isEqualTo("newer");
     } finally {
-      members.parallelStream().forEach(CairnMember::close);
+      AtOnce.forEach(members, CairnMember::close);
     }
   }
 

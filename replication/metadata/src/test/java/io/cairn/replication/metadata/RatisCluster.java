@@ -2,6 +2,7 @@ package io.cairn.replication.metadata;
 
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -181,6 +182,7 @@ final class RatisCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    List.copyOf(running.keySet()).forEach(this::stop);
+    AtOnce.forEach(running.values(), RatisMetadata::close);
+    running.clear();
   }
 }

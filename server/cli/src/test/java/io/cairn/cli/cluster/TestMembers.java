@@ -6,6 +6,7 @@ import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.CairnNode;
+import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,6 +89,6 @@ final class TestMembers implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.values().parallelStream().forEach(CairnNode::close);
+    AtOnce.forEach(nodes.values(), CairnNode::close);
   }
 }

@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonStreamParser;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.replication.core.AtOnce;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -134,6 +135,6 @@ final class Outputs implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.parallelStream().forEach(CairnNode::close);
+    AtOnce.forEach(nodes, CairnNode::close);
   }
 }

@@ -9,6 +9,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.quorum.FoundingFile;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeResult;
@@ -377,7 +378,8 @@ public final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    stopAll();
+    AtOnce.forEach(nodes.values(), CairnNode::close);
+    nodes.clear();
   }
 
   void stopAll() {
