@@ -11,7 +11,7 @@ class OverloadedNode(grpc.GenericRpcHandler):
     """Refuses each get, and says which attempt it was.
 
     Keys with "burst" succeed at the third attempt, if that is willing to wait for 5 s. Those with
-    "whole" succeed at the first, if that waits for over 0.5 s.
+    "whole" succeed at the first, if that waits for over 0.4 s, but not for the whole second.
     """
 
     def __init__(self, node, stack):
@@ -30,7 +30,7 @@ class OverloadedNode(grpc.GenericRpcHandler):
                 key = wire.GetRequest.FromString(request).key
                 self._attempts[key] += 1
                 is_patient = self._attempts[key] >= 3 and context.time_remaining() > 5
-                is_whole = self._attempts[key] == 1 and context.time_remaining() > 0.5
+                is_whole = self._attempts[key] == 1 and 0.4 < context.time_remaining() < 0.8
                 if not (b"burst" in key and is_patient) and not (b"whole" in key and is_whole):
                     context.set_trailing_metadata([("cairn-reason", "OVERLOADED")])
                     message = f"Attempt {self._attempts[key]}."

@@ -2,6 +2,8 @@ const FULL_TENTHS = 1000;
 const RETRY_TENTHS = 950;
 /** An overload is over after this time without a refusal. */
 const QUIET_MILLIS = 2000;
+/** Shorter, because no retry is pausing then. */
+const QUIET_IF_SPENT_MILLIS = 250;
 
 /**
  * Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded. As in gRPC's
@@ -16,7 +18,8 @@ export class RetryBudget {
   /** Returns true if the call may be retried. */
   onRefusal(): boolean {
     const now = performance.now();
-    if (now - this.#refusedAt > QUIET_MILLIS) this.#tenths = FULL_TENTHS;
+    const quiet = this.#tenths > RETRY_TENTHS ? QUIET_MILLIS : QUIET_IF_SPENT_MILLIS;
+    if (now - this.#refusedAt > quiet) this.#tenths = FULL_TENTHS;
     this.#refusedAt = now;
     return this.#tenths > RETRY_TENTHS;
   }

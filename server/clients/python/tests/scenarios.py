@@ -331,7 +331,7 @@ def overload():
         parallel(6, lambda number: refusal(f"{P}first{number}"))
         keys = (f"{P}later{number}" for number in range(20))
         assert any(refusal(key).endswith("Attempt 1.") for key in keys)
-        # An attempt that will not be repeated gets all of the call's time.
+        # At an overloaded node an attempt waits longer, but leaves time for a failover.
         assert any(refusal(f"{P}whole{number}") == "served" for number in range(20))
 
 

@@ -43,8 +43,8 @@ class Attempts:
         self._deadline = monotonic() + timeout
         # The time for the next attempt. It starts short, so that a hung node cannot use it all.
         self.timeout = min(_FIRST_ATTEMPT_SECONDS, timeout / 3)
-        if budget and budget.is_spent():  # the node is alive, and would do a retry's work twice
-            self.timeout = timeout
+        if budget and budget.is_spent():  # the node is busy, and would do a retry's work twice
+            self.timeout = timeout * 2 / 3  # the rest is for a failover
 
     def connect(self) -> Connection:
         self._connection = self._nodes.current(self.timeout)

@@ -6,6 +6,7 @@ from time import monotonic
 _FULL_TENTHS = 1000
 _RETRY_TENTHS = 950
 _QUIET_SECONDS = 2.0  # an overload is over after this time without a refusal
+_QUIET_IF_SPENT_SECONDS = 0.25  # shorter, because no retry is pausing then
 
 
 class RetryBudget:
@@ -25,13 +26,17 @@ class RetryBudget:
         """Returns True if the call may be retried."""
         with self._mutex:
             now = monotonic()
-            if now - self._refused_at > _QUIET_SECONDS:
+            quiet = _QUIET_SECONDS if self._tenths > _RETRY_TENTHS else _QUIET_IF_SPENT_SECONDS
+            if now - self._refused_at > quiet:
                 self._tenths = _FULL_TENTHS
             self._refused_at = now
             return self._tenths > _RETRY_TENTHS
 
     def is_spent(self) -> bool:
-        return self._tenths <= _RETRY_TENTHS and monotonic() - self._refused_at <= _QUIET_SECONDS
+        return (
+            self._tenths <= _RETRY_TENTHS
+            and monotonic() - self._refused_at <= _QUIET_IF_SPENT_SECONDS
+        )
 
     def on_failure(self) -> None:
         with self._mutex:

@@ -16,12 +16,15 @@ final class RetryBudget {
   /** An overload is over after this time without a refusal. Longer than any {@link Backoff}. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** Without retries, only new calls are refused, and in an overload they leave no such gap. */
+  private static final long QUIET_IF_SPENT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private volatile int tenths = FULL_TENTHS; // written under the lock
   private long refusedNanos; // guarded by this
 
   /** Notes a refusal. Returns true if the call may be retried. */
   synchronized boolean onRefusal(long nowNanos) {
-    if (nowNanos - refusedNanos > QUIET_NANOS) {
+    if (nowNanos - refusedNanos > (tenths > RETRY_TENTHS ? QUIET_NANOS : QUIET_IF_SPENT_NANOS)) {
       tenths = FULL_TENTHS;
     }
     refusedNanos = nowNanos;

@@ -297,6 +297,15 @@ class RetryTest {
     client.put(KEY, VALUE);
   }
 
+  /** Otherwise a part of every later batch would fail, and keep the budget spent. */
+  @Test
+  void aPauseBetweenTwoBatchesEndsAnOverload() {
+    exhaustBudget();
+    fixture.timer.advance(TimeUnit.MILLISECONDS.toNanos(300));
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    client.put(KEY, VALUE);
+  }
+
   @Test
   void retriesThatSucceedCostNothing() {
     for (int i = 0; i < 50; i++) {
