@@ -283,7 +283,10 @@ public final class CairnNode implements NodeView, AutoCloseable {
     return cluster().isAlone()
         ? NetworkStatus.getDefaultInstance()
         : NetworkDescription.of(
-            identity().nodeId(), cluster().links(), metadataQuorum().current().version());
+            identity().nodeId(),
+            cluster().links(),
+            cluster().metadataPorts(),
+            metadataQuorum().current().version());
   }
 
   @Override

@@ -1,18 +1,20 @@
 package io.cairn.node;
 
-import io.cairn.node.cluster.LinkStatus;
+import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.v1.AsideReason;
 import io.cairn.v1.LinkState;
 import io.cairn.v1.NetworkStatus;
+import java.util.Map;
 
 /** Describes a node's links to operators. */
 final class NetworkDescription {
 
   private NetworkDescription() {}
 
-  static NetworkStatus of(int self, LinkStatus links, long metadataVersion) {
+  static NetworkStatus of(
+      int self, LinkStatus links, Map<Integer, Integer> metadataPorts, long metadataVersion) {
     NetworkStatus.Builder network =
         NetworkStatus.newBuilder()
             .setCutOff(!links.reachesMajority())
@@ -34,7 +36,7 @@ final class NetworkDescription {
             .setRoundTripMicros(
                 link.state() == LinkReport.State.UNREACHABLE ? 0 : link.roundTripMicros())
             .setLosses(link.losses())
-            .setMetadataPort(links.metadataPorts().getOrDefault(link.peer(), 0));
+            .setMetadataPort(metadataPorts.getOrDefault(link.peer(), 0));
       }
     }
     return network.build();

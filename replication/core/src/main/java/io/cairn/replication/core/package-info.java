@@ -11,6 +11,7 @@
  *   <li>{@code replica}: the state machine of a replica, which leads or follows
  *   <li>{@code feed}: the changes that subscriptions get
  *   <li>{@code commit}: two-phase commit of transactions over several shards
+ *   <li>{@code cluster}: heartbeats, links and the controller's work
  * </ul>
  */
 @NullMarked

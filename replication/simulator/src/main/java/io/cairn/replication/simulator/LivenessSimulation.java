@@ -101,6 +101,7 @@ public final class LivenessSimulation {
     pass(world.shape.faultsMicros(), check);
     clients.forEach(SimulatedClient::stop);
     world.endFaults(); // stops the operator, and leaves the routes as they are
+    operator.endMerges();
     pass(PROMISE_MICROS - world.shape.faultsMicros(), check);
     if (!fault.healthy().isEmpty()) {
       Runnable serves =

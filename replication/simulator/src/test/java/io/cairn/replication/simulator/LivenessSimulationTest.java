@@ -3,8 +3,6 @@ package io.cairn.replication.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
-import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
-import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PeerMessage;
@@ -73,8 +71,8 @@ class LivenessSimulationTest {
     Parts bug =
         new Parts() {
           @Override
-          public AlterIsr keepMajorityOrNull(StandAside standAside, AlterIsr change) {
-            return change;
+          public boolean keepsMajority() {
+            return false;
           }
         };
     assertFinds(bug, closedPorts(), "the ISR has fallen below a majority");

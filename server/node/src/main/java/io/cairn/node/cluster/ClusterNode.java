@@ -16,6 +16,7 @@ import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
 import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.ReplicaLinks;
+import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.node.snapshot.SnapshotSource;
@@ -27,6 +28,9 @@ import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
+import io.cairn.replication.core.cluster.Contact;
+import io.cairn.replication.core.cluster.LinkStatus;
+import io.cairn.replication.core.cluster.Readiness;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
@@ -328,6 +332,17 @@ public final class ClusterNode implements AutoCloseable {
     return started == null ? Placement.Plan.NONE : started.placementPlan();
   }
 
+  /** Returns the metadata port of each member of the quorum. Any thread. */
+  public Map<Integer, Integer> metadataPorts() {
+    NodeConfig.Cluster cluster = config.cluster();
+    if (cluster == null || network == null) {
+      return Map.of();
+    }
+    Map<Integer, Integer> ports = network.metadataPorts();
+    cluster.members().forEach(one -> ports.putIfAbsent(one.nodeId(), one.metadataPort()));
+    return ports;
+  }
+
   /** Returns the links of the cluster, as this node sees them. Any thread. */
   public LinkStatus links() {
     Membership started = membership;
@@ -425,7 +440,7 @@ public final class ClusterNode implements AutoCloseable {
                 absent,
                 outdated,
                 seen.aside().get(self),
-                number -> Readiness.keepsUp(shards, number)));
+                this::keepsUp));
     if (member != null) {
       problems.addAll(member.problems());
     }
@@ -433,6 +448,12 @@ public final class ClusterNode implements AutoCloseable {
       problems.addAll(peers.unreachable().keySet());
     }
     return problems;
+  }
+
+  private boolean keepsUp(int number) {
+    Shards opened = shards;
+    Shard shard = opened == null ? null : opened.openOrNull(number);
+    return shard != null && Readiness.keepsUp(shard.status(), System.nanoTime());
   }
 
   /** The reasons why a load balancer should send its calls to other nodes, one sentence each. */

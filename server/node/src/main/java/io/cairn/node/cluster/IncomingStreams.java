@@ -46,7 +46,7 @@ final class IncomingStreams {
   private final class Incoming implements StreamObserver<PeerMessage> {
     private final ServerCallStreamObserver<Hello> answers;
     private @Nullable ProcessId from;
-    private @Nullable Heartbeat heartbeat;
+    private @Nullable HeartbeatMessage heartbeat;
     private long attempt;
     private volatile boolean ended;
 
@@ -90,7 +90,7 @@ final class IncomingStreams {
         return;
       }
       if (!message.getHeartbeat().getUnchanged()) {
-        heartbeat = Heartbeat.of(sender.nodeId(), message.getHeartbeat());
+        heartbeat = HeartbeatMessage.of(sender.nodeId(), message.getHeartbeat());
       }
       if (heartbeat == null) {
         throw new CorruptRecordException("it repeats a heartbeat that was never sent");

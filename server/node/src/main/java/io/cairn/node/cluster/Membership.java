@@ -5,6 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.quorum.ForkCheck;
 import io.cairn.node.quorum.LevelCheck;
 import io.cairn.node.shard.Adopter;
 import io.cairn.node.shard.Rest;
@@ -12,6 +13,10 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
+import io.cairn.replication.core.Timeouts;
+import io.cairn.replication.core.cluster.ClusterMember;
+import io.cairn.replication.core.cluster.Heartbeat;
+import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -22,6 +27,8 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.metadata.MetadataCodec;
+import io.cairn.replication.metadata.MetadataFormatException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -38,7 +45,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This process as a member of its cluster: registers it, passes the metadata to the shards, and
- * hands over its shards before it stops.
+ * hands over its shards before it stops. {@link ClusterMember} makes the decisions about other
+ * nodes.
  *
  * <p>Everything runs on the cluster's thread; other threads hand it their reports.
  */
@@ -74,9 +82,9 @@ final class Membership {
   private final Rest rest;
   private final FailStop failStop;
   private final NodeThread thread;
-  private final ControllerRole controllerRole;
-  private final Heartbeats heartbeats;
-  private final @Nullable Links links;
+  private final boolean isVoter;
+  private final ClusterMember member;
+  private final MetadataDigests digests = new MetadataDigests();
   private final @Nullable ClockExchange clocks;
   private final Enrolment enrolment;
   private final AddressBook addresses; // used only by the cluster's thread
@@ -98,10 +106,6 @@ final class Membership {
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
   private final Adopter adopter;
-
-  private final IsrProposals isrProposals =
-      new IsrProposals((batch, then) -> propose(batch, result -> then.run()));
-  private long lastTickNanos = System.nanoTime();
 
   /**
    * @param endpoints addresses of this node: for other nodes (empty if there are none), then for
@@ -132,20 +136,31 @@ final class Membership {
             : cluster.members().stream().map(NodeConfig.Member::nodeId).toList();
     addresses = new AddressBook(self.nodeId(), cluster == null ? List.of() : cluster.members());
     int timeoutTicks = (int) (config.replication().failureTimeoutMillis() / TICK_MILLIS);
-    controllerRole =
-        new ControllerRole(
-            self.nodeId(), members, timeoutTicks, quorum, this::propose, failStop, cluster == null);
-    heartbeats = new Heartbeats(self, members, firstStarts, controllerRole, around);
-    links =
-        cluster == null || network == null
-            ? null
-            : new Links(self, cluster, network, quorum, controllerRole.standAside(), rest);
+    isVoter = members.contains(self.nodeId());
     clocks =
         network == null ? null : new ClockExchange(directory.identity(), members, quorum, network);
     if (clocks != null) {
       around.router().attach(clocks.clock());
     }
     enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::register);
+    member =
+        new ClusterMember(
+            new ClusterMember.Setup(
+                self,
+                cluster == null ? List.of() : members,
+                firstStarts,
+                Timeouts.of(timeoutTicks),
+                cluster == null ? LinkReport.Distant.UNSET : cluster.distant(),
+                true),
+            quorum.hearsay(),
+            rest,
+            new MemberIo(
+                self.nodeId(),
+                around,
+                digests,
+                () -> isRegistered() && adopter.isDone(),
+                this::propose),
+            network);
   }
 
   /** The shards start their clocks once this process is registered, so it learns the time first. */
@@ -163,14 +178,16 @@ final class Membership {
   }
 
   void start() {
-    heartbeats.start();
+    if (isVoter) { // only members apply the changes of the metadata
+      quorum.listen(digests::onMetadata);
+    }
     if (clocks != null) {
       clocks.start(thread);
     }
     quorum.listen(this::hear);
     thread.execute(this::connect);
     thread.execute(() -> onTick(1));
-    rest.every(thread, TICK_MILLIS, Heartbeats.TICKS_PER_HEARTBEAT, this::onTick);
+    rest.every(thread, TICK_MILLIS, Timeouts.HEARTBEAT_TICKS, this::onTick);
   }
 
   /** Proposes a change for the replica of a shard. Any thread. */
@@ -189,17 +206,12 @@ final class Membership {
   /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. Any thread. */
   void proposeIsr(AlterIsr change) {
     thread.execute(
-        () -> {
-          AlterIsr excused = upkeep.disk().excuseOrNull(change, metadata);
-          isrProposals.propose(
-              change.shard(),
-              excused == null || links == null ? excused : links.keepMajorityOrNull(excused));
-        });
+        () -> member.proposeIsr(change.shard(), upkeep.disk().excuseOrNull(change, metadata)));
   }
 
   /** Any thread may call it. */
   LinkStatus links() {
-    return links == null ? LinkStatus.ALONE : links.status();
+    return member.links();
   }
 
   /** True if the cluster has registered this process, as far as this node knows. */
@@ -207,9 +219,9 @@ final class Membership {
     return enrolment.isRegistered();
   }
 
-  /** See {@link PlacementRole#plan}. Any thread. */
+  /** Returns the controller's last plan; an empty one on other nodes. Any thread. */
   Placement.Plan placementPlan() {
-    return controllerRole.placementPlan();
+    return member.controller().placementPlan();
   }
 
   /**
@@ -217,7 +229,7 @@ final class Membership {
    * thread.
    */
   long millisUntilLevelRises() {
-    long ticksLeft = controllerRole.ticksUntilLevelRises();
+    long ticksLeft = member.controller().ticksUntilLevelRises();
     return ticksLeft == LevelRise.NEVER ? -1 : ticksLeft * TICK_MILLIS;
   }
 
@@ -239,18 +251,17 @@ final class Membership {
   }
 
   /** At rest, a heartbeat without news waits for the next tick. Nothing is decided before that. */
-  void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
+  void onHeartbeat(ProcessId from, HeartbeatMessage message) {
     reports.add(
         () -> {
-          if (heartbeat.agreed() != null) {
-            hear(quorum.hearsay().onTold(from.nodeId(), heartbeat.agreed()));
+          if (message.agreed() != null) {
+            quorum.hearsay().onController(from.nodeId());
+            onHearsay(from, message.agreed());
           }
-          heartbeats.onHeartbeat(from, heartbeat);
-          if (links != null) {
-            links.onHeartbeat(from.nodeId());
-          }
+          compare(from, message.metadata());
+          member.onHeartbeat(from, message.heartbeat());
         });
-    if (heartbeat.hasNews()) {
+    if (message.heartbeat().hasNews() || message.agreed() != null) {
       rest.disturb();
     }
     if (!rest.isResting()) {
@@ -258,19 +269,39 @@ final class Membership {
     }
   }
 
-  /** The report waits for the next tick. That of a second process with the same id is ignored. */
+  private void compare(ProcessId from, MetadataDigests.Digest digest) {
+    if (digests.isOutvoted(from.nodeId(), digest, quorum.memberIds())) {
+      failStop.fail(
+          "This node's metadata differs from that of most others",
+          new IllegalStateException(
+              "version "
+                  + digest.version()
+                  + " is not the same here. Perhaps "
+                  + ForkCheck.ADVICE
+                  + ". If no disk was rolled back, run the same version of Cairn on all nodes, and"
+                  + " report this as a bug"));
+    }
+  }
+
+  /** The report waits for the next tick. */
   void onLinks(ProcessId from, LinkReport report) {
-    reports.add(
-        () -> {
-          NodeMetadata node = metadata.nodes().get(from.nodeId());
-          if (node == null || !node.alive() || node.process().equals(from)) {
-            controllerRole.standAside().view().onReport(from.nodeId(), report);
-          }
-        });
+    reports.add(() -> member.onLinks(from, report));
   }
 
   void onRelayed(ProcessId from, ByteString encoded) {
-    report(() -> hear(quorum.hearsay().onRelayed(from.nodeId(), encoded)));
+    report(() -> onHearsay(from, encoded));
+  }
+
+  private void onHearsay(ProcessId from, ByteString encoded) {
+    try {
+      if (!encoded.isEmpty()) {
+        ClusterMetadata told = MetadataCodec.decodeMetadata(encoded.toByteArray());
+        quorum.hearsay().onMetadata(told);
+        hear(told);
+      }
+    } catch (MetadataFormatException unknown) {
+      LOG.debug("The metadata of node {} cannot be read", from.nodeId(), unknown);
+    }
   }
 
   private void report(Runnable report) {
@@ -284,43 +315,19 @@ final class Membership {
     }
   }
 
-  /**
-   * Counts a replica's message as a sign that its sender is alive, because on a busy connection
-   * heartbeats are delayed or dropped.
-   */
+  /** See {@link ClusterMember#onSignOfLife}. */
   void onSignOfLife(ProcessId from) {
     senders.add(from);
   }
 
   /** The connection to a process broke. */
   void onLost(ProcessId process) {
-    report(
-        () -> {
-          NodeMetadata node = metadata.nodes().get(process.nodeId());
-          if (node != null && node.process().equals(process)) {
-            suspect(node);
-          }
-        });
+    report(() -> member.onLost(process));
   }
 
   /** No connection to a node could be made. */
   void onUnreachable(int nodeId) {
-    report(
-        () -> {
-          NodeMetadata node = metadata.nodes().get(nodeId);
-          if (node != null) {
-            suspect(node);
-          }
-        });
-  }
-
-  private void suspect(NodeMetadata node) {
-    // A controller that has announced its stop no longer counts as alive, but needs a successor.
-    if (node.alive() || node.nodeId() == quorum.controllerOrNone()) {
-      heartbeats.suspect(node.process());
-      sendHeartbeat();
-      controllerRole.maybeCampaign();
-    }
+    report(() -> member.onUnreachable(nodeId));
   }
 
   // Metadata
@@ -358,9 +365,8 @@ final class Membership {
     if (clocks != null) {
       clocks.askNewNodes();
     }
-    controllerRole.onMetadata(newer);
     adopter.onMetadata(newer);
-    controllerRole.decide(0);
+    member.onMetadata(newer);
   }
 
   /**
@@ -412,29 +418,14 @@ final class Membership {
     if (failStop.hasFailed()) {
       return; // the others notice its silence, and it must not register again
     }
-    long now = System.nanoTime();
-    int elapsed =
-        (int) Math.max(1, (now - lastTickNanos) / TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS));
-    lastTickNanos = now;
     if (!leaving) {
       enrolment.tick(metadata.version());
     }
-    isrProposals.tick();
-    if (links != null) {
-      links.tick(ticks, metadata);
-    }
-    if (heartbeats.tick(ticks)) {
-      sendHeartbeat();
-    }
     for (ProcessId sender : List.copyOf(senders)) {
       senders.remove(sender);
-      controllerRole.onSignOfLife(sender);
+      member.onSignOfLife(sender);
     }
-    int lost = controllerRole.lostControllerOrNone(elapsed);
-    if (lost != NodeMetadata.NONE) {
-      onUnreachable(lost); // silence counts like a refused connection
-    }
-    controllerRole.decide(elapsed);
+    member.tick(ticks);
   }
 
   /**
@@ -456,10 +447,6 @@ final class Membership {
             });
   }
 
-  private void sendHeartbeat() {
-    heartbeats.send(isRegistered() && adopter.isDone(), leaving, metadata);
-  }
-
   // Stopping
 
   /**
@@ -474,7 +461,7 @@ final class Membership {
     HandOver handOver = new HandOver(self.nodeId(), shards, failStop);
     handOver.awaitCommitted(Math.min(COMMIT_MILLIS, timeoutMillis));
     leaving = true;
-    thread.execute(this::sendHeartbeat);
+    thread.execute(member::leave);
     handOver.awaitNotNeeded(timeoutMillis);
   }
 }

@@ -216,7 +216,7 @@ final class PeerRouter
   // Events of the other nodes
 
   @Override
-  public void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
+  public void onHeartbeat(ProcessId from, HeartbeatMessage heartbeat) {
     callers.add(from.nodeId());
     Membership started = membership;
     if (started != null) {

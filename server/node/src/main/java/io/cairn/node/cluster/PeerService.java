@@ -42,7 +42,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
     void onMessage(ProcessId from, PeerMessage message);
 
-    void onHeartbeat(ProcessId from, Heartbeat heartbeat);
+    void onHeartbeat(ProcessId from, HeartbeatMessage heartbeat);
 
     /** The stream from this process ended. */
     void onClosed(ProcessId from);

@@ -7,6 +7,7 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.MoveAnswer;
 import io.cairn.peer.v1.MoveRequest;
 import io.cairn.peer.v1.PeerGrpc;
+import io.cairn.replication.core.cluster.Hearsay;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
@@ -41,7 +42,7 @@ final class PlannedMoves implements MetadataQuorum {
   private final @Nullable PeerNetwork network;
   private final Supplier<@Nullable Shards> shards;
   private final NodeThread timer;
-  private final Hearsay hearsay = new Hearsay();
+  private final Hearsay hearsay;
 
   /**
    * @param network null for a standalone node
@@ -60,6 +61,7 @@ final class PlannedMoves implements MetadataQuorum {
     this.network = network;
     this.shards = shards;
     this.timer = timer;
+    hearsay = new Hearsay(self, quorum, System::nanoTime);
   }
 
   Hearsay hearsay() {
@@ -155,7 +157,7 @@ final class PlannedMoves implements MetadataQuorum {
 
   @Override
   public ClusterMetadata current() {
-    return hearsay.newerOr(quorum.current());
+    return hearsay.current();
   }
 
   @Override
@@ -165,12 +167,12 @@ final class PlannedMoves implements MetadataQuorum {
 
   @Override
   public boolean isController() {
-    return quorum.isController() && hearsay.controllerOr(self) == self;
+    return hearsay.isController();
   }
 
   @Override
   public int controllerOrNone() {
-    return hearsay.controllerOr(quorum.controllerOrNone());
+    return hearsay.controllerOrNone();
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.cairn.node.upkeep.FileBudget;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
+import io.cairn.replication.core.cluster.LinkHost;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * The connections between this node and the others: a server that receives, and a {@link PeerLink}
  * that sends to each node.
  */
-public final class PeerNetwork implements AutoCloseable {
+public final class PeerNetwork implements LinkHost, AutoCloseable {
 
   /**
    * Receives the events of the connections to other nodes. Called on network threads, so it must
@@ -241,16 +242,12 @@ public final class PeerNetwork implements AutoCloseable {
     return link == null ? null : link.addresses().address();
   }
 
-  /** Advances the time of the links' measurements, and replaces dead connections. */
+  @Override
   public void tick(int ticks) {
     links.values().forEach(link -> link.tick(ticks));
   }
 
-  /**
-   * Sends a {@linkplain LinkMeter probe} to each node.
-   *
-   * @param report travels with the probes, unless it is null
-   */
+  @Override
   public void probe(@Nullable LinkReport report, boolean withMarkers) {
     Probe.Builder probe = Probe.newBuilder();
     if (report != null) {
@@ -259,7 +256,7 @@ public final class PeerNetwork implements AutoCloseable {
     links.values().forEach(link -> link.probe(probe, withMarkers));
   }
 
-  /** See {@link LinkMeter#hasLosses}. */
+  @Override
   public void probeLossyLinks() {
     links.values().forEach(PeerLink::probeIfLossy);
   }
@@ -272,7 +269,7 @@ public final class PeerNetwork implements AutoCloseable {
     }
   }
 
-  /** Returns {@link LinkMeter#report} of each link, in the order of the node ids. */
+  @Override
   public List<LinkReport.Link> measurements(int timeoutTicks, IntPredicate reachesMetadata) {
     return new TreeMap<>(links)
         .entrySet().stream()
@@ -282,22 +279,28 @@ public final class PeerNetwork implements AutoCloseable {
             .toList();
   }
 
-  /** Returns the bytes that were sent to other nodes since the last call. */
+  @Override
   public long takeSentBytes() {
     return answerBytes.sum.getAndSet(0)
         + links.values().stream().mapToLong(PeerLink::takeSentBytes).sum();
   }
 
-  /** Returns the longest time that a probe has waited for an event loop since the last call. */
+  @Override
   public long takeLoopWaitNanos() {
     return links.values().stream().mapToLong(PeerLink::takeLoopWaitNanos).max().orElse(0);
   }
 
-  public ClientPorts clientPorts() {
-    return clientPorts;
+  @Override
+  public boolean maybeCheckClientPorts(List<String> addresses, long timeoutMillis) {
+    return clientPorts.maybeCheck(addresses, timeoutMillis);
   }
 
-  /** True if another process of this node has answered last. */
+  @Override
+  public boolean isClientPortClosed(String address) {
+    return clientPorts.isClosed(address);
+  }
+
+  @Override
   public boolean isReplaced(ProcessId process) {
     PeerLink link = links.get(process.nodeId());
     return link != null && link.isReplaced(process);

@@ -3,7 +3,8 @@ package io.cairn.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.cairn.node.upkeep.Usage;
+import io.cairn.replication.core.cluster.Heartbeat;
+import io.cairn.replication.core.cluster.Usage;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -36,22 +37,24 @@ class HeartbeatTest {
                     0, new Placement.ShardUsage(7, 900, Key.of(new byte[] {'g'}), 50, false),
                     1, new Placement.ShardUsage(0, 0, null, 3, true)),
                 Set.of(1)),
-            new MetadataDigests.Digest(17, -5),
-            new DiskHealth.Report(true, 900),
-            ByteString.copyFromUtf8("metadata"));
-    assertThat(Heartbeat.of(7, heartbeat.toMessage().getHeartbeat())).isEqualTo(heartbeat);
+            new DiskHealth.Report(true, 900));
+    HeartbeatMessage message =
+        new HeartbeatMessage(
+            heartbeat, new MetadataDigests.Digest(17, -5), ByteString.copyFromUtf8("metadata"));
+    assertThat(HeartbeatMessage.of(7, message.toMessage().getHeartbeat())).isEqualTo(message);
   }
 
   @Test
   void theDigestSaysWhatAnOldMemberOfTheQuorumKnew() {
-    Heartbeat old =
-        Heartbeat.of(7, io.cairn.peer.v1.Heartbeat.newBuilder().setMetadataVersion(17).build());
-    assertThat(old.knownVersion()).isEqualTo(17);
+    HeartbeatMessage old =
+        HeartbeatMessage.of(
+            7, io.cairn.peer.v1.Heartbeat.newBuilder().setMetadataVersion(17).build());
+    assertThat(old.heartbeat().knownVersion()).isEqualTo(17);
   }
 
   @Test
   void theLogEndsOfANodeThatNamesNoVersionCount() {
-    Heartbeat old = Heartbeat.of(7, io.cairn.peer.v1.Heartbeat.getDefaultInstance());
-    assertThat(old.knownVersion()).isEqualTo(Long.MAX_VALUE);
+    HeartbeatMessage old = HeartbeatMessage.of(7, io.cairn.peer.v1.Heartbeat.getDefaultInstance());
+    assertThat(old.heartbeat().knownVersion()).isEqualTo(Long.MAX_VALUE);
   }
 }

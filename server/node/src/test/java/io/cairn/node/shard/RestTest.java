@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.TestMetadata;
 import java.util.Map;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RestTest {
   private static Rest quiet(Map<String, String> settings) {
     Rest rest = new Rest(NodeConfigLoader.load(settings, Map.of(), null).config().replication());
-    for (int i = 0; i < Rest.AFTER_TICKS; i++) {
+    for (int i = 0; i < Timeouts.NODE_REST_TICKS; i++) {
       assertThat(rest.isResting()).isFalse();
       rest.onTick();
     }

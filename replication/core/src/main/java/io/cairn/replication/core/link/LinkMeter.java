@@ -1,5 +1,6 @@
 package io.cairn.replication.core.link;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.link.LinkReport.Link;
 import io.cairn.replication.core.link.LinkReport.State;
 import java.util.ArrayDeque;
@@ -31,8 +32,6 @@ public final class LinkMeter {
 
   /** The peer sends its probes from a thread with other work, so their silence gets more time. */
   private static final int UNHEARD_TIMEOUTS = 3;
-
-  private static final int SHORTEST_UNHEARD_TICKS = 40;
 
   private static final long NONE = Long.MAX_VALUE;
 
@@ -165,7 +164,7 @@ public final class LinkMeter {
     if (!connected || now - probedAt >= timeoutTicks + 2 * roundTripMicros / TICK_MICROS) {
       state = State.UNREACHABLE;
     } else if (takesProbes
-        && now - heardAt >= Math.max(SHORTEST_UNHEARD_TICKS, UNHEARD_TIMEOUTS * timeoutTicks)) {
+        && now - heardAt >= Math.max(Timeouts.UNHEARD_TICKS, UNHEARD_TIMEOUTS * timeoutTicks)) {
       state = State.UNHEARD;
     } else {
       state = reachesMetadata ? State.UP : State.METADATA_UNREACHABLE;

@@ -1,5 +1,6 @@
 package io.cairn.replication.core.link;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.link.LinkReport.Distant;
 import io.cairn.replication.core.link.LinkReport.Link;
 import io.cairn.replication.core.link.LinkReport.State;
@@ -16,12 +17,6 @@ import org.jspecify.annotations.Nullable;
  * nobody reports counts as working. Time is in ticks of 50 ms. Not thread-safe.
  */
 public final class LinkView {
-
-  /** Each node sends its report to all others at least this often. */
-  public static final int TICKS_PER_REPORT = 10;
-
-  private static final int TICK_MILLIS = 50;
-  private static final int EXPIRY_TICKS = 4 * TICKS_PER_REPORT;
 
   /** The time in which the other members must find a member that has begun to vote. */
   private static final int VOTING_TICKS = 100;
@@ -71,8 +66,8 @@ public final class LinkView {
 
   public void tick(int ticks) {
     now += ticks;
-    entries.values().removeIf(entry -> now - entry.at > EXPIRY_TICKS);
-    lastEntries.values().removeIf(entry -> now - entry.at > 5 * EXPIRY_TICKS);
+    entries.values().removeIf(entry -> now - entry.at > Timeouts.REPORT_EXPIRY_TICKS);
+    lastEntries.values().removeIf(entry -> now - entry.at > 5 * Timeouts.REPORT_EXPIRY_TICKS);
   }
 
   /** Returns the reports of the last two seconds, by node. */
@@ -99,19 +94,19 @@ public final class LinkView {
     Entry entry = lastEntries.get(nodeId);
     return entry == null || !entry.report.stalls().isStalled()
         ? 0
-        : entry.report.stalls().stalledMillis() / TICK_MILLIS + now - entry.at;
+        : entry.report.stalls().stalledMillis() / Timeouts.TICK_MILLIS + now - entry.at;
   }
 
   /** Returns the longest recent pause of the node's process. */
   public long pauseTicks(int nodeId) {
     Entry entry = lastEntries.get(nodeId);
-    return entry == null ? 0 : entry.report.stalls().pauseMillis() / TICK_MILLIS;
+    return entry == null ? 0 : entry.report.stalls().pauseMillis() / Timeouts.TICK_MILLIS;
   }
 
   /** True if the node reported until some seconds ago, and its next report should have come. */
   public boolean isOverdue(int nodeId) {
     Entry last = lastEntries.get(nodeId);
-    return last != null && now - last.at > TICKS_PER_REPORT * 3 / 2;
+    return last != null && now - last.at > Timeouts.REPORT_OVERDUE_TICKS;
   }
 
   /** True if the node has voted for so long that a silent metadata port is the network's fault. */

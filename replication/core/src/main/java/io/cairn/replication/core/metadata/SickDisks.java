@@ -1,5 +1,6 @@
 package io.cairn.replication.core.metadata;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.DiskHealth.Report;
 import java.util.Map;
 import java.util.Set;
@@ -18,9 +19,6 @@ import java.util.function.Predicate;
 public final class SickDisks {
   private static final int TIMES_SLOWER_TO_LEAVE = 4;
   private static final int TIMES_SLOWER_TO_STAY_AWAY = 2;
-
-  /** A node that has been silent for this many ticks is not compared. */
-  private static final int REPORT_TICKS = 60;
 
   private record Heard(Report report, long atTick) {}
 
@@ -56,7 +54,7 @@ public final class SickDisks {
   /** One tick has passed. Call it on every node, not only on the controller. */
   public void tick() {
     now++;
-    heard.values().removeIf(one -> now - one.atTick > REPORT_TICKS);
+    heard.values().removeIf(one -> now - one.atTick > Timeouts.DISK_REPORT_EXPIRY_TICKS);
   }
 
   boolean isAtFault(int nodeId) {

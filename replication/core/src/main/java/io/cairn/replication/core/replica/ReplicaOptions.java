@@ -1,5 +1,6 @@
 package io.cairn.replication.core.replica;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.record.Operation;
 
 /**
@@ -93,7 +94,7 @@ public record ReplicaOptions(
 
     /** For ticks of 50 milliseconds. */
     public static Replication defaults() {
-      return new Replication(20, 4, 10, 5, 20, 16L << 20, 1 << 20, 100);
+      return new Replication(20, 4, 10, 5, 20, 16L << 20, 1 << 20, Timeouts.SHARD_REST_TICKS);
     }
   }
 

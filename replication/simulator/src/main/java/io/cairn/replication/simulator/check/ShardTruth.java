@@ -83,7 +83,8 @@ public final class ShardTruth {
       leaderlessSinceMicros = Math.min(leaderlessSinceMicros, now);
       return;
     }
-    if (now - leaderlessSinceMicros >= PATIENCE_MICROS * cluster.world.shape.timeoutTicks()) {
+    if (now - leaderlessSinceMicros
+        >= PATIENCE_MICROS * cluster.world.shape.timeouts().failureTicks()) {
       endIfAnOldCopyLeads(shard);
     }
     leaderlessSinceMicros = Long.MAX_VALUE;

@@ -1,51 +1,65 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.cluster.ControllerHost;
+import io.cairn.replication.core.cluster.ControllerRole;
+import io.cairn.replication.core.cluster.Hearsay;
+import io.cairn.replication.core.cluster.Heartbeat;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.FailureDetector;
 import io.cairn.replication.core.metadata.IsrBatch;
+import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.IsrChange.ForceLeader;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.QuorumView;
+import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ReplicaChange.RemoveReplica;
 import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Network;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata quorum and its controller, simulated as one network endpoint. It orders and persists
- * changes, notifies the nodes, and decides which nodes have failed. While the controller is away it
- * does nothing.
+ * changes, notifies the nodes, and runs the product's {@link ControllerRole}. While the controller
+ * is away it does nothing.
  *
- * <p>In the liveness mode the nodes do all this themselves ({@link ClusterMember}), and this class
+ * <p>In the liveness mode the nodes do all this themselves ({@link MemberWiring}), and this class
  * only keeps what they have agreed.
  */
 public final class Authority {
   private static final int TICK_MICROS = 50_000;
   private static final int RECENT_VERSIONS = 8;
+  private static final int ANSWER_MICROS = 1_000_000;
 
   private final Cluster cluster;
-  private final Placer placer;
+
   private final World world;
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
   /** The latest versions, newest first. */
   private final List<ClusterMetadata> recent = new ArrayList<>(List.of(metadata));
 
-  private final FailureDetector detector;
+  private final ControllerRole controller;
   private long awayUntilMicros;
   private boolean away;
   private Consumer<MetadataChange> onAgreed = change -> {};
@@ -53,8 +67,11 @@ public final class Authority {
   Authority(Cluster cluster) {
     this.cluster = cluster;
     world = cluster.world;
-    placer = new Placer(world);
-    detector = new FailureDetector(world.shape.timeoutTicks(), world.shape.hintTicks());
+    Surroundings around = new Surroundings();
+    Hearsay hearsay = new Hearsay(NodeMetadata.NONE, around, () -> 0);
+    controller =
+        new ControllerRole(
+            NodeMetadata.NONE, cluster.voters(), world.shape.timeouts(), true, hearsay, around);
   }
 
   ClusterMetadata metadata() {
@@ -68,7 +85,7 @@ public final class Authority {
 
   /** True unless placement still moves or merges shards. */
   public boolean isAtRest() {
-    return placer.isAtRest();
+    return controller.placementPlan().changes().isEmpty();
   }
 
   /**
@@ -99,29 +116,34 @@ public final class Authority {
     if (away && world.nowMicros() >= awayUntilMicros) {
       away = false;
       world.log(() -> "a controller is there");
-      detector.onController(metadata);
     }
     return away;
   }
 
   private void tick() {
     world.schedule(TICK_MICROS, this::tick);
-    detector.sickDisks().tick();
-    if (!isAway()) {
-      for (MetadataChange change : detector.tick()) {
-        apply(change);
-      }
-      placer
-          .tick(metadata)
-          .forEach(change -> world.network.deliver(() -> onProposal(change, result -> {})));
-    }
+    controller.decide(1);
+  }
+
+  /** Returns the receiver of an answer. It passes on the first, or null if none comes in time. */
+  static Consumer<ChangeResult> answerOrNull(
+      BiConsumer<Integer, Runnable> timer, Consumer<@Nullable ChangeResult> then) {
+    Queue<Consumer<@Nullable ChangeResult>> waiting = new ArrayDeque<>(List.of(then));
+    Consumer<@Nullable ChangeResult> once =
+        result -> {
+          if (!waiting.isEmpty()) {
+            waiting.remove().accept(result);
+          }
+        };
+    timer.accept(ANSWER_MICROS, () -> once.accept(null));
+    return once::accept;
   }
 
   // Messages from nodes
 
   public void onProposal(MetadataChange change, Consumer<ChangeResult> answer) {
     if (world.shape.has(Trait.LASTING_FAULT)) {
-      cluster.member(world.chance.between(1, world.shape.nodes())).propose(change, answer);
+      cluster.member(world.chance.between(1, world.shape.nodes())).quorum.propose(change, answer);
     } else if (change instanceof MergeChange.Merge merge && maybeMoveHeir(merge)) {
       world.schedule(world.chance.between(1, 30_000), () -> onProposal(change, answer));
     } else if (!isAway()) {
@@ -144,19 +166,19 @@ public final class Authority {
     return true;
   }
 
-  void onHeartbeat(SimulatedProcess process, Wiring.Heartbeat heartbeat) {
-    heartbeat.reportTo(detector, placer, process.self());
+  void onHeartbeat(SimulatedProcess process, Heartbeat heartbeat) {
+    controller.onReport(process.self(), heartbeat);
     if (!isAway() && heartbeat.knownVersion() < metadata.version()) {
       tell(process.node());
     }
   }
 
   void onHint(int reporter, ProcessId of) {
-    detector.onHint(reporter, of.nodeId(), of.storeId(), of.incarnation());
+    controller.onHint(reporter, of);
   }
 
   void onLeaving(ProcessId from) {
-    detector.onLeaving(from.nodeId(), from.storeId(), from.incarnation());
+    controller.onLeaving(from);
   }
 
   /** Applies a change that the nodes' own quorum has committed, and will pass on. */
@@ -209,7 +231,7 @@ public final class Authority {
                     ? new FolderTruth(cluster.truth.shard(force.shard()))
                     : folder.truth);
       }
-      detector.onMetadata(metadata);
+      controller.onMetadata(metadata);
       listeners.get().forEach(this::tell);
       onAgreed.accept(change);
     } else if (result instanceof ChangeResult.Refused refused
@@ -234,5 +256,59 @@ public final class Authority {
     ClusterMetadata newest = metadata;
     world.network.deliver(
         Network.AUTHORITY, node.place(), () -> node.run(process -> process.onMetadata(newest)));
+  }
+
+  /** The controller's quorum, which has no elections, and its I/O. */
+  private final class Surroundings implements QuorumView, ControllerHost {
+    @Override
+    public ClusterMetadata current() {
+      return metadata;
+    }
+
+    @Override
+    public boolean isController() {
+      return !isAway();
+    }
+
+    @Override
+    public int controllerOrNone() {
+      return NodeMetadata.NONE;
+    }
+
+    @Override
+    public List<Integer> memberIds() {
+      return List.of();
+    }
+
+    @Override
+    public void campaign() {}
+
+    /** The operator creates the shards that the run needs. A move may be late or lost. */
+    @Override
+    public void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
+      if (change instanceof NodeChange
+          || change instanceof IsrChange.Elect
+          || change instanceof IsrBatch) {
+        then.accept(apply(change));
+      } else if (!(change instanceof ReplicaChange.CreateShards)) {
+        Consumer<ChangeResult> answer = answerOrNull(world::schedule, then);
+        world.network.deliver(() -> onProposal(change, answer));
+      }
+    }
+
+    @Override
+    public void info(String sentence) {
+      world.log(() -> "controller: " + sentence);
+    }
+
+    @Override
+    public void warn(String sentence) {
+      info(sentence);
+    }
+
+    @Override
+    public void fail(String what, RuntimeException why) {
+      throw new Failure(what + ": " + why);
+    }
   }
 }

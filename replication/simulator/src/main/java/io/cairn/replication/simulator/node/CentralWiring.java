@@ -1,14 +1,18 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.cluster.Heartbeat;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.simulator.world.Network;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The wiring of the search for safety bugs. The {@link Authority} is the controller, and the {@link
@@ -54,7 +58,7 @@ final class CentralWiring implements Wiring {
   }
 
   @Override
-  public void propose(MetadataChange change, Consumer<ChangeResult> onAnswer) {
+  public void propose(MetadataChange change, Consumer<@Nullable ChangeResult> onAnswer) {
     Consumer<ChangeResult> answer =
         result ->
             network.deliver(
@@ -67,8 +71,16 @@ final class CentralWiring implements Wiring {
   }
 
   @Override
-  public AlterIsr amendOrNull(AlterIsr change) {
-    return change;
+  public void proposeIsr(int shard, @Nullable AlterIsr change) {
+    if (change != null) {
+      cluster.truth.shard(shard).onProposal(change);
+      propose(process.chance.coin() ? change : new IsrBatch(List.of(change), List.of()));
+    }
+  }
+
+  @Override
+  public void leave() {
+    toAuthority(() -> cluster.authority.onLeaving(process.self()));
   }
 
   @Override

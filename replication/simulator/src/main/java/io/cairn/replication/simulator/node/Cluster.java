@@ -9,7 +9,9 @@ import io.cairn.replication.simulator.check.ClusterTruth;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The machines of a run, their connections and their metadata quorum. */
 public final class Cluster {
@@ -21,12 +23,14 @@ public final class Cluster {
   public final SecondMachine second;
 
   private final List<SimulatedNode> nodes = new ArrayList<>();
+  private final List<Integer> voters;
   private int disks;
   private long starts;
 
   public Cluster(World world, Parts parts) {
     this.world = world;
     this.parts = parts;
+    voters = IntStream.rangeClosed(1, world.shape.nodes()).boxed().toList();
     truth = new ClusterTruth(world);
     authority = new Authority(this);
     connections = new Connections(this);
@@ -44,9 +48,19 @@ public final class Cluster {
     return nodes.get(id - 1);
   }
 
-  /** Returns a node of the liveness mode, in which no process ends. */
-  public ClusterMember member(int id) {
-    return (ClusterMember) Invariant.checkPresent(node(id).processOrNull(), "a process").wiring();
+  /** Returns a running node of the liveness mode. */
+  public MemberWiring member(int id) {
+    return Invariant.checkPresent(memberOrNull(id), "a process");
+  }
+
+  public @Nullable MemberWiring memberOrNull(int id) {
+    SimulatedProcess process = node(id).processOrNull();
+    return process == null ? null : (MemberWiring) process.wiring();
+  }
+
+  /** Returns the members of the metadata quorum. */
+  List<Integer> voters() {
+    return voters;
   }
 
   /** Returns all machines on which processes run. */

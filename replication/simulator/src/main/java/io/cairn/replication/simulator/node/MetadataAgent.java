@@ -1,6 +1,8 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.cluster.Heartbeat;
+import io.cairn.replication.core.cluster.Usage;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -16,11 +18,13 @@ import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.simulator.world.Network;
+import io.cairn.replication.simulator.world.Shape;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +37,9 @@ final class MetadataAgent {
   private static final Release RELEASE = new Release("", 1, FeatureLevel.NEWEST);
   private static final long TICK_MILLIS = 50;
 
+  private static final Placement.Disk DISK = new Placement.Disk(1L << 40, 1L << 39);
+  private static final int USAGE_TICKS = 2;
+
   private final SimulatedProcess process;
   private final Cluster cluster;
   private final World world;
@@ -40,6 +47,8 @@ final class MetadataAgent {
   private final DiskHealth disk = new DiskHealth(TICK_MILLIS, DiskHealth.SICK_AFTER_MILLIS);
   private Registration.Standing standing = Registration.Standing.MAY_REGISTER;
   private @Nullable ClusterMetadata known;
+  private Usage usage = Usage.UNKNOWN;
+  private long ticks;
 
   MetadataAgent(SimulatedProcess process, Registration registration) {
     this.process = process;
@@ -122,33 +131,66 @@ final class MetadataAgent {
 
   void tick() {
     disk.tick(process.disk().delay.probedMillis(world));
+    if (ticks++ % USAGE_TICKS == 0) {
+      usage = measure();
+    }
   }
 
-  Wiring.Heartbeat heartbeat() {
-    boolean ready = process.isReady();
-    List<LogEnd> ends = new ArrayList<>();
+  /** A key stands for 16 MiB, and an operation for {@link Shape#loadScale} a second. */
+  private Usage measure() {
     Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
     for (RunningReplica replica : process.shards().replicas()) {
-      ReplicaStatus status = replica.status();
-      if (ready && replica.isRecovered()) {
+      if (replica.status().role() == Role.LEADER) {
+        long bytes = (long) replica.held.folder.store.entries().size() << 24;
+        long committed = replica.status().highWatermark();
+        Placement.ShardUsage before = usage.shards().get(replica.shard());
+        long load = before == null ? 0 : (committed - before.committed()) * world.shape.loadScale();
+        led.put(
+            replica.shard(), new Placement.ShardUsage(bytes, load, null, committed, bytes == 0));
+      }
+    }
+    return new Usage(DISK, false, false, led, Set.of());
+  }
+
+  Usage usage() {
+    return usage;
+  }
+
+  List<LogEnd> logEnds() {
+    List<LogEnd> ends = new ArrayList<>();
+    for (RunningReplica replica : process.shards().replicas()) {
+      if (process.isReady() && replica.isRecovered()) {
         ends.add(
             new LogEnd(
                 replica.shard(),
                 process.nodeId(),
                 replica.held.log.lastEpoch(),
-                status.durableEndOffset()));
-      }
-      if (status.role() == Role.LEADER) {
-        long bytes = (long) replica.held.folder.store.entries().size() << 24;
-        led.put(
-            replica.shard(),
-            new Placement.ShardUsage(bytes, 0, null, status.highWatermark(), bytes == 0));
+                replica.status().durableEndOffset()));
       }
     }
-    boolean full = ready && process.disk().space != LogSpace.AVAILABLE;
-    long version = known == null ? -1 : known.version();
-    DiskHealth.Report health = cluster.parts.diskReport(disk);
-    return new Wiring.Heartbeat(ready, full, health, ends, led, version);
+    return ends;
+  }
+
+  boolean isDiskFull() {
+    return process.isReady() && process.disk().space != LogSpace.AVAILABLE;
+  }
+
+  DiskHealth.Report diskHealth() {
+    return cluster.parts.diskReport(disk);
+  }
+
+  /** Returns a heartbeat for the {@link Authority}. Its version is -1 without metadata. */
+  Heartbeat heartbeat() {
+    return new Heartbeat(
+        process.isReady(),
+        false,
+        isDiskFull(),
+        logEnds(),
+        known == null ? -1 : known.version(),
+        List.of(),
+        List.of(),
+        usage,
+        diskHealth());
   }
 
   /** See {@link DiskHealth#excuseOrNull}. */
@@ -165,10 +207,6 @@ final class MetadataAgent {
 
   void hint(ProcessId gone) {
     toAuthority(() -> cluster.authority.onHint(process.nodeId(), gone));
-  }
-
-  void sayGoodbye() {
-    toAuthority(() -> cluster.authority.onLeaving(process.self()));
   }
 
   private void toAuthority(Runnable arrival) {

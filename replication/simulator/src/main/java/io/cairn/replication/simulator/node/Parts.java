@@ -14,7 +14,6 @@ import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
-import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.position.Cursor;
@@ -81,9 +80,9 @@ public class Parts {
     return true;
   }
 
-  /** See {@link StandAside#keepMajorityOrNull}. */
-  public @Nullable AlterIsr keepMajorityOrNull(StandAside standAside, AlterIsr change) {
-    return standAside.keepMajorityOrNull(change);
+  /** False if a leader's ISR is proposed without asking {@link StandAside#keepMajorityOrNull}. */
+  public boolean keepsMajority() {
+    return true;
   }
 
   /** Makes a snapshot for another node. */

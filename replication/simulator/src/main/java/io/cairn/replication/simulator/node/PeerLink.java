@@ -1,7 +1,10 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.simulator.world.Route;
 import io.cairn.replication.simulator.world.TcpConnection;
 import io.cairn.replication.simulator.world.World;
@@ -26,94 +29,127 @@ final class PeerLink {
   final int peer;
   final LinkMeter meter;
 
-  private final Cluster cluster;
+  private final MemberWiring owner;
   private final World world;
-  private final int self;
   private TcpConnection records;
   private TcpConnection heartbeats;
   private @Nullable TcpConnection attempt;
+
+  /** The process that has answered last. */
+  private @Nullable MemberWiring other;
+
   private boolean connected;
-  private boolean wasConnected;
   private long reconnectMicros;
 
-  PeerLink(Cluster cluster, int self, int peer) {
-    this.cluster = cluster;
-    this.self = self;
+  PeerLink(MemberWiring owner, int peer) {
+    this.owner = owner;
     this.peer = peer;
-    world = cluster.world;
+    world = owner.process.world;
     meter = new LinkMeter(peer);
     records = open(DEAD_MICROS);
     heartbeats = open(DEAD_MICROS);
   }
 
   private TcpConnection open(int timeoutMicros) {
-    return new TcpConnection(world, self, peer, Route.Port.PEER, timeoutMicros);
+    return new TcpConnection(world, owner.process.nodeId(), peer, Route.Port.PEER, timeoutMicros);
   }
 
-  void tick() {
-    meter.tick(1);
-    if (connected && (records.isBroken() || heartbeats.isBroken())) {
-      connected = false;
-      records.close();
-      heartbeats.close();
-      meter.onDisconnected();
-      reconnectMicros = world.nowMicros() + RECONNECT_MICROS;
-      cluster.member(self).onClosed(peer);
-      boolean isSilent =
-          world.network.route(self, peer).firewall(Route.Port.PEER) == Route.Firewall.DROP;
-      world.schedule(
-          isSilent ? KEEPALIVE_MICROS - DEAD_MICROS : 0, () -> cluster.member(peer).onClosed(self));
+  void maintain() {
+    if (connected && (records.isBroken() || heartbeats.isBroken() || !other().process.isUp())) {
+      disconnect(other());
     } else if (attempt != null && attempt.isBroken()) {
       attempt = null;
       reconnectMicros = world.nowMicros() + RECONNECT_MICROS;
-      cluster.member(self).suspect(peer);
+      owner.member.onUnreachable(peer);
     } else if (!connected && attempt == null && world.nowMicros() >= reconnectMicros) {
       TcpConnection greeting = open(GREETING_MICROS);
       attempt = greeting;
-      greeting.send(() -> greeting.reply(this::onGreeted));
+      greeting.send(
+          () -> {
+            MemberWiring listener = owner.process.cluster.memberOrNull(peer);
+            if (listener == null) {
+              greeting.close();
+            } else {
+              greeting.reply(() -> owner.process.run(() -> onGreeted(listener)));
+            }
+          });
     }
   }
 
-  private void onGreeted() {
+  private void disconnect(MemberWiring former) {
+    connected = false;
+    records.close();
+    heartbeats.close();
+    meter.onDisconnected();
+    reconnectMicros = world.nowMicros() + RECONNECT_MICROS;
+    onClosed(owner, former);
+    Route route = world.network.route(owner.process.nodeId(), peer);
+    boolean isSilent = route.firewall(Route.Port.PEER) == Route.Firewall.DROP;
+    former.process.schedule(
+        isSilent ? KEEPALIVE_MICROS - DEAD_MICROS : 0, () -> onClosed(former, owner));
+  }
+
+  private static void onClosed(MemberWiring end, MemberWiring lost) {
+    end.process.hear(new Input.PeerDisconnected(lost.process.self()));
+    end.member.onLost(lost.process.self());
+  }
+
+  private void onGreeted(MemberWiring listener) {
     attempt = null;
     records = open(DEAD_MICROS);
     heartbeats = open(DEAD_MICROS);
-    meter.onConnected(!wasConnected, cluster.parts.reportsLinks(peer));
+    meter.onConnected(other != listener, owner.process.cluster.parts.reportsLinks(peer));
+    other = listener;
     connected = true;
-    wasConnected = true;
-    cluster.member(self).onConnected(peer);
+    owner.process.hear(new Input.PeerConnected(listener.process.self()));
   }
 
-  void send(long bytes, Runnable arrival) {
+  private MemberWiring other() {
+    return Invariant.checkPresent(other, "a process has answered");
+  }
+
+  boolean isReplaced(ProcessId process) {
+    return other != null && !other.process.self().equals(process);
+  }
+
+  void send(long bytes, Consumer<MemberWiring> arrival) {
+    send(records, bytes, arrival);
+  }
+
+  /** The message waits while its receiver is paused, and is lost if that has ended. */
+  private void send(TcpConnection connection, long bytes, Consumer<MemberWiring> arrival) {
     if (connected) {
-      records.send(bytes, arrival);
+      MemberWiring receiver = other();
+      connection.send(bytes, () -> receiver.process.run(() -> arrival.accept(receiver)));
     }
   }
 
   void call(Consumer<Executor> request) {
     TcpConnection used = records;
-    send(0, () -> request.accept(used::reply));
+    send(0, receiver -> request.accept(answer -> used.reply(() -> owner.process.run(answer))));
   }
 
-  void sendHeartbeat(Runnable arrival) {
-    if (connected) {
-      heartbeats.send(arrival);
-    }
+  void sendHeartbeat(Consumer<MemberWiring> arrival) {
+    send(heartbeats, 0, arrival);
   }
 
-  /** Sends a probe, perhaps with this node's report, and a marker among the records. */
-  void probe(@Nullable LinkReport report) {
+  /** Sends a probe, perhaps with this node's report, and perhaps a marker among the records. */
+  void probe(@Nullable LinkReport report, boolean withMarker) {
     if (meter.maybeProbe()) {
       long sentMicros = world.nowMicros();
       TcpConnection used = heartbeats;
-      used.send(
-          () -> {
-            cluster.member(peer).onProbe(self, report);
-            used.reply(
-                () -> meter.onEcho(world.nowMicros() - sentMicros, used.takeRetransmitted()));
+      Runnable onEcho =
+          () -> meter.onEcho(world.nowMicros() - sentMicros, used.takeRetransmitted());
+      sendHeartbeat(
+          receiver -> {
+            receiver.links.to(owner.process.nodeId()).meter.onHeard();
+            if (report != null) {
+              receiver.member.onLinks(owner.process.self(), report);
+            }
+            used.reply(() -> owner.process.run(onEcho));
           });
     }
-    if (meter.maybeMark()) {
+    if (withMarker && meter.maybeMark()) {
       call(back -> back.execute(meter::onMarkerEcho));
     }
   }

@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.QuorumView;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.simulator.world.Route;
 import io.cairn.replication.simulator.world.TcpConnection;
@@ -14,6 +15,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * leadership transfer, with the timeouts that the product gives Ratis. Its calls travel to the
  * others' metadata ports. It has no disk, and an append carries the leader's whole log.
  */
-final class RaftMember {
+final class RaftMember implements QuorumView {
   private static final int NONE = NodeMetadata.NONE;
   private static final int ELECTION_MIN_MICROS = 600_000;
   private static final int ELECTION_MAX_MICROS = 2_500_000;
@@ -113,24 +116,48 @@ final class RaftMember {
     }
   }
 
-  boolean isController() {
+  @Override
+  public boolean isController() {
     return leader == self && committed.term == term;
   }
 
-  int controllerOrNone() {
+  @Override
+  public int controllerOrNone() {
     return leader;
   }
 
-  /** False if the member has not answered on its metadata port for seconds. */
-  boolean reaches(int member) {
-    return world.nowMicros() - peer(member).reachedMicros <= UNREACHED_MICROS;
+  @Override
+  public ClusterMetadata current() {
+    return committed.metadata == null ? ClusterMetadata.empty() : committed.metadata;
+  }
+
+  @Override
+  public List<Integer> memberIds() {
+    return cluster.voters();
+  }
+
+  @Override
+  public boolean isVoting() {
+    return true;
+  }
+
+  @Override
+  public Set<Integer> unreachedMembers() {
+    Set<Integer> unreached = new TreeSet<>();
+    for (Peer peer : peers) {
+      if (world.nowMicros() - peer.reachedMicros > UNREACHED_MICROS) {
+        unreached.add(peer.id);
+      }
+    }
+    return unreached;
   }
 
   private Peer peer(int id) {
     return peers.get(id < self ? id - 1 : id - 2);
   }
 
-  void standAside(boolean aside) {
+  @Override
+  public void standAside(boolean aside) {
     standsAside = aside;
   }
 
@@ -175,15 +202,20 @@ final class RaftMember {
           .get(0)
           .call(
               (other, back) -> {
-                if (other.leader != self || !other.campaign()) {
+                if (other.leader != self || !other.maybeCampaign()) {
                   back.reply(() -> handOver(successors.subList(1, successors.size())));
                 }
               });
     }
   }
 
+  @Override
+  public void campaign() {
+    maybeCampaign();
+  }
+
   /** Stands for election without a pre-vote. Returns false if this member leads or stands aside. */
-  boolean campaign() {
+  private boolean maybeCampaign() {
     if (standsAside || leader == self) {
       return false;
     }

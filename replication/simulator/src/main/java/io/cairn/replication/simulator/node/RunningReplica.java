@@ -2,7 +2,6 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.LogRecord;
@@ -211,6 +210,9 @@ public final class RunningReplica implements Effect.Handler {
 
   void step(Input input) {
     log(() -> "  " + Descriptions.input(input));
+    if (!(input instanceof Input.Tick)) {
+      process.wiring().onInput(input);
+    }
     checks.onInput(input);
     machine.step(input, effects::add);
     checks.onStepped();
@@ -265,11 +267,7 @@ public final class RunningReplica implements Effect.Handler {
   @Override
   public void onProposeIsr(Effect.ProposeIsr propose) {
     AlterIsr excused = process.agent().excuseOrNull(propose.change(), status());
-    AlterIsr change = excused == null ? null : process.wiring().amendOrNull(excused);
-    if (change != null) {
-      cluster.truth.shard(held.number).onProposal(change);
-      process.wiring().propose(chance.coin() ? change : new IsrBatch(List.of(change), List.of()));
-    }
+    process.wiring().proposeIsr(held.number, excused);
   }
 
   @Override

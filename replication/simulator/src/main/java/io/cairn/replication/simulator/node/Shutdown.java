@@ -30,7 +30,7 @@ public final class Shutdown {
     }
     underWay = true;
     handOver();
-    process.agent().sayGoodbye();
+    process.wiring().leave();
     process.schedule(process.chance.between(500, 30_000), () -> maybeClose(MAX_TRIES));
   }
 

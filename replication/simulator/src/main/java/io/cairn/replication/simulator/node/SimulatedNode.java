@@ -51,7 +51,11 @@ public final class SimulatedNode {
     this.id = id;
     place = id;
     disk = new NodeDisk(cluster);
-    clockRate = world.shape.has(Trait.LASTING_FAULT) ? 1000 : clockRate(world.chance);
+    // In the liveness mode a tick takes 50 ms of the monotonic clock, as in a real node.
+    clockRate =
+        world.shape.has(Trait.LASTING_FAULT)
+            ? (int) (1_000_000 / nanosPerMicro() + 1)
+            : clockRate(world.chance);
   }
 
   /** Makes a machine with a copy of another one's disk. */

@@ -53,10 +53,11 @@ public final class SimulatedProcess {
         new NodeBudget(
             world.shape.has(Trait.SMALL_HEAPS) ? smallLimits() : NodeBudget.Limits.of(options));
     agent =
-        new MetadataAgent(this, new Registration(self, disk.starts, world.shape.timeoutTicks()));
+        new MetadataAgent(
+            this, new Registration(self, disk.starts, world.shape.timeouts().failureTicks()));
     disk.starts.add(self.incarnation());
     wiring =
-        world.shape.has(Trait.LASTING_FAULT) ? new ClusterMember(this) : new CentralWiring(this);
+        world.shape.has(Trait.LASTING_FAULT) ? new MemberWiring(this) : new CentralWiring(this);
     shards = new Shards(this);
     shutdown = new Shutdown(this);
   }
@@ -134,7 +135,8 @@ public final class SimulatedProcess {
     world.schedule(afterMicros, () -> run(action));
   }
 
-  private void run(Runnable action) {
+  /** Runs an action now, or when a pause has ended. */
+  void run(Runnable action) {
     if (!up) {
       return;
     }

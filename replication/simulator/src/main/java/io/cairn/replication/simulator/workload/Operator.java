@@ -71,6 +71,9 @@ public final class Operator {
     set(ClusterSetting.MIN_INSYNC_REPLICAS, shape.minInsyncReplicas());
     set(ClusterSetting.READ_LEASE, shape.readLeaseMillis());
     set(ClusterSetting.REPLICATION_FACTOR, shape.replicas());
+    set(ClusterSetting.PLACEMENT_HOLD, shape.has(Trait.RESHAPING) ? 0 : 1);
+    // The liveness mode has the default, which outlasts its runs.
+    set(ClusterSetting.REPAIR_AFTER, shape.has(Trait.LASTING_FAULT) ? 0 : 2_000);
     return true;
   }
 
@@ -83,6 +86,7 @@ public final class Operator {
       maybeForce();
     }
     if (shape.has(Trait.RESHAPING)) {
+      set(ClusterSetting.MERGE_AFTER, shape.mergeAfterMillis());
       world.repeat(chance.between(500_000, 3_000_000), this::reshape);
     }
     if (shape.has(Trait.MERGING)) {
@@ -223,8 +227,14 @@ public final class Operator {
     }
   }
 
+  /** Lets the shards stay, although nobody uses them any more. */
+  public void endMerges() {
+    set(ClusterSetting.MERGE_AFTER, 0);
+  }
+
   /** Reverts only those of the operator's changes that could keep the run from finishing. */
   public void endFaults() {
+    endMerges();
     set(ClusterSetting.MIN_INSYNC_REPLICAS, 0);
     if (shape.nodes() == shape.replicas()) {
       cluster.authority.apply(new NodeChange.Leave(DRAINED_NODE, false));

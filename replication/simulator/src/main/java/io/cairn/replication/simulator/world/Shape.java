@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator.world;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import java.util.EnumSet;
 import java.util.List;
@@ -16,8 +17,8 @@ import java.util.Set;
  * @param nemesisMicros the longest time between two large faults
  * @param operatorMicros the longest time between two changes by the operator; 0 for no changes
  * @param maxStalenessMicros how old the data of a session read may be; 0 for any age
- * @param timeoutTicks a silent node counts as failed after this time
- * @param hintTicks the timeout for a node after a hint that it may have failed
+ * @param mergeAfterMillis the cluster's setting while there are faults
+ * @param loadScale the load that a node reports for each operation; 0 to report none
  * @param options the smallest limits of a process
  */
 public record Shape(
@@ -36,8 +37,9 @@ public record Shape(
     int minInsyncReplicas,
     int readLeaseMillis,
     int maxStalenessMicros,
-    int timeoutTicks,
-    int hintTicks,
+    Timeouts timeouts,
+    int mergeAfterMillis,
+    int loadScale,
     Faults faults,
     ReplicaOptions options) {
 
@@ -79,8 +81,9 @@ public record Shape(
         chance.perMille(300) ? chance.between(1, replicas) : chance.maybe(1, 1),
         readLeaseMillis(chance, traits),
         traits.contains(Trait.BOUNDED_STALENESS) ? chance.between(100_000, 900_000) : 0,
-        timeoutTicks,
-        chance.between(2, timeoutTicks),
+        new Timeouts(timeoutTicks, chance.between(2, timeoutTicks), chance.between(1, 4)),
+        mergeAfterMillis(chance, traits),
+        chance.perMille(330) ? 5_000 : 0,
         Faults.draw(chance, traits),
         options(chance, traits));
   }
@@ -107,8 +110,10 @@ public record Shape(
         /* minInsyncReplicas= */ 0,
         readLeaseMillis(chance, traits),
         /* maxStalenessMicros= */ 0,
-        /* timeoutTicks= */ 20,
-        /* hintTicks= */ 4,
+        // Only placement is hurried, so that it acts within the run.
+        new Timeouts(20, 4, 2),
+        mergeAfterMillis(chance, traits),
+        /* loadScale= */ 0,
         Faults.none(),
         scaledDefaults());
   }
@@ -143,6 +148,10 @@ public record Shape(
     return traits.contains(Trait.RESHAPING)
         ? chance.between(1_000_000, 6_000_000)
         : chance.between(100_000, 2_000_000);
+  }
+
+  private static int mergeAfterMillis(Chance chance, Set<Trait> traits) {
+    return chance.between(50, traits.contains(Trait.MERGING) ? 300 : 1_500);
   }
 
   private static int operatorMicros(Chance chance, Set<Trait> traits) {

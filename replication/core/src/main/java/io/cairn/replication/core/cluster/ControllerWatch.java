@@ -1,4 +1,4 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;

@@ -1,9 +1,9 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Tells the health probes whether this node is in contact with its cluster. A short loss of contact
@@ -13,8 +13,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Whether the node's own client port is reached must not count, because a probe may be what
  * opens that port. Thread-safe.
  */
-final class Contact {
-  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+public final class Contact {
 
   /** A condition that counts as true for a grace period after it has become false. */
   private static final class Condition {
@@ -28,7 +27,9 @@ final class Contact {
       }
       held = holds;
       hasEverHeld |= holds;
-      return !holds && (!hasEverHeld || nowNanos - endedNanos >= GRACE_NANOS);
+      return !holds
+          && (!hasEverHeld
+              || nowNanos - endedNanos >= Timeouts.nanos(Timeouts.CONTACT_GRACE_TICKS));
     }
   }
 
@@ -37,7 +38,7 @@ final class Contact {
   private final Condition controller = new Condition();
 
   /** Returns why the node can neither answer nor forward some calls; empty if it can. */
-  synchronized List<String> cutOffBecause(
+  public synchronized List<String> cutOffBecause(
       int self, LinkStatus links, ClusterMetadata metadata, long nowNanos) {
     // Only the end of a broken link that stands aside gives up its clients.
     boolean canForward = !links.aside().containsKey(self) || reachesLeaders(self, links, metadata);
@@ -60,7 +61,7 @@ final class Contact {
   }
 
   /** Returns why the node's metadata may be outdated; empty if it can be trusted. */
-  synchronized List<String> outdatedBecause(
+  public synchronized List<String> outdatedBecause(
       int self, LinkStatus links, ClusterMetadata metadata, long nowNanos) {
     boolean lacksController = controller.isLost(links.hearsController(), nowNanos);
     List<String> cutOff = cutOffBecause(self, links, metadata, nowNanos);

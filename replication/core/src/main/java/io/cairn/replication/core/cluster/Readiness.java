@@ -1,17 +1,16 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
-import io.cairn.node.shard.Shard;
-import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -23,21 +22,15 @@ import org.jspecify.annotations.Nullable;
  * Otherwise, starting the nodes one by one would block forever. Problems of other nodes do not
  * matter: one failure must not make all nodes unready.
  */
-final class Readiness {
-  static final String NOT_TAKEN_IN = "The cluster has not taken this node in yet.";
-  static final String NO_SHARDS = "The cluster has no shards yet.";
-
-  /** An idle shard confirms its followers' data only every 5 s, and that takes three rounds. */
-  private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(20);
+public final class Readiness {
+  public static final String NOT_TAKEN_IN = "The cluster has not taken this node in yet.";
+  public static final String NO_SHARDS = "The cluster has no shards yet.";
 
   private Readiness() {}
 
-  /** True if this node's replica has had all committed writes lately, and hears its leader. */
-  static boolean keepsUp(@Nullable Shards shards, int number) {
-    Shard shard = shards == null ? null : shards.openOrNull(number);
-    return shard != null
-        && !shard.status().isIsolated()
-        && shard.status().isFresh(FRESH_NANOS, System.nanoTime());
+  /** True if a replica has had all committed writes lately, and hears its leader. */
+  public static boolean keepsUp(ReplicaStatus status, long nowNanos) {
+    return !status.isIsolated() && status.isFresh(Timeouts.nanos(Timeouts.FRESH_TICKS), nowNanos);
   }
 
   /**
@@ -51,7 +44,7 @@ final class Readiness {
    * @param aside why this node should stand aside, or null
    * @param keepsUp tells whether this node's replica of a shard is close behind its leader
    */
-  static List<String> problems(
+  public static List<String> problems(
       ProcessId self,
       boolean isFounded,
       ClusterMetadata metadata,

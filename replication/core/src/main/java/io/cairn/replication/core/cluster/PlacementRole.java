@@ -1,8 +1,6 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
-import com.google.common.collect.Maps;
-import io.cairn.node.shard.Shards;
-import io.cairn.node.upkeep.Usage;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.IsrChange;
@@ -15,76 +13,56 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.placement.LeaderGathering;
 import io.cairn.replication.core.placement.Placement;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Consumer;
 
 /**
  * The controller's part in {@link Placement}: collects what the nodes report, tracks how long nodes
- * have been down, and asks it for a plan once a second. Used only by the cluster's thread.
+ * have been down, and asks it for a plan once a second.
  */
 final class PlacementRole {
-  private static final Logger LOG = LoggerFactory.getLogger(PlacementRole.class);
-  private static final long PERIOD_TICKS = 1_000 / Shards.TICK_MILLIS;
-  private static final long REPAIR_MILLIS = TimeUnit.MINUTES.toMillis(10);
-
-  private static final long MERGE_MILLIS = TimeUnit.HOURS.toMillis(1);
-
-  /**
-   * After a shard's election, its leadership is not moved for this many ticks. After a node has
-   * failed or a shard was split, none is moved for balance, because clients wait already.
-   */
-  private static final long REST_TICKS = 10_000 / Shards.TICK_MILLIS;
-
-  /**
-   * After leadership was moved to balance the nodes, it stays for this many ticks, because replicas
-   * may still be moving.
-   */
-  private static final long BALANCED_TICKS = 120_000 / Shards.TICK_MILLIS;
-
-  /** A feed's copy counts as advancing for this many ticks after it was reported. */
-  private static final long COPY_TICKS = 5_000 / Shards.TICK_MILLIS;
-
   /**
    * @param isChosen true if it took over from a healthy leader, and not by a plan
    */
   private record Led(int leader, long epoch, long sinceTick, boolean isChosen) {}
 
-  private final Map<Integer, Placement.Disk> disks = new HashMap<>();
-  private final Map<Integer, Placement.ShardUsage> shards = new HashMap<>();
-  private final Set<Integer> busy = new HashSet<>();
-  private final Set<Integer> saturated = new HashSet<>();
-  private final Set<Integer> distant = new HashSet<>();
+  private final Timeouts timeouts;
+  private final boolean gathersLeaders;
+  private final Consumer<String> log;
+  private final Map<Integer, Placement.Disk> disks = new TreeMap<>();
+  private final Map<Integer, Placement.ShardUsage> shards = new TreeMap<>();
+  private final Set<Integer> busy = new TreeSet<>();
+  private final Set<Integer> saturated = new TreeSet<>();
+  private final Set<Integer> distant = new TreeSet<>();
   private LeaderGathering gathering = new LeaderGathering();
-  private final Set<Integer> full = new HashSet<>();
-  private final Map<Integer, Long> awaySince = new HashMap<>();
+  private final Set<Integer> full = new TreeSet<>();
+  private final Map<Integer, Long> awaySince = new TreeMap<>();
 
   /** For each node that stands aside, the commits that it has to reach next, by shard. */
-  private final Map<Integer, Map<Integer, Placement.ShardUsage>> targets = new HashMap<>();
+  private final Map<Integer, Map<Integer, Placement.ShardUsage>> targets = new TreeMap<>();
 
-  private final Map<Integer, Led> leaders = new HashMap<>();
+  private final Map<Integer, Led> leaders = new TreeMap<>();
 
   /** By shard, the tick since which it has had no writes and almost no reads. */
-  private final Map<Integer, Long> unusedSince = new HashMap<>();
+  private final Map<Integer, Long> unusedSince = new TreeMap<>();
 
   /** By shard, the tick at which a change feed was last reported to copy its entries. */
-  private final Map<Integer, Long> copiedAt = new HashMap<>();
+  private final Map<Integer, Long> copiedAt = new TreeMap<>();
 
   /** Shards in which a lost node is being replaced. */
-  private final Set<Integer> repaired = new HashSet<>();
+  private final Set<Integer> repaired = new TreeSet<>();
 
   /** When the leader of each shard was last moved by this role. */
-  private final Map<Integer, Long> transferred = new HashMap<>();
+  private final Map<Integer, Long> transferred = new TreeMap<>();
 
   /** By shard, the leader that this role has proposed for the next epoch. */
-  private final Map<Integer, Integer> planned = new HashMap<>();
+  private final Map<Integer, Integer> planned = new TreeMap<>();
 
   private long now;
   private long lastPlan;
@@ -93,7 +71,13 @@ final class PlacementRole {
   /** The number of unanswered proposals. No new plan is made until their outcome is known. */
   private int unanswered;
 
-  private volatile Placement.Plan newest = Placement.Plan.NONE; // written by the cluster's thread
+  private volatile Placement.Plan newest = Placement.Plan.NONE; // read by any thread
+
+  PlacementRole(Timeouts timeouts, boolean gathersLeaders, Consumer<String> log) {
+    this.timeouts = timeouts;
+    this.gathersLeaders = gathersLeaders;
+    this.log = log;
+  }
 
   /** Returns the last plan, for its obstacles; an empty one unless this node is the controller. */
   Placement.Plan plan() {
@@ -170,7 +154,7 @@ final class PlacementRole {
    * other moves for as long as it is not cancelled.
    */
   void onFollowing(int nodeId, List<LogEnd> ends, ClusterMetadata metadata) {
-    Map<Integer, Long> reached = new HashMap<>();
+    Map<Integer, Long> reached = new TreeMap<>();
     ends.forEach(end -> reached.put(end.shard(), end.durableEndOffset()));
     Map<Integer, Placement.ShardUsage> target =
         targets.computeIfAbsent(nodeId, id -> Map.copyOf(shards));
@@ -201,14 +185,16 @@ final class PlacementRole {
     metadata.nodes().values().stream()
         .filter(NodeMetadata::alive)
         .forEach(node -> living.add(node.nodeId()));
-    if (now - lastPlan < PERIOD_TICKS || unanswered > 0 || !disks.keySet().containsAll(living)) {
+    if (now - lastPlan < timeouts.planTicks()
+        || unanswered > 0
+        || !disks.keySet().containsAll(living)) {
       return List.of();
     }
     LeaderGathering.Aim aim =
-        living.stream().anyMatch(distant::contains)
+        !gathersLeaders || living.stream().anyMatch(distant::contains)
             ? LeaderGathering.Aim.SPREAD
             : gathering.next(
-                (now - lastPlan) * Shards.TICK_MILLIS, metadata, shards, saturated, busy);
+                (now - lastPlan) * 1_000 / timeouts.planTicks(), metadata, shards, saturated, busy);
     lastPlan = now;
     Placement.Plan plan =
         Placement.next(
@@ -218,12 +204,13 @@ final class PlacementRole {
                 shards,
                 busy,
                 full,
-                longerThan(ClusterSetting.REPAIR_AFTER, REPAIR_MILLIS, awaySince, metadata),
+                longerThan(
+                    ClusterSetting.REPAIR_AFTER, Timeouts.REPAIR_AFTER_TICKS, awaySince, metadata),
                 repaired,
                 restless(),
                 mergeable(metadata),
                 aim,
-                Maps.filterValues(leaders, Led::isChosen).keySet()));
+                chosen()));
     plan.changes().forEach(change -> tell(change, metadata));
     if (aim == LeaderGathering.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small
@@ -271,15 +258,15 @@ final class PlacementRole {
    * Returns the nodes or shards whose tick in {@code since} is at least as old as the duration in
    * {@code setting}.
    *
-   * @param defaultMillis used if the setting is 0
+   * @param defaultTicks used if the setting is 0
    */
   private Set<Integer> longerThan(
       ClusterSetting setting,
-      long defaultMillis,
+      long defaultTicks,
       Map<Integer, Long> since,
       ClusterMetadata metadata) {
     int set = metadata.settings().get(setting);
-    long ticks = (set == 0 ? defaultMillis : set) / Shards.TICK_MILLIS;
+    long ticks = set == 0 ? defaultTicks : set / Timeouts.TICK_MILLIS;
     Set<Integer> longer = new TreeSet<>();
     since.forEach(
         (number, start) -> {
@@ -296,8 +283,8 @@ final class PlacementRole {
    */
   private Set<Integer> mergeable(ClusterMetadata metadata) {
     Set<Integer> unused =
-        longerThan(ClusterSetting.MERGE_AFTER, MERGE_MILLIS, unusedSince, metadata);
-    copiedAt.values().removeIf(at -> now - at >= COPY_TICKS);
+        longerThan(ClusterSetting.MERGE_AFTER, Timeouts.MERGE_AFTER_TICKS, unusedSince, metadata);
+    copiedAt.values().removeIf(at -> now - at >= Timeouts.FEED_COPY_TICKS);
     List<ShardMetadata> inOrder = metadata.shardsByKey();
     for (int i = 0; i < inOrder.size(); i++) {
       if (copiedAt.containsKey(inOrder.get(i).shard())) {
@@ -319,15 +306,21 @@ final class PlacementRole {
             && !full.contains(before.leader);
   }
 
+  private Set<Integer> chosen() {
+    Map<Integer, Led> chosen = new TreeMap<>(leaders);
+    chosen.values().removeIf(led -> !led.isChosen);
+    return chosen.keySet();
+  }
+
   private Set<Integer> restless() {
     Set<Integer> restless = new TreeSet<>();
     leaders.forEach(
         (shard, led) -> {
-          if (now - Math.max(led.sinceTick, disturbedAt) < REST_TICKS) {
+          if (now - Math.max(led.sinceTick, disturbedAt) < timeouts.settleTicks()) {
             restless.add(shard);
           }
         });
-    transferred.values().removeIf(at -> now - at >= BALANCED_TICKS);
+    transferred.values().removeIf(at -> now - at >= timeouts.balancedTicks());
     restless.addAll(transferred.keySet());
     return restless;
   }
@@ -337,35 +330,36 @@ final class PlacementRole {
       if (awaySince.containsKey(add.removing())) {
         repaired.add(add.shard());
       }
-      LOG.info(
-          "Shard {}: node {} gets a replica{}",
+      log(
+          "Shard %s: node %s gets a replica%s",
           add.shard(),
           add.adding(),
           add.removing() == NodeMetadata.NONE ? "" : " in place of node " + add.removing());
     } else if (change instanceof ReplicaChange.RemoveReplica remove) {
-      LOG.info("Shard {}: node {} is to lose its replica", remove.shard(), remove.removing());
+      log("Shard %s: node %s is to lose its replica", remove.shard(), remove.removing());
     } else if (change instanceof IsrChange.Transfer transfer) {
       transferred.put(transfer.shard(), now);
       planned.put(transfer.shard(), transfer.target());
-      LOG.info(
-          "Shard {}: node {} is to lead instead of node {}",
-          transfer.shard(),
-          transfer.target(),
-          leaderOf(metadata, transfer.shard()));
+      log(
+          "Shard %s: node %s is to lead instead of node %s",
+          transfer.shard(), transfer.target(), leaderOf(metadata, transfer.shard()));
     } else if (change instanceof SplitChange.PlanSplit split) {
-      LOG.info(
-          "Shard {} keeps node {} busy, and is to be divided",
-          split.shard(),
-          leaderOf(metadata, split.shard()));
+      log(
+          "Shard %s keeps node %s busy, and is to be divided",
+          split.shard(), leaderOf(metadata, split.shard()));
     } else if (change instanceof MergeChange.PlanMerge merge && merge.plan() != null) {
       unusedSince.remove(merge.shard()); // a failed merge waits the full time again
-      LOG.info(
-          "Shard {} is small and not used, and is to be merged into shard {}",
-          merge.shard(),
-          merge.plan().into());
+      log(
+          "Shard %s is small and not used, and is to be merged into shard %s",
+          merge.shard(), merge.plan().into());
     } else {
-      LOG.info("The controller proposes {}", change);
+      log("The controller proposes %s", change);
     }
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // this module has no annotations of Error Prone
+  private void log(String format, Object... values) {
+    log.accept(String.format(Locale.ROOT, format, values));
   }
 
   private static int leaderOf(ClusterMetadata metadata, int shard) {

@@ -1,8 +1,8 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.node.upkeep.Usage;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
@@ -39,7 +39,7 @@ class PlacementRoleTest {
   private int crowded;
   private long capacity = CAPACITY;
 
-  private final PlacementRole role = new PlacementRole();
+  private final PlacementRole role = new PlacementRole(Timeouts.of(SECOND_TICKS), true, line -> {});
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
   /** Each of three nodes has led two quiet shards for a long time. */
@@ -285,9 +285,7 @@ class PlacementRoleTest {
             List.of(),
             List.of(),
             usage,
-            MetadataDigests.Digest.NONE,
-            DiskHealth.Report.WELL,
-            null),
+            DiskHealth.Report.WELL),
         metadata);
   }
 

@@ -1,5 +1,6 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.IsrBatch;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import java.util.List;
@@ -10,11 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Batches the ISR proposals of this node's leaders. A batch is sent when the earlier ones are
- * answered, or after {@link #BATCH_TICKS}. Used only by the cluster's thread.
+ * answered, or after {@link Timeouts#ISR_BATCH_TICKS}.
  */
 final class IsrProposals {
-
-  private static final int BATCH_TICKS = 5;
 
   private final BiConsumer<IsrBatch, Runnable> quorum;
 
@@ -42,7 +41,7 @@ final class IsrProposals {
   }
 
   void tick() {
-    if (++ticksSinceBatch >= BATCH_TICKS) {
+    if (++ticksSinceBatch >= Timeouts.ISR_BATCH_TICKS) {
       maybeSend();
     }
   }

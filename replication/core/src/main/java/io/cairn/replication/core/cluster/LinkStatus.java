@@ -1,4 +1,4 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.link.LinkReport.Stalls;
@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
  * @param reports the recent report of each node that is heard, this one included
  * @param aside the running nodes that stand aside
  * @param closed the nodes that lead nothing because nobody reaches their client port
- * @param metadataPorts by member of the metadata quorum
  * @param hearsController true if this node is the controller, or has heard it in the last seconds
  * @param reachesMajority true if this node reaches a majority of the members, counting itself
  * @param measuredNanos the time of the measurements, on the monotonic clock
@@ -24,18 +23,17 @@ public record LinkStatus(
     Map<Integer, LinkReport> reports,
     Map<Integer, StandAside.Reason> aside,
     Set<Integer> closed,
-    Map<Integer, Integer> metadataPorts,
     boolean hearsController,
     boolean reachesMajority,
     long measuredNanos) {
 
   /** The status of a standalone node. */
   public static final LinkStatus ALONE =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true, 0);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), true, true, 0);
 
   /** The status of a node that has not measured its links yet. */
   public static final LinkStatus UNKNOWN =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false, 0);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), false, false, 0);
 
   /**
    * Returns the stalls of this node. Right after a pause, a caller may get here before the thread

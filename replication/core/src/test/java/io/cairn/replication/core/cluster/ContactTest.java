@@ -1,4 +1,4 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,11 +16,11 @@ class ContactTest {
   private static final ClusterMetadata METADATA =
       ReadinessTest.metadata(true, ReadinessTest.shard(2, 2, 3));
   private static final LinkStatus WELL =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), true, true, 0);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), true, true, 0);
   private static final LinkStatus ELECTING =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, true, 0);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), false, true, 0);
   private static final LinkStatus ISOLATED =
-      new LinkStatus(Map.of(), Map.of(), Set.of(), Map.of(), false, false, 0);
+      new LinkStatus(Map.of(), Map.of(), Set.of(), false, false, 0);
 
   private final Contact contact = new Contact();
 
@@ -67,7 +67,6 @@ class ContactTest {
             Map.of(2, report, 3, report),
             Map.of(1, StandAside.Reason.BROKEN_LINK),
             Set.of(1),
-            Map.of(),
             true,
             true,
             0);
@@ -81,7 +80,6 @@ class ContactTest {
         Map.of(1, new LinkReport(List.of(link), 0)),
         Map.of(aside, StandAside.Reason.BROKEN_LINK),
         Set.of(),
-        Map.of(),
         true,
         true,
         0);

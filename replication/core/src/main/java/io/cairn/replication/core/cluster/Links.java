@@ -1,18 +1,14 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
-import io.cairn.node.config.NodeConfig;
-import io.cairn.node.peer.PeerNetwork;
-import io.cairn.node.shard.Rest;
-import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.link.LinkReport.Stalls;
 import io.cairn.replication.core.link.LinkView;
 import io.cairn.replication.core.link.StallMeter;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
-import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.QuorumView;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
 import java.util.Map;
@@ -22,38 +18,24 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Probes this node's links, exchanges the reports with the other nodes, and passes all of them to
- * {@link StandAside}. Used only by the cluster's thread.
+ * {@link StandAside}.
  */
 final class Links {
-
-  private static final Logger LOG = LoggerFactory.getLogger(Links.class);
-
-  /** The controller counts as heard for this many failure timeouts, which outlasts a failover. */
-  private static final int CONTROLLER_TIMEOUTS = 3;
-
-  private static final int LEAST_CONTROLLER_TICKS = 60;
 
   /** The rate of sent bytes is a moving average over about this time. */
   private static final long RATE_MILLIS = 2_000;
 
-  private static final int CLIENT_PORT_TICKS = 20;
-  private static final int CLIENT_PORT_TICKS_AT_REST = 60;
-
-  /** Long enough for TCP to repeat a lost SYN. */
-  private static final long CLIENT_PORT_MILLIS = 1_200;
-
-  private final ProcessId process;
+  private final ClusterMember.Setup setup;
   private final int self;
-  private final NodeConfig.Cluster config;
-  private final PeerNetwork network;
-  private final MetadataQuorum quorum;
   private final StandAside standAside;
-  private final Rest rest;
+  private final Hearsay hearsay;
+  private final QuorumView quorum;
+  private final Idleness idleness;
+  private final ClusterHost host;
+  private final LinkHost network;
   private final StallMeter stallMeter = new StallMeter();
 
   private LinkReport sent = new LinkReport(List.of(), 0);
@@ -73,19 +55,20 @@ final class Links {
   private volatile LinkStatus status = LinkStatus.UNKNOWN;
 
   Links(
-      ProcessId process,
-      NodeConfig.Cluster config,
-      PeerNetwork network,
-      MetadataQuorum quorum,
+      ClusterMember.Setup setup,
       StandAside standAside,
-      Rest rest) {
-    this.process = process;
-    self = process.nodeId();
-    this.config = config;
-    this.network = network;
-    this.quorum = quorum;
+      Hearsay hearsay,
+      Idleness idleness,
+      ClusterHost host,
+      LinkHost network) {
+    this.setup = setup;
+    self = setup.self().nodeId();
     this.standAside = standAside;
-    this.rest = rest;
+    this.hearsay = hearsay;
+    quorum = hearsay.quorum;
+    this.idleness = idleness;
+    this.host = host;
+    this.network = network;
   }
 
   /** Any thread may call it. */
@@ -94,9 +77,8 @@ final class Links {
   }
 
   void onHeartbeat(int nodeId) {
-    if (nodeId == quorum.controllerOrNone()) {
-      hearsControllerUntil =
-          now + Math.max(LEAST_CONTROLLER_TICKS, CONTROLLER_TIMEOUTS * standAside.timeoutTicks());
+    if (nodeId == hearsay.controllerOrNone()) {
+      hearsControllerUntil = now + Timeouts.controllerHeardTicks(standAside.timeoutTicks());
     }
   }
 
@@ -112,13 +94,13 @@ final class Links {
    * @param ticks the time that has passed, without pauses of this process
    */
   void tick(int ticks, ClusterMetadata metadata) {
-    long nowNanos = System.nanoTime();
-    long dueNanos = tickedNanos + TimeUnit.MILLISECONDS.toNanos(ticks * Shards.TICK_MILLIS);
+    long nowNanos = host.nanos();
+    long dueNanos = tickedNanos + Timeouts.nanos(ticks);
     lateNanos = now == 0 ? 0 : Math.max(lateNanos, nowNanos - dueNanos);
     tickedNanos = nowNanos;
     now += ticks;
     int elapsed = (int) (now - probedAt);
-    if (elapsed < Heartbeats.TICKS_PER_HEARTBEAT) {
+    if (elapsed < Timeouts.HEARTBEAT_TICKS) {
       network.probeLossyLinks();
       return;
     }
@@ -127,24 +109,24 @@ final class Links {
     network.tick(elapsed);
     nodes = metadata.nodes();
     maybeCheckClientPorts();
-    long expected = sentBytesPerSecond * elapsed * Shards.TICK_MILLIS;
+    long expected = sentBytesPerSecond * elapsed * Timeouts.TICK_MILLIS;
     sentBytesPerSecond += Math.floorDiv(1_000 * network.takeSentBytes() - expected, RATE_MILLIS);
 
     LinkReport own = measure();
     boolean hasNews = own.hasNewsSince(sent);
     if (hasNews) {
-      rest.disturb();
+      idleness.disturb();
     }
-    if (hasNews || now - reportedAt >= LinkView.TICKS_PER_REPORT) {
+    if (hasNews || now - reportedAt >= Timeouts.REPORT_TICKS) {
       reportedAt = now;
       sent = own;
-      network.probe(own, !rest.isResting());
-    } else if (!rest.isResting()) {
+      network.probe(own, !idleness.isResting());
+    } else if (!idleness.isResting()) {
       network.probe(null, true);
     }
 
     List<Integer> members = members();
-    standAside.tick(elapsed, new StandAside.Quorum(quorum.controllerOrNone(), members));
+    standAside.tick(elapsed, new StandAside.Quorum(hearsay.controllerOrNone(), members));
     onHeartbeat(self);
     publish(own, members, metadata);
   }
@@ -153,25 +135,26 @@ final class Links {
     long waitNanos = Math.max(lateNanos, network.takeLoopWaitNanos());
     stalls = stallMeter.onWait(TimeUnit.NANOSECONDS.toMillis(tickedNanos), waitNanos / 1_000);
     long lateMillis = TimeUnit.NANOSECONDS.toMillis(lateNanos);
-    if (lateMillis >= standAside.timeoutTicks() * Shards.TICK_MILLIS) {
-      LOG.info("This node was paused for {} ms", lateMillis);
+    if (lateMillis >= (long) standAside.timeoutTicks() * Timeouts.TICK_MILLIS) {
+      host.info("This node was paused for " + lateMillis + " ms");
     }
     lateNanos = 0;
   }
 
   private void maybeCheckClientPorts() {
-    if (now - portsCheckedAt < (rest.isResting() ? CLIENT_PORT_TICKS_AT_REST : CLIENT_PORT_TICKS)) {
+    if (now - portsCheckedAt
+        < (idleness.isResting()
+            ? Timeouts.CLIENT_PORT_AT_REST_TICKS
+            : Timeouts.CLIENT_PORT_TICKS)) {
       return;
     }
     List<LinkReport.Link> reached =
         sent.links().stream().filter(link -> link.state() != LinkReport.State.UNREACHABLE).toList();
     long roundTripMillis =
         reached.stream().mapToLong(link -> link.roundTripMicros() / 1_000).max().orElse(0);
-    if (network
-        .clientPorts()
-        .maybeCheck(
-            reached.stream().map(this::clientAddress).toList(),
-            CLIENT_PORT_MILLIS + 2 * roundTripMillis)) {
+    if (network.maybeCheckClientPorts(
+        reached.stream().map(this::clientAddress).toList(),
+        Timeouts.CLIENT_PORT_WAIT_MILLIS + 2 * roundTripMillis)) {
       portsCheckedAt = now;
     }
   }
@@ -191,21 +174,19 @@ final class Links {
             .stream()
             .map(
                 link ->
-                    network.clientPorts().isClosed(clientAddress(link))
+                    network.isClientPortClosed(clientAddress(link))
                         ? link.withClosedClientPort()
                         : link)
             .toList();
     LinkReport own =
-        new LinkReport(links, quorum.isVoting(), config.distant(), sentBytesPerSecond, stalls);
+        new LinkReport(links, quorum.isVoting(), setup.distant(), sentBytesPerSecond, stalls);
     view.onReport(self, own);
     return own;
   }
 
   private List<Integer> members() {
     List<Integer> agreed = quorum.memberIds();
-    return agreed.isEmpty()
-        ? config.members().stream().map(NodeConfig.Member::nodeId).toList()
-        : agreed;
+    return agreed.isEmpty() ? setup.members() : agreed;
   }
 
   private void publish(LinkReport own, List<Integer> members, ClusterMetadata metadata) {
@@ -218,17 +199,16 @@ final class Links {
       if (reason != null && runs(node)) {
         aside.put(nodeId, reason);
         if (reason != before) {
-          LOG.warn(
-              "Node {} stands aside, because {}",
-              nodeId,
-              words(reason, view.reports().get(nodeId)));
+          host.warn(
+              "Node "
+                  + nodeId
+                  + " stands aside, because "
+                  + words(reason, view.reports().get(nodeId)));
         }
       } else if (reason == null && before != null) {
-        LOG.info("Node {} may take part again", nodeId);
+        host.info("Node " + nodeId + " may take part again");
       }
     }
-    Map<Integer, Integer> ports = network.metadataPorts();
-    config.members().forEach(member -> ports.putIfAbsent(member.nodeId(), member.metadataPort()));
     long reached =
         own.links().stream()
             .filter(link -> link.state() != LinkReport.State.UNREACHABLE)
@@ -240,7 +220,6 @@ final class Links {
             view.reports(),
             aside,
             closedToClients(),
-            ports,
             now < hearsControllerUntil,
             reachesMajority,
             tickedNanos);
@@ -251,7 +230,7 @@ final class Links {
     closed.removeIf(nodeId -> !standAside.isClosedToClients(nodeId));
     for (int nodeId : closed) {
       if (!status.closed().contains(nodeId)) {
-        LOG.info("Node {} leads no shards until other nodes reach its client port", nodeId);
+        host.info("Node " + nodeId + " leads no shards until other nodes reach its client port");
       }
     }
     return closed;
@@ -259,7 +238,7 @@ final class Links {
 
   private boolean runs(NodeMetadata node) {
     return node.nodeId() == self
-        ? node.process().equals(process)
+        ? node.process().equals(setup.self())
         : standAside.isKnownToRun(node.nodeId()) && !network.isReplaced(node.process());
   }
 

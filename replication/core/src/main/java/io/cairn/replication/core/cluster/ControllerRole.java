@@ -1,7 +1,6 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
-import io.cairn.node.shard.Shards;
-import io.cairn.node.thread.FailStop;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FailureDetector;
@@ -9,58 +8,38 @@ import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.LevelRise;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.StandAside;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * This node in the role of the controller, which decides which nodes have failed, creates the first
  * shards, and raises the feature level after an upgrade. Every node tracks the heartbeats that it
  * receives, so that it can take over, but decides only while it is the controller.
  *
- * <p>Used only by the cluster's thread.
+ * <p>One thread.
  */
-final class ControllerRole {
-  private static final Logger LOG = LoggerFactory.getLogger(ControllerRole.class);
-
-  /**
-   * The shorter failure timeout for a process that another node cannot reach. It leaves time for a
-   * heartbeat in transit to arrive.
-   */
-  private static final int HINT_TICKS = 4;
-
-  /** 24 hours, in which an operator can still go back to the older version. */
-  private static final long LEVEL_TICKS = TimeUnit.HOURS.toMillis(24) / Shards.TICK_MILLIS;
-
-  private static final long LEVEL_AGAIN_TICKS = 5_000 / Shards.TICK_MILLIS;
-  private static final int CAMPAIGN_AGAIN_TICKS = 60;
-
+public final class ControllerRole {
   private final int self;
   private final List<Integer> members;
-  private final MetadataQuorum quorum;
-  private final BiConsumer<MetadataChange, Consumer<@Nullable ChangeResult>> proposals;
-  private final FailStop failStop;
   private final boolean isAlone;
+  private final Hearsay hearsay;
+  private final ControllerHost host;
   private final FailureDetector detector;
   private final ControllerWatch watch;
-  private final PlacementRole placement = new PlacementRole();
-  private final LevelRise levelRise = new LevelRise(LEVEL_TICKS, LEVEL_AGAIN_TICKS);
-  private volatile long ticksUntilLevelRises = LevelRise.NEVER; // written by the cluster's thread
-  private final Map<Integer, Map<Integer, LogEnd>> logEnds = new HashMap<>();
-  private final Map<Integer, List<Key>> firstStarts = new HashMap<>();
+  private final PlacementRole placement;
+  private final LevelRise levelRise =
+      new LevelRise(Timeouts.LEVEL_RISE_TICKS, Timeouts.LEVEL_AGAIN_TICKS);
+  private volatile long ticksUntilLevelRises = LevelRise.NEVER; // read by any thread
+  private final Map<Integer, Map<Integer, LogEnd>> logEnds = new TreeMap<>();
+  private final Map<Integer, List<Key>> firstStarts = new TreeMap<>();
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private boolean wasController;
@@ -71,30 +50,26 @@ final class ControllerRole {
 
   /**
    * @param members ids of the configured members of the metadata quorum, which hold the shards at
-   *     first
-   * @param timeoutTicks silence after which a node counts as failed
-   * @param proposals proposes a change, and passes on the result, or null if there was none
-   * @param isAlone true for a standalone node, which is always the controller
+   *     first; empty for a standalone node, which is always the controller
    */
-  ControllerRole(
+  public ControllerRole(
       int self,
       List<Integer> members,
-      int timeoutTicks,
-      MetadataQuorum quorum,
-      BiConsumer<MetadataChange, Consumer<@Nullable ChangeResult>> proposals,
-      FailStop failStop,
-      boolean isAlone) {
+      Timeouts timeouts,
+      boolean gathersLeaders,
+      Hearsay hearsay,
+      ControllerHost host) {
     this.self = self;
-    this.members = members;
-    this.quorum = quorum;
-    this.proposals = proposals;
-    this.failStop = failStop;
-    this.isAlone = isAlone;
-    detector = new FailureDetector(timeoutTicks, Math.min(HINT_TICKS, timeoutTicks));
-    watch = new ControllerWatch(self, timeoutTicks);
+    isAlone = members.isEmpty();
+    this.members = isAlone ? List.of(self) : members;
+    this.hearsay = hearsay;
+    this.host = host;
+    detector = new FailureDetector(timeouts.failureTicks(), timeouts.hintTicks());
+    watch = new ControllerWatch(self, timeouts.failureTicks());
+    placement = new PlacementRole(timeouts, gathersLeaders, host::info);
   }
 
-  void onMetadata(ClusterMetadata newer) {
+  public void onMetadata(ClusterMetadata newer) {
     metadata = newer;
     detector.onMetadata(newer);
     watch.onPatience(newer.patience());
@@ -105,16 +80,16 @@ final class ControllerRole {
    * Returns the ticks until the feature level rises automatically, or {@link LevelRise#NEVER}. Any
    * thread.
    */
-  long ticksUntilLevelRises() {
+  public long ticksUntilLevelRises() {
     return ticksUntilLevelRises;
   }
 
   /** See {@link PlacementRole#plan}. Any thread. */
-  Placement.Plan placementPlan() {
+  public Placement.Plan placementPlan() {
     return placement.plan();
   }
 
-  StandAside standAside() {
+  public StandAside standAside() {
     return detector.standAside();
   }
 
@@ -141,7 +116,7 @@ final class ControllerRole {
   }
 
   /** Handles what a process, which may be this one, reports about itself. */
-  void onReport(ProcessId from, Heartbeat heartbeat) {
+  public void onReport(ProcessId from, Heartbeat heartbeat) {
     List<LogEnd> ends = heartbeat.logEnds();
     detector.onHeartbeat(
         from.nodeId(),
@@ -152,7 +127,7 @@ final class ControllerRole {
         heartbeat.knownVersion());
     detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), heartbeat.diskFull());
     if (metadata.shards().isEmpty()) {
-      Map<Integer, LogEnd> byShard = logEnds.computeIfAbsent(from.nodeId(), id -> new HashMap<>());
+      Map<Integer, LogEnd> byShard = logEnds.computeIfAbsent(from.nodeId(), id -> new TreeMap<>());
       ends.forEach(end -> byShard.put(end.shard(), end));
       firstStarts.put(from.nodeId(), heartbeat.firstStarts());
     }
@@ -170,16 +145,16 @@ final class ControllerRole {
       placement.avoidAsLeader(from.nodeId());
     }
     if (from.nodeId() == self) {
-      quorum.standAside(standAside().yieldsControl(self));
+      hearsay.quorum.standAside(standAside().yieldsControl(self));
     }
   }
 
-  void onLeaving(ProcessId process) {
+  public void onLeaving(ProcessId process) {
     detector.onLeaving(process.nodeId(), process.storeId(), process.incarnation());
   }
 
   /** Handles a node's report that another process may have failed. */
-  void onHint(int from, ProcessId suspect) {
+  public void onHint(int from, ProcessId suspect) {
     detector.onHint(from, suspect.nodeId(), suspect.storeId(), suspect.incarnation());
   }
 
@@ -188,7 +163,7 @@ final class ControllerRole {
    * returns {@link NodeMetadata#NONE}.
    */
   int lostControllerOrNone(int elapsedTicks) {
-    int controller = quorum.controllerOrNone();
+    int controller = hearsay.controllerOrNone();
     return watch.isLost(controller, elapsedTicks) ? controller : NodeMetadata.NONE;
   }
 
@@ -197,14 +172,15 @@ final class ControllerRole {
    * The metadata quorum's own election timeout is longer.
    */
   void maybeCampaign() {
-    int controller = quorum.controllerOrNone();
-    boolean candidate = detector.candidateOrNone(controller, quorum.memberIds()) == self;
+    int controller = hearsay.controllerOrNone();
+    boolean candidate = detector.candidateOrNone(controller, hearsay.quorum.memberIds()) == self;
     if (!candidate) {
       campaignTicks = 0;
     } else if (campaignTicks == 0) {
-      LOG.info("The others have lost the controller, node {}: this one takes over", controller);
-      campaignTicks = CAMPAIGN_AGAIN_TICKS;
-      quorum.campaign();
+      host.info(
+          "The others have lost the controller, node " + controller + ": this one takes over");
+      campaignTicks = Timeouts.CAMPAIGN_AGAIN_TICKS;
+      hearsay.quorum.campaign();
     }
   }
 
@@ -213,11 +189,11 @@ final class ControllerRole {
    *
    * @param elapsedTicks 0 when no time has passed but something else has changed
    */
-  void decide(int elapsedTicks) {
-    boolean controller = quorum.isController();
+  public void decide(int elapsedTicks) {
+    boolean controller = hearsay.isController();
     if (controller && !wasController) {
       if (!isAlone) {
-        LOG.info("This node is the controller");
+        host.info("This node is the controller");
       }
       detector.onController(metadata);
       placement.reset();
@@ -229,7 +205,7 @@ final class ControllerRole {
     if (elapsedTicks > 0) {
       detector.sickDisks().tick();
       campaignTicks = Math.max(0, campaignTicks - 1);
-      if (standAside().isCutOff(quorum.controllerOrNone())) {
+      if (standAside().isCutOff(hearsay.controllerOrNone())) {
         maybeCampaign();
       }
     }
@@ -239,20 +215,23 @@ final class ControllerRole {
       return;
     }
     if (raise != null) {
-      proposals.accept(raise, result -> {});
+      host.propose(raise, result -> {});
     }
     if (elapsedTicks > 0) {
       for (MetadataChange change : detector.tick(elapsedTicks)) {
-        LOG.debug("The controller proposes {}", change);
-        proposals.accept(change, result -> {});
+
+        host.propose(change, result -> {});
       }
       if (!isAlone) {
-        placement
-            .tick(elapsedTicks, metadata)
-            .forEach(change -> proposals.accept(change, this::onPlaced));
+        place(elapsedTicks);
       }
     }
     maybeCreateShards();
+  }
+
+  /** Advances the time of placement alone, and proposes its changes. Only on the controller. */
+  public void place(int elapsedTicks) {
+    placement.tick(elapsedTicks, metadata).forEach(change -> host.propose(change, this::onPlaced));
   }
 
   /**
@@ -262,7 +241,7 @@ final class ControllerRole {
   private void onPlaced(@Nullable ChangeResult result) {
     placement.onAnswer();
     if (result instanceof ChangeResult.Refused refused) {
-      LOG.info("No replica or leader is moved: {}", refused.sentence());
+      host.info("No replica or leader is moved: " + refused.sentence());
     }
   }
 
@@ -281,15 +260,15 @@ final class ControllerRole {
     try {
       change = FirstShards.create(members, self, logEnds, firstStarts);
     } catch (IllegalStateException impossible) {
-      failStop.fail("The cluster cannot be made", impossible);
+      host.fail("The cluster cannot be made", impossible);
       return;
     }
-    proposals.accept(
+    host.propose(
         change,
         result -> {
           creating = false;
           if (result instanceof ChangeResult.Refused refused) {
-            LOG.warn("The cluster's shards cannot be created: {}", refused.sentence());
+            host.warn("The cluster's shards cannot be created: " + refused.sentence());
           }
         });
   }

@@ -1,4 +1,4 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;

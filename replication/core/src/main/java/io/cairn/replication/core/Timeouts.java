@@ -1,0 +1,182 @@
+package io.cairn.replication.core;
+
+/**
+ * The periods and timeouts by which nodes watch each other and the controller acts, in ticks of 50
+ * ms. The relations on which they rely are checked when the class is loaded.
+ *
+ * @param failureTicks the silence after which a process counts as failed
+ * @param hintTicks the shorter timeout for a process that another node cannot reach
+ * @param planTicks the time between two plans of placement. Its waits are multiples of this, so
+ *     that the simulator can shorten them all together.
+ */
+public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
+  public static final int TICK_MILLIS = 50;
+
+  private static final int SECOND = 1_000 / TICK_MILLIS;
+
+  // Heartbeats
+
+  /** The period of heartbeats to and from the controller, and of the probes of a link. */
+  public static final int HEARTBEAT_TICKS = 2;
+
+  /** The other members get fewer heartbeats, which they need only to replace the controller. */
+  public static final int HEARTBEAT_TO_ALL_TICKS = SECOND / 2;
+
+  /** The usual {@link #hintTicks}, which leaves time for a heartbeat in transit to arrive. */
+  private static final int HINT_TICKS = 4;
+
+  /** A node that names outdated metadata for this long is not merely a moment behind Raft. */
+  public static final int BEHIND_TICKS = 2 * SECOND;
+
+  /** A node that is told who the controller is prefers that to its own quorum for this long. */
+  public static final int HEARSAY_TICKS = 2 * SECOND;
+
+  /** A second campaign for the same reason leaves the first one time for a whole Raft election. */
+  public static final int CAMPAIGN_AGAIN_TICKS = 3 * SECOND;
+
+  /** The disk of a node that has been silent for this long is not compared with the others. */
+  public static final int DISK_REPORT_EXPIRY_TICKS = 3 * SECOND;
+
+  /** ISR proposals wait this long for the answer to earlier ones, and so form batches. */
+  public static final int ISR_BATCH_TICKS = 5;
+
+  // Links
+
+  /** Each node sends the report about its links to all others at least this often. */
+  public static final int REPORT_TICKS = SECOND / 2;
+
+  /** After this time without a report, the last one no longer vouches for a link. */
+  public static final int REPORT_OVERDUE_TICKS = REPORT_TICKS * 3 / 2;
+
+  /** A report is forgotten after several in a row have failed to come. */
+  public static final int REPORT_EXPIRY_TICKS = 4 * REPORT_TICKS;
+
+  /** The shortest silence of a peer's probes that counts as a broken link. */
+  public static final int UNHEARD_TICKS = 2 * SECOND;
+
+  /** The period of the checks of the others' client ports, each of which opens a connection. */
+  public static final int CLIENT_PORT_TICKS = SECOND;
+
+  public static final int CLIENT_PORT_AT_REST_TICKS = 3 * SECOND;
+
+  /** A check of a client port waits long enough for TCP to repeat a lost SYN. */
+  public static final int CLIENT_PORT_WAIT_MILLIS = 1_200;
+
+  // Health probes
+
+  /** A shorter loss of contact fails no probe, or each failover would fail those of all nodes. */
+  public static final int CONTACT_GRACE_TICKS = 2 * SECOND;
+
+  /** A replica that has had all committed writes within this time keeps up with its leader. */
+  public static final int FRESH_TICKS = 20 * SECOND;
+
+  // Rest
+
+  /** An unused shard slows its rounds down to this period. */
+  public static final int SHARD_REST_TICKS = 5 * SECOND;
+
+  /** A node without work or news for this long slows its timers down. */
+  public static final int NODE_REST_TICKS = 6 * SECOND;
+
+  /** A node with a shorter failure or lag timeout never rests: it needs each tick on time. */
+  public static final int LEAST_TIMEOUT_TO_REST_TICKS = SECOND;
+
+  // Upgrades
+
+  /** The time in which an operator can still go back to the older version. */
+  public static final int LEVEL_RISE_TICKS = 24 * 3_600 * SECOND;
+
+  /** A proposal to raise the feature level is repeated if it has had no effect by then. */
+  public static final int LEVEL_AGAIN_TICKS = 5 * SECOND;
+
+  // Placement
+
+  /** The default of {@code repair-after}, which outlasts the reboot of a machine. */
+  public static final int REPAIR_AFTER_TICKS = 600 * SECOND;
+
+  /** The default of {@code merge-after}. */
+  public static final int MERGE_AFTER_TICKS = 3_600 * SECOND;
+
+  /** A change feed's copy counts as advancing, and so prevents merges, this long after a report. */
+  public static final int FEED_COPY_TICKS = 5 * SECOND;
+
+  private static final int SETTLE_PLANS = 10;
+  private static final int BALANCED_PLANS = 120;
+  private static final int STRAIN_PLANS = 10;
+  private static final int NOTICE_PLANS = 30;
+  private static final int COOL_DOWN_PLANS = 3_600;
+
+  static {
+    below(HEARTBEAT_TICKS, HINT_TICKS, "a heartbeat can refute a hint");
+    below(HEARTBEAT_TICKS, HEARSAY_TICKS, "hearsay lasts from one heartbeat to the next");
+    below(2 * HEARTBEAT_TO_ALL_TICKS, DISK_REPORT_EXPIRY_TICKS, "members compare all disks");
+    // A node at rest probes only with its reports, and sleeps for a heartbeat's period at a time.
+    below(REPORT_TICKS + HEARTBEAT_TICKS, REPORT_OVERDUE_TICKS, "a resting node is not overdue");
+    below(REPORT_OVERDUE_TICKS, REPORT_EXPIRY_TICKS, "a report is doubted before it is forgotten");
+    below(2 * REPORT_TICKS, UNHEARD_TICKS, "a resting node is heard");
+    below(HEARTBEAT_TICKS, LEAST_TIMEOUT_TO_REST_TICKS / 2, "a sleep at rest is not a pause");
+    below(SHARD_REST_TICKS, NODE_REST_TICKS, "a node rests only after its shards do");
+    below(3 * SHARD_REST_TICKS, FRESH_TICKS, "a resting shard confirms its data in three rounds");
+    below(STRAIN_PLANS, NOTICE_PLANS, "a node that is too small is noticed before leaders gather");
+    below(SETTLE_PLANS, BALANCED_PLANS, "balancing moves a leader less often than failures may");
+    below(BALANCED_PLANS, COOL_DOWN_PLANS, "leaders have spread before they gather again");
+  }
+
+  public Timeouts {
+    below(0, hintTicks, "a hint leaves some time");
+    below(hintTicks, failureTicks + 1, "a hint never delays a failover");
+    below(0, planTicks, "plans take time");
+  }
+
+  /** Returns the timeouts of a node with this {@code cluster.failure-timeout}. */
+  public static Timeouts of(int failureTicks) {
+    return new Timeouts(failureTicks, Math.min(HINT_TICKS, failureTicks), SECOND);
+  }
+
+  private static void below(int shorter, int longer, String reason) {
+    Invariant.check(shorter < longer, reason, shorter, longer);
+  }
+
+  public static long nanos(long ticks) {
+    return ticks * TICK_MILLIS * 1_000_000;
+  }
+
+  /** Returns how long a controller counts as heard, which outlasts its failover. */
+  public static int controllerHeardTicks(int failureTicks) {
+    return Math.max(3 * SECOND, 3 * failureTicks);
+  }
+
+  /**
+   * Returns how long no leader is moved for balance after an election, a failure or a split,
+   * because clients have just waited.
+   */
+  public int settleTicks() {
+    return SETTLE_PLANS * planTicks;
+  }
+
+  /** Returns how long a leader stays where it was moved for balance; replicas may still move. */
+  public int balancedTicks() {
+    return BALANCED_PLANS * planTicks;
+  }
+
+  /**
+   * Returns how long a leader must lack processor time before leaders spread. A shorter strain may
+   * come from a compaction or from Java's compilers.
+   */
+  public int strainTicks() {
+    return STRAIN_PLANS * planTicks;
+  }
+
+  /** Returns the time under load before leaders gather. */
+  public int noticeTicks() {
+    return NOTICE_PLANS * planTicks;
+  }
+
+  /**
+   * Returns how long the load must stay low before leaders that had to spread gather again. Peaks
+   * that come every hour then leave them spread.
+   */
+  public int coolDownTicks() {
+    return COOL_DOWN_PLANS * planTicks;
+  }
+}

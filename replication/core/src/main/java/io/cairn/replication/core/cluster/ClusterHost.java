@@ -1,0 +1,43 @@
+package io.cairn.replication.core.cluster;
+
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.replication.core.metadata.LogEnd;
+import io.cairn.replication.core.metadata.ProcessId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The node around a {@link ClusterMember}: its clock, its state and its messages. */
+public interface ClusterHost extends ControllerHost {
+
+  /** Returns the monotonic clock, which also runs while the process is paused. */
+  long nanos();
+
+  /** True if this process is registered and has the cluster's shards. */
+  boolean isReady();
+
+  List<LogEnd> logEnds();
+
+  /** True if a log refuses puts for lack of space. */
+  boolean isDiskFull();
+
+  /** True if less than twice the reserve is free. */
+  boolean isShortOfSpace();
+
+  Usage usage();
+
+  DiskHealth.Report diskHealth();
+
+  /** Sends a heartbeat, unless there is no connection to that node. */
+  void sendHeartbeat(int nodeId, Heartbeat heartbeat);
+
+  /**
+   * Sends a heartbeat that also tells the node's {@link Hearsay} that this one is the controller.
+   *
+   * @param newer null if the node has the newest metadata
+   */
+  void sendHearsay(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer);
+
+  /** Sends agreed metadata to the {@link Hearsay} of a process. */
+  void relay(ProcessId to, ClusterMetadata metadata);
+}

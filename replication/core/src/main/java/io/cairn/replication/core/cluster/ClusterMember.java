@@ -1,0 +1,166 @@
+package io.cairn.replication.core.cluster;
+
+import io.cairn.replication.core.Timeouts;
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.record.Key;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decisions of one process as a member of its cluster. It exchanges {@link Heartbeats}, judges
+ * its {@link Links}, and has the {@link ControllerRole} while it leads the metadata quorum. The
+ * node and the simulator pass it their events and ticks, and do its I/O. One thread.
+ */
+public final class ClusterMember {
+
+  /**
+   * The configuration of a process.
+   *
+   * @param members the configured members of the metadata quorum; empty for a standalone node
+   * @param firstStarts as in a {@link Heartbeat}
+   * @param gathersLeaders false to keep the leaders spread while this node is the controller
+   */
+  public record Setup(
+      ProcessId self,
+      List<Integer> members,
+      List<Key> firstStarts,
+      Timeouts timeouts,
+      LinkReport.Distant distant,
+      boolean gathersLeaders) {}
+
+  private final Hearsay hearsay;
+  private final ClusterHost host;
+  private final ControllerRole controller;
+  private final Heartbeats heartbeats;
+  private final @Nullable Links links;
+  private final IsrProposals isrProposals;
+  private ClusterMetadata metadata = ClusterMetadata.empty();
+  private long lastTickNanos;
+  private boolean leaving;
+
+  /**
+   * @param peers null if the node measures no links
+   */
+  public ClusterMember(
+      Setup setup, Hearsay hearsay, Idleness idleness, ClusterHost host, @Nullable LinkHost peers) {
+    this.hearsay = hearsay;
+    this.host = host;
+    controller =
+        new ControllerRole(
+            setup.self.nodeId(),
+            setup.members,
+            setup.timeouts,
+            setup.gathersLeaders,
+            hearsay,
+            host);
+    heartbeats = new Heartbeats(setup, controller, hearsay, idleness, host);
+    links =
+        peers == null
+            ? null
+            : new Links(setup, controller.standAside(), hearsay, idleness, host, peers);
+    isrProposals = new IsrProposals((batch, then) -> host.propose(batch, result -> then.run()));
+    lastTickNanos = host.nanos();
+  }
+
+  public ControllerRole controller() {
+    return controller;
+  }
+
+  /** Any thread may call it. */
+  public LinkStatus links() {
+    return links == null ? LinkStatus.ALONE : links.status();
+  }
+
+  /**
+   * Advances the time.
+   *
+   * @param ticks the time that the node meant to sleep. If the clock shows more, it was paused.
+   */
+  public void tick(int ticks) {
+    long nowNanos = host.nanos();
+    int elapsed = (int) Math.max(1, (nowNanos - lastTickNanos) / Timeouts.nanos(1));
+    lastTickNanos = nowNanos;
+    isrProposals.tick();
+    if (links != null) {
+      links.tick(ticks, metadata);
+    }
+    if (heartbeats.tick(ticks)) {
+      heartbeats.send(leaving, metadata);
+    }
+    int lost = controller.lostControllerOrNone(elapsed);
+    controller.decide(elapsed);
+    if (lost != NodeMetadata.NONE) {
+      onUnreachable(lost); // silence counts like a refused connection
+    }
+  }
+
+  public void onMetadata(ClusterMetadata newer) {
+    metadata = newer;
+    controller.onMetadata(newer);
+    controller.decide(0);
+  }
+
+  public void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
+    heartbeats.onHeartbeat(from, heartbeat);
+    if (links != null) {
+      links.onHeartbeat(from.nodeId());
+    }
+  }
+
+  /**
+   * Counts a replica's message as a sign that its sender is alive, because on a busy connection
+   * heartbeats are delayed or dropped. Call it at most once a tick for each process.
+   */
+  public void onSignOfLife(ProcessId from) {
+    controller.onSignOfLife(from);
+  }
+
+  /**
+   * Takes a node's report about its links. That of a second process with the same id is ignored.
+   */
+  public void onLinks(ProcessId from, LinkReport report) {
+    NodeMetadata node = metadata.nodes().get(from.nodeId());
+    if (node == null || !node.alive() || node.process().equals(from)) {
+      controller.standAside().view().onReport(from.nodeId(), report);
+    }
+  }
+
+  /** The connection to a process broke. */
+  public void onLost(ProcessId process) {
+    NodeMetadata node = metadata.nodes().get(process.nodeId());
+    if (node != null && node.process().equals(process)) {
+      onUnreachable(process.nodeId());
+    }
+  }
+
+  /** No connection to a node could be made. */
+  public void onUnreachable(int nodeId) {
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    // A controller that has announced its stop no longer counts as alive, but needs a successor.
+    if (node != null && (node.alive() || nodeId == hearsay.controllerOrNone())) {
+      heartbeats.suspect(node.process());
+      heartbeats.send(leaving, metadata);
+      controller.maybeCampaign();
+    }
+  }
+
+  /**
+   * Proposes the ISR that a leader on this node asks for, unless the network may be the cause.
+   *
+   * @param change null withdraws the shard's waiting proposal
+   */
+  public void proposeIsr(int shard, @Nullable AlterIsr change) {
+    isrProposals.propose(
+        shard, change == null || links == null ? change : links.keepMajorityOrNull(change));
+  }
+
+  /** Announces that this process is stopping, so that the controller moves its leaders at once. */
+  public void leave() {
+    leaving = true;
+    heartbeats.send(true, metadata);
+  }
+}

@@ -1,0 +1,275 @@
+package io.cairn.replication.simulator.node;
+
+import io.cairn.replication.core.Timeouts;
+import io.cairn.replication.core.cluster.ClusterHost;
+import io.cairn.replication.core.cluster.ClusterMember;
+import io.cairn.replication.core.cluster.Hearsay;
+import io.cairn.replication.core.cluster.Heartbeat;
+import io.cairn.replication.core.cluster.Idleness;
+import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.core.metadata.ChangeResult;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.replication.core.metadata.IsrBatch;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.metadata.LogEnd;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.PeerMessage;
+import io.cairn.replication.simulator.world.Failure;
+import io.cairn.replication.simulator.world.Shape;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The wiring of the liveness mode, in which each process runs the product's {@link ClusterMember}.
+ * This class is its I/O, as Membership is in a real node.
+ */
+public final class MemberWiring implements Wiring, ClusterHost {
+  final SimulatedProcess process;
+  final RaftMember quorum;
+  final PeerLinks links;
+  final ClusterMember member;
+
+  private final Cluster cluster;
+  private final Hearsay hearsay;
+  private final Idleness idleness;
+
+  /** The processes whose replicas have sent something since the last tick, by node. */
+  private final SortedMap<Integer, ProcessId> senders = new TreeMap<>();
+
+  private ClusterMetadata metadata = ClusterMetadata.empty();
+  private int sleptTicks;
+
+  MemberWiring(SimulatedProcess process) {
+    this.process = process;
+    cluster = process.cluster;
+    quorum = new RaftMember(process);
+    links = new PeerLinks(this);
+    hearsay = new Hearsay(process.nodeId(), quorum, process::nanos);
+    Timeouts timeouts = process.world.shape.timeouts();
+    idleness = new Idleness(timeouts.failureTicks());
+    member =
+        new ClusterMember(
+            new ClusterMember.Setup(
+                process.self(),
+                cluster.voters(),
+                List.of(),
+                timeouts,
+                LinkReport.Distant.UNSET,
+                true),
+            hearsay,
+            idleness,
+            this,
+            cluster.parts.reportsLinks(process.nodeId()) ? links : null);
+  }
+
+  public ClusterMetadata metadata() {
+    return metadata;
+  }
+
+  public StandAside standAside() {
+    return member.controller().standAside();
+  }
+
+  public void campaign() {
+    quorum.campaign();
+  }
+
+  // For the process
+
+  @Override
+  public void tick() {
+    quorum.tick();
+    links.maintain();
+    idleness.onTick();
+    if (++sleptTicks >= (idleness.isResting() ? Timeouts.HEARTBEAT_TICKS : 1)) {
+      senders.values().forEach(member::onSignOfLife);
+      senders.clear();
+      member.tick(idleness.isResting() ? sleptTicks : 1);
+      sleptTicks = 0;
+    }
+  }
+
+  @Override
+  public void onInput(Input input) {
+    idleness.onInput(input);
+  }
+
+  @Override
+  public void askForMetadata() {} // the quorum sends it
+
+  @Override
+  public void onMetadata(ClusterMetadata newer) {
+    if (newer.version() > metadata.version()) {
+      metadata = newer;
+      idleness.disturb();
+      member.onMetadata(newer);
+    }
+  }
+
+  @Override
+  public void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
+    if (change instanceof ReplicaChange.CreateShards) {
+      return; // the operator creates those that the run needs
+    }
+    process.log(() -> "proposes " + change);
+    if (change instanceof IsrBatch batch) {
+      batch.changes().forEach(isr -> cluster.truth.shard(isr.shard()).onProposal(isr));
+    }
+    idleness.disturb();
+    Consumer<ChangeResult> answer = Authority.answerOrNull(process::schedule, then);
+    quorum.propose(
+        change,
+        result ->
+            process.schedule(
+                0,
+                () -> {
+                  if (result instanceof ChangeResult.Applied applied) {
+                    process.onMetadata(applied.metadata());
+                  }
+                  answer.accept(result);
+                }));
+  }
+
+  @Override
+  public void proposeIsr(int shard, @Nullable AlterIsr change) {
+    if (change == null || cluster.parts.keepsMajority()) {
+      member.proposeIsr(shard, change);
+    } else {
+      propose(new IsrBatch(List.of(change), List.of()));
+    }
+  }
+
+  @Override
+  public void leave() {
+    member.leave();
+  }
+
+  @Override
+  public void send(ProcessId to, int shard, PeerMessage message) {
+    long bytes = 0;
+    if (message instanceof PeerMessage.Append append) {
+      for (LogRecord record : append.records()) {
+        bytes += (long) Shape.BYTE_SCALE * record.lengthBytes();
+      }
+    }
+    links.send(
+        to.nodeId(),
+        bytes,
+        other -> {
+          if (other.process.self().equals(to)) {
+            other.senders.put(process.nodeId(), process.self());
+            other.process.hear(shard, new Input.Received(process.self(), message));
+          }
+        });
+  }
+
+  @Override
+  public void sendOnce(SimulatedNode to, Runnable arrival) {
+    links.send(to.id(), 0, other -> arrival.run());
+  }
+
+  @Override
+  public void call(SimulatedNode to, Consumer<Executor> request) {
+    links.to(to.id()).call(request);
+  }
+
+  // For the member
+
+  @Override
+  public long nanos() {
+    return process.nanos();
+  }
+
+  @Override
+  public boolean isReady() {
+    return process.isReady();
+  }
+
+  @Override
+  public List<LogEnd> logEnds() {
+    return process.agent().logEnds();
+  }
+
+  @Override
+  public boolean isDiskFull() {
+    return process.agent().isDiskFull();
+  }
+
+  @Override
+  public boolean isShortOfSpace() {
+    return isDiskFull();
+  }
+
+  @Override
+  public Usage usage() {
+    return process.agent().usage();
+  }
+
+  @Override
+  public DiskHealth.Report diskHealth() {
+    return process.agent().diskHealth();
+  }
+
+  @Override
+  public void sendHeartbeat(int nodeId, Heartbeat heartbeat) {
+    links
+        .to(nodeId)
+        .sendHeartbeat(
+            other -> {
+              if (heartbeat.hasNews()) {
+                other.idleness.disturb();
+              }
+              other.member.onHeartbeat(process.self(), heartbeat);
+            });
+  }
+
+  @Override
+  public void sendHearsay(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer) {
+    links
+        .to(nodeId)
+        .sendHeartbeat(
+            other -> {
+              other.hearsay.onController(process.nodeId());
+              if (newer != null) {
+                other.onHearsay(newer);
+              }
+            });
+    sendHeartbeat(nodeId, heartbeat);
+  }
+
+  @Override
+  public void relay(ProcessId to, ClusterMetadata newer) {
+    links.send(to.nodeId(), 0, other -> other.onHearsay(newer));
+  }
+
+  private void onHearsay(ClusterMetadata told) {
+    hearsay.onMetadata(told);
+    process.onMetadata(told);
+  }
+
+  @Override
+  public void info(String sentence) {
+    process.log(() -> sentence);
+  }
+
+  @Override
+  public void warn(String sentence) {
+    info(sentence);
+  }
+
+  @Override
+  public void fail(String what, RuntimeException why) {
+    throw new Failure(what + ": " + why);
+  }
+}

@@ -1,0 +1,137 @@
+package io.cairn.node.cluster;
+
+import com.google.protobuf.ByteString;
+import io.cairn.node.peer.PeerCodec;
+import io.cairn.peer.v1.PeerMessage;
+import io.cairn.peer.v1.Suspect;
+import io.cairn.replication.core.cluster.Hearsay;
+import io.cairn.replication.core.cluster.Heartbeat;
+import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.replication.core.metadata.LogEnd;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.placement.Placement;
+import io.cairn.replication.core.record.Key;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Heartbeat} as it travels between nodes.
+ *
+ * @param metadata digest of the sender's newest metadata, if it is a member of the metadata quorum
+ * @param agreed null unless the controller reports to a node that lags or has a sick disk; then the
+ *     encoded metadata for its {@link Hearsay}, or empty if it has that
+ */
+record HeartbeatMessage(
+    Heartbeat heartbeat, MetadataDigests.Digest metadata, @Nullable ByteString agreed) {
+
+  static HeartbeatMessage of(int fromNode, io.cairn.peer.v1.Heartbeat wire) {
+    Heartbeat heartbeat =
+        new Heartbeat(
+            wire.getReady(),
+            wire.getLeaving(),
+            wire.getDiskFull(),
+            wire.getLogEndsList().stream()
+                .map(
+                    end ->
+                        new LogEnd(
+                            end.getShard(),
+                            fromNode,
+                            end.getLastEpoch(),
+                            end.getDurableEndOffset()))
+                .toList(),
+            knownVersion(wire),
+            wire.getFirstStartsList().stream().map(start -> Key.of(start.toByteArray())).toList(),
+            wire.getSuspectsList().stream()
+                .map(
+                    suspect ->
+                        PeerCodec.process(
+                            suspect.getNodeId(), suspect.getStoreId(), suspect.getIncarnation()))
+                .toList(),
+            new Usage(
+                new Placement.Disk(wire.getDiskTotalBytes(), wire.getDiskFreeBytes()),
+                wire.getBusy(),
+                wire.hasSaturated() ? wire.getSaturated() : wire.getBusy(),
+                wire.getLogEndsList().stream()
+                    .collect(
+                        Collectors.toMap(
+                            io.cairn.peer.v1.LogEnd::getShard, HeartbeatMessage::usage)),
+                Set.copyOf(wire.getCopiedShardsList())),
+            new DiskHealth.Report(wire.getDiskSick(), wire.getDiskDelayMillis()));
+    return new HeartbeatMessage(
+        heartbeat,
+        new MetadataDigests.Digest(wire.getMetadataVersion(), wire.getMetadataCrc()),
+        wire.hasAgreedMetadata() ? wire.getAgreedMetadata() : null);
+  }
+
+  /**
+   * A node of release 01994544 does not name the version. If it is a member of the metadata quorum,
+   * its digest does, because that is read before the log ends too. Any other counts as knowing
+   * every version: if its ends never counted, an old copy would always beat it.
+   */
+  private static long knownVersion(io.cairn.peer.v1.Heartbeat wire) {
+    if (wire.hasKnownVersion()) {
+      return wire.getKnownVersion();
+    }
+    return wire.getMetadataVersion() > 0 ? wire.getMetadataVersion() : Long.MAX_VALUE;
+  }
+
+  private static Placement.ShardUsage usage(io.cairn.peer.v1.LogEnd wire) {
+    return new Placement.ShardUsage(
+        wire.getDataBytes(),
+        wire.getLoad(),
+        wire.hasMiddle() ? Key.of(wire.getMiddle().toByteArray()) : null,
+        wire.getCommittedEndOffset(),
+        wire.getEmpty());
+  }
+
+  PeerMessage toMessage() {
+    Usage usage = heartbeat.usage();
+    io.cairn.peer.v1.Heartbeat.Builder wire =
+        io.cairn.peer.v1.Heartbeat.newBuilder()
+            .setReady(heartbeat.ready())
+            .setLeaving(heartbeat.leaving())
+            .setDiskFull(heartbeat.diskFull())
+            .setDiskSick(heartbeat.disk().sick())
+            .setDiskDelayMillis(heartbeat.disk().delayMillis())
+            .setKnownVersion(heartbeat.knownVersion())
+            .setBusy(usage.busy())
+            .setSaturated(usage.saturated())
+            .addAllCopiedShards(usage.copied())
+            .setDiskTotalBytes(usage.disk().totalBytes())
+            .setDiskFreeBytes(usage.disk().freeBytes())
+            .setMetadataVersion(metadata.version())
+            .setMetadataCrc(metadata.crc());
+    for (LogEnd end : heartbeat.logEnds()) {
+      Placement.ShardUsage shard = usage.shard(end.shard());
+      io.cairn.peer.v1.LogEnd.Builder log =
+          io.cairn.peer.v1.LogEnd.newBuilder()
+              .setShard(end.shard())
+              .setLastEpoch(end.lastEpoch())
+              .setDurableEndOffset(end.durableEndOffset())
+              .setDataBytes(shard.bytes())
+              .setLoad(shard.load())
+              .setCommittedEndOffset(shard.committed())
+              .setEmpty(shard.isEmpty());
+      if (shard.middle() != null) {
+        log.setMiddle(ByteString.copyFrom(shard.middle().toByteArray()));
+      }
+      wire.addLogEnds(log);
+    }
+    heartbeat
+        .firstStarts()
+        .forEach(start -> wire.addFirstStarts(ByteString.copyFrom(start.toByteArray())));
+    for (ProcessId suspect : heartbeat.suspects()) {
+      wire.addSuspects(
+          Suspect.newBuilder()
+              .setNodeId(suspect.nodeId())
+              .setStoreId(PeerCodec.text(suspect.storeId()))
+              .setIncarnation(suspect.incarnation()));
+    }
+    if (agreed != null) {
+      wire.setAgreedMetadata(agreed);
+    }
+    return PeerMessage.newBuilder().setHeartbeat(wire).build();
+  }
+}
