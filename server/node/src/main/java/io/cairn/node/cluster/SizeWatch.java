@@ -9,7 +9,6 @@ import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreClosedException;
@@ -75,25 +74,8 @@ final class SizeWatch {
   }
 
   private static boolean isLarge(ClusterMetadata metadata, ShardMetadata agreed, Usage usage) {
-    return isLarge(
-        agreed.shard(),
-        bytes(usage, agreed),
-        (long) metadata.settings().get(ClusterSetting.SPLIT_SIZE) << 20,
-        usage.disk());
-  }
-
-  /**
-   * True if the shard is large enough to be divided. The limit varies by up to 25% between shards,
-   * so that shards of the same age are not all divided at once. On a nearly full disk nothing is
-   * divided, because each part rewrites its data and needs its own log.
-   *
-   * @param splitSize in bytes; 0 to choose it by the size of the disk
-   * @param disk its total is 0 if it is unknown
-   */
-  static boolean isLarge(int shard, long bytes, long splitSize, Placement.Disk disk) {
-    boolean isKnown = disk.totalBytes() > 0;
-    long limit = disk.splitBytes(splitSize);
-    return bytes > limit / 8 * (6 + shard % 5) && (!isKnown || disk.freeBytes() > 2 * bytes);
+    long splitBytes = (long) metadata.settings().get(ClusterSetting.SPLIT_SIZE) << 20;
+    return usage.disk().isTooLarge(agreed.shard(), bytes(usage, agreed), splitBytes);
   }
 
   private void divide(ClusterMetadata metadata, ShardMetadata agreed, long bytes) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Cluster {
   public final World world;
   public final Parts parts;
+  final Environment environment;
   public final ClusterTruth truth;
   public final Authority authority;
   public final Connections connections;
@@ -28,9 +29,14 @@ public final class Cluster {
   private long starts;
 
   public Cluster(World world, Parts parts) {
+    this(world, parts, new Environment());
+  }
+
+  public Cluster(World world, Parts parts, Environment environment) {
+    this.environment = environment;
     this.world = world;
     this.parts = parts;
-    voters = IntStream.rangeClosed(1, world.shape.nodes()).boxed().toList();
+    voters = IntStream.rangeClosed(1, world.shape.voters()).boxed().toList();
     truth = new ClusterTruth(world);
     authority = new Authority(this);
     connections = new Connections(this);

@@ -3,9 +3,12 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.cluster.ClusterHost;
 import io.cairn.replication.core.cluster.ClusterMember;
+import io.cairn.replication.core.cluster.Contact;
 import io.cairn.replication.core.cluster.Hearsay;
 import io.cairn.replication.core.cluster.Heartbeat;
 import io.cairn.replication.core.cluster.Idleness;
+import io.cairn.replication.core.cluster.LinkStatus;
+import io.cairn.replication.core.cluster.Readiness;
 import io.cairn.replication.core.cluster.Usage;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
@@ -24,6 +27,7 @@ import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Shape;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -35,6 +39,11 @@ import org.jspecify.annotations.Nullable;
  * This class is its I/O, as Membership is in a real node.
  */
 public final class MemberWiring implements Wiring, ClusterHost {
+  private static final int PROBE_TICKS = 10;
+
+  /** A load balancer acts on the probe only this often. */
+  private static final int GATE_TICKS = 60;
+
   final SimulatedProcess process;
   final RaftMember quorum;
   final PeerLinks links;
@@ -48,6 +57,10 @@ public final class MemberWiring implements Wiring, ClusterHost {
   private final SortedMap<Integer, ProcessId> senders = new TreeMap<>();
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
+  private final Contact contact = new Contact();
+  private List<String> unreadyBecause = List.of(Readiness.NOT_TAKEN_IN);
+  private boolean isGateOpen;
+  private long ticks;
   private int sleptTicks;
 
   MemberWiring(SimulatedProcess process) {
@@ -63,7 +76,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
             new ClusterMember.Setup(
                 process.self(),
                 cluster.voters(),
-                List.of(),
+                cluster.environment.firstStarts(),
                 timeouts,
                 LinkReport.Distant.UNSET,
                 true),
@@ -85,6 +98,59 @@ public final class MemberWiring implements Wiring, ClusterHost {
     quorum.campaign();
   }
 
+  public LinkStatus linkStatus() {
+    return member.links();
+  }
+
+  public boolean isController() {
+    return hearsay.isController();
+  }
+
+  public boolean isResting() {
+    return idleness.isResting();
+  }
+
+  /** Returns the answer to the last readiness probe. */
+  public List<String> unreadyBecause() {
+    return unreadyBecause;
+  }
+
+  public boolean acceptsClients() {
+    return !cluster.environment.isGated(process.nodeId()) || isGateOpen;
+  }
+
+  private List<String> probe() {
+    int self = process.nodeId();
+    return Readiness.problems(
+        process.self(),
+        true,
+        metadata,
+        cluster.voters(),
+        Set.of(),
+        contact.outdatedBecause(self, linkStatus(), metadata, nanos()),
+        linkStatus().aside().get(self),
+        shard -> {
+          RunningReplica replica = process.shards().replicaOrNull(shard);
+          return replica != null && Readiness.keepsUp(replica.status(), nanos());
+        });
+  }
+
+  /**
+   * Lets time pass for this controller's placement alone, with a new report of each running node.
+   * Returns true if it proposes something.
+   */
+  public boolean skip(int skippedTicks) {
+    for (SimulatedNode node : cluster.nodes()) {
+      SimulatedProcess other = node.processOrNull();
+      if (other != null) {
+        other.agent().measure();
+        member.controller().onReport(other.self(), other.agent().heartbeat());
+      }
+    }
+    member.controller().place(skippedTicks);
+    return !member.controller().placementPlan().changes().isEmpty();
+  }
+
   // For the process
 
   @Override
@@ -98,11 +164,19 @@ public final class MemberWiring implements Wiring, ClusterHost {
       member.tick(idleness.isResting() ? sleptTicks : 1);
       sleptTicks = 0;
     }
+    if (++ticks % PROBE_TICKS == 0) {
+      unreadyBecause = probe();
+    }
+    if (ticks % GATE_TICKS == 0) {
+      isGateOpen = unreadyBecause.isEmpty();
+    }
   }
 
   @Override
   public void onInput(Input input) {
-    idleness.onInput(input);
+    if (!(input instanceof Input.Flushed)) { // a simulated store also flushes while it is unused
+      idleness.onInput(input);
+    }
   }
 
   @Override
@@ -112,6 +186,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
   public void onMetadata(ClusterMetadata newer) {
     if (newer.version() > metadata.version()) {
       metadata = newer;
+      newer.nodes().keySet().forEach(links::connect);
       idleness.disturb();
       member.onMetadata(newer);
     }
@@ -119,7 +194,8 @@ public final class MemberWiring implements Wiring, ClusterHost {
 
   @Override
   public void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
-    if (change instanceof ReplicaChange.CreateShards) {
+    if (change instanceof ReplicaChange.CreateShards
+        && cluster.environment.firstStarts().isEmpty()) {
       return; // the operator creates those that the run needs
     }
     process.log(() -> "proposes " + change);

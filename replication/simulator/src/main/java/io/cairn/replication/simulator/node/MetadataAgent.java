@@ -86,9 +86,11 @@ final class MetadataAgent {
                 self.nodeId(),
                 self.storeId(),
                 self.incarnation(),
-                List.of(process.node().address()),
+                List.of(process.node().address(), Integer.toString(self.nodeId())),
                 seen.version(),
-                RELEASE),
+                RELEASE,
+                cluster.environment.zone(self.nodeId()),
+                false),
             result -> {
               if (result instanceof ChangeResult.Applied applied) {
                 process.onMetadata(applied.metadata());
@@ -132,12 +134,12 @@ final class MetadataAgent {
   void tick() {
     disk.tick(process.disk().delay.probedMillis(world));
     if (ticks++ % USAGE_TICKS == 0) {
-      usage = measure();
+      measure();
     }
   }
 
   /** A key stands for 16 MiB, and an operation for {@link Shape#loadScale} a second. */
-  private Usage measure() {
+  void measure() {
     Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
     for (RunningReplica replica : process.shards().replicas()) {
       if (replica.status().role() == Role.LEADER) {
@@ -149,7 +151,8 @@ final class MetadataAgent {
             replica.shard(), new Placement.ShardUsage(bytes, load, null, committed, bytes == 0));
       }
     }
-    return new Usage(DISK, false, false, led, Set.of());
+    usage =
+        cluster.environment.usage(process.nodeId(), new Usage(DISK, false, false, led, Set.of()));
   }
 
   Usage usage() {

@@ -11,6 +11,7 @@ import io.cairn.replication.core.feed.Opening;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.host.Host;
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
@@ -83,6 +84,11 @@ public class Parts {
   /** False if a leader's ISR is proposed without asking {@link StandAside#keepMajorityOrNull}. */
   public boolean keepsMajority() {
     return true;
+  }
+
+  /** Returns the measurement of a link to a node whose client port is closed. */
+  public LinkReport.Link linkToClosedPort(LinkReport.Link measured) {
+    return measured;
   }
 
   /** Makes a snapshot for another node. */

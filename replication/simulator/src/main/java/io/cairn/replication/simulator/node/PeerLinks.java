@@ -1,6 +1,5 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.cluster.LinkHost;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -18,26 +18,32 @@ final class PeerLinks implements LinkHost {
   private final MemberWiring owner;
   private final Cluster cluster;
   private final SortedMap<Integer, PeerLink> links = new TreeMap<>();
-  private Set<String> closed = Set.of();
+
+  /** The client addresses that the last check did not reach. A node's address is its id. */
+  private final Set<String> closed = new TreeSet<>();
+
   private long sentBytes;
 
   PeerLinks(MemberWiring owner) {
     this.owner = owner;
     cluster = owner.process.cluster;
-    for (SimulatedNode node : cluster.nodes()) {
-      if (node.id() != owner.process.nodeId()) {
-        links.put(node.id(), new PeerLink(owner, node.id()));
-      }
+    cluster.voters().forEach(this::connect);
+  }
+
+  void connect(int nodeId) {
+    if (nodeId != owner.process.nodeId()) {
+      to(nodeId);
     }
   }
 
+  /** Returns the link to another node, which is made when it is first needed. */
   PeerLink to(int nodeId) {
-    return Invariant.checkPresent(links.get(nodeId), "a link");
+    return links.computeIfAbsent(nodeId, peer -> new PeerLink(owner, peer));
   }
 
   /** Notices broken connections, and opens new ones. */
   void maintain() {
-    links.values().forEach(PeerLink::maintain);
+    List.copyOf(links.values()).forEach(PeerLink::maintain);
   }
 
   /** Sends a message among the records. The action gets its receiver. */
@@ -76,7 +82,9 @@ final class PeerLinks implements LinkHost {
   public List<LinkReport.Link> measurements(int timeoutTicks, IntPredicate reachesMetadata) {
     List<LinkReport.Link> measured = new ArrayList<>();
     for (PeerLink link : links.values()) {
-      measured.add(link.meter.report(timeoutTicks, reachesMetadata.test(link.peer)));
+      LinkReport.Link one = link.meter.report(timeoutTicks, reachesMetadata.test(link.peer));
+      boolean isClosed = !closed.isEmpty() && closed.contains(Integer.toString(link.peer));
+      measured.add(isClosed ? cluster.parts.linkToClosedPort(one) : one);
     }
     return measured;
   }
@@ -95,6 +103,15 @@ final class PeerLinks implements LinkHost {
 
   @Override
   public boolean maybeCheckClientPorts(List<String> addresses, long timeoutMillis) {
+    closed.clear();
+    for (String address : addresses) {
+      if (!address.isEmpty()) {
+        MemberWiring other = cluster.memberOrNull(Integer.parseInt(address));
+        if (other == null || !other.acceptsClients()) {
+          closed.add(address);
+        }
+      }
+    }
     return true;
   }
 

@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A member of the metadata quorum in the liveness mode: Raft with pre-vote, check-quorum and
  * leadership transfer, with the timeouts that the product gives Ratis. Its calls travel to the
- * others' metadata ports. It has no disk, and an append carries the leader's whole log.
+ * others' metadata ports. An append carries the leader's whole log. Nodes outside the quorum get
+ * the appends too, but do not vote.
  */
 final class RaftMember implements QuorumView {
   private static final int NONE = NodeMetadata.NONE;
@@ -63,19 +65,31 @@ final class RaftMember implements QuorumView {
     final int id;
     long matchedIndex;
     long acknowledgedMicros;
-    long reachedMicros;
+    long reachedMicros = world.nowMicros();
     private @Nullable TcpConnection connection;
 
     Peer(int id) {
       this.id = id;
     }
 
-    void call(BiConsumer<RaftMember, TcpConnection> request) {
+    boolean votes() {
+      return id <= world.shape.voters();
+    }
+
+    /** The request runs on the other member, and gets the way back for its answer. */
+    void call(BiConsumer<RaftMember, Executor> request) {
       if (connection == null || connection.isBroken()) {
         connection = new TcpConnection(world, self, id, Route.Port.METADATA, KEEPALIVE_MICROS);
       }
       TcpConnection used = connection;
-      used.send(() -> request.accept(cluster.member(id).quorum, used));
+      Executor back = answer -> used.reply(() -> process.run(answer));
+      used.send(
+          () -> {
+            MemberWiring other = cluster.memberOrNull(id);
+            if (other != null) {
+              other.process.run(() -> request.accept(other.quorum, back));
+            }
+          });
     }
   }
 
@@ -84,7 +98,11 @@ final class RaftMember implements QuorumView {
   private final World world;
   private final int self;
   private final int majority;
-  private final List<Peer> peers = new ArrayList<>();
+  private final List<Peer> others = new ArrayList<>();
+
+  /** Those of the others that vote. */
+  private final List<Peer> peers;
+
   private Entry last = new Entry(null, 0, () -> {});
   private Entry committed = last;
 
@@ -98,7 +116,7 @@ final class RaftMember implements QuorumView {
   private int ballot;
 
   private int votes;
-  private long electionDueMicros = ELECTION_MAX_MICROS;
+  private long electionDueMicros;
   private long heartbeatDueMicros;
   private long handOverDueMicros;
   private long pingDueMicros;
@@ -108,11 +126,21 @@ final class RaftMember implements QuorumView {
     cluster = process.cluster;
     world = process.world;
     self = process.nodeId();
-    majority = ShardMetadata.majority(world.shape.nodes());
+    majority = ShardMetadata.majority(world.shape.voters());
     for (int id = 1; id <= world.shape.nodes(); id++) {
       if (id != self) {
-        peers.add(new Peer(id));
+        others.add(new Peer(id));
       }
+    }
+    peers = others.stream().filter(Peer::votes).toList();
+    electionDueMicros = world.nowMicros() + ELECTION_MAX_MICROS;
+    RaftMember before = process.node().lastRaftMember;
+    process.node().lastRaftMember = this;
+    if (before != null) {
+      term = before.term;
+      votedFor = before.votedFor;
+      last = before.last;
+      follow(term, NONE);
     }
   }
 
@@ -138,14 +166,14 @@ final class RaftMember implements QuorumView {
 
   @Override
   public boolean isVoting() {
-    return true;
+    return self <= world.shape.voters();
   }
 
   @Override
   public Set<Integer> unreachedMembers() {
     Set<Integer> unreached = new TreeSet<>();
     for (Peer peer : peers) {
-      if (world.nowMicros() - peer.reachedMicros > UNREACHED_MICROS) {
+      if (isVoting() && world.nowMicros() - peer.reachedMicros > UNREACHED_MICROS) {
         unreached.add(peer.id);
       }
     }
@@ -153,7 +181,7 @@ final class RaftMember implements QuorumView {
   }
 
   private Peer peer(int id) {
-    return peers.get(id < self ? id - 1 : id - 2);
+    return others.get(id < self ? id - 1 : id - 2);
   }
 
   @Override
@@ -162,11 +190,14 @@ final class RaftMember implements QuorumView {
   }
 
   void tick() {
+    if (!isVoting()) {
+      return;
+    }
     long now = world.nowMicros();
     if (now >= pingDueMicros) {
       pingDueMicros = now + PING_MICROS;
       for (Peer peer : peers) {
-        peer.call((other, back) -> back.reply(() -> peer.reachedMicros = world.nowMicros()));
+        peer.call((other, back) -> back.execute(() -> peer.reachedMicros = world.nowMicros()));
       }
     }
     if (leader == self) {
@@ -203,7 +234,7 @@ final class RaftMember implements QuorumView {
           .call(
               (other, back) -> {
                 if (other.leader != self || !other.maybeCampaign()) {
-                  back.reply(() -> handOver(successors.subList(1, successors.size())));
+                  back.execute(() -> handOver(successors.subList(1, successors.size())));
                 }
               });
     }
@@ -216,7 +247,7 @@ final class RaftMember implements QuorumView {
 
   /** Stands for election without a pre-vote. Returns false if this member leads or stands aside. */
   private boolean maybeCampaign() {
-    if (standsAside || leader == self) {
+    if (standsAside || leader == self || !isVoting()) {
       return false;
     }
     askForVotes(false);
@@ -235,7 +266,7 @@ final class RaftMember implements QuorumView {
           (other, back) -> {
             boolean granted = isPreVote ? other.wouldVote(log) : other.vote(self, inTerm, log);
             long theirs = other.term;
-            back.reply(
+            back.execute(
                 () -> {
                   onTerm(theirs);
                   if (granted && asked == ballot && ++votes == majority) {
@@ -305,7 +336,7 @@ final class RaftMember implements QuorumView {
     asked.call(
         (other, back) -> {
           if (other.leader == other.self) {
-            other.propose(change, result -> back.reply(() -> onAnswer.accept(result)));
+            other.propose(change, result -> back.execute(() -> onAnswer.accept(result)));
           }
         });
   }
@@ -319,11 +350,11 @@ final class RaftMember implements QuorumView {
     heartbeatDueMicros = world.nowMicros() + HEARTBEAT_MICROS;
     Entry log = last;
     Entry commit = committed;
-    for (Peer peer : peers) {
+    for (Peer peer : others) {
       peer.call(
           (other, back) -> {
             long theirs = other.onAppend(self, log, commit);
-            back.reply(() -> onAcknowledged(peer, log, theirs));
+            back.execute(() -> onAcknowledged(peer, log, theirs));
           });
     }
   }

@@ -4,6 +4,7 @@ import io.cairn.replication.core.metadata.IsrChange.Transfer;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.simulator.world.Trait;
 import java.util.List;
 
 /**
@@ -29,6 +30,11 @@ public final class Shutdown {
       return;
     }
     underWay = true;
+    if (process.world.shape.has(Trait.LASTING_FAULT)) { // the controller moves its leaders
+      process.wiring().leave();
+      process.schedule(process.chance.between(300_000, 600_000), () -> maybeClose(MAX_TRIES));
+      return;
+    }
     handOver();
     process.wiring().leave();
     process.schedule(process.chance.between(500, 30_000), () -> maybeClose(MAX_TRIES));

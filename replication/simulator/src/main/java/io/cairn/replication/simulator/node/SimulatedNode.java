@@ -38,6 +38,9 @@ public final class SimulatedNode {
   /** The length of this node's clock ticks, in thousandths of the nominal length. */
   private int clockRate;
 
+  /** The member of the last process, whose log and vote are on the disk. */
+  @Nullable RaftMember lastRaftMember;
+
   private long pausedUntilMicros;
   private int starts;
   private final Set<Long> incarnations = new HashSet<>();

@@ -4,11 +4,13 @@ import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.simulator.history.Action;
 import io.cairn.replication.simulator.node.Cluster;
+import io.cairn.replication.simulator.node.MemberWiring;
 import io.cairn.replication.simulator.node.Request;
 import io.cairn.replication.simulator.node.Response;
 import io.cairn.replication.simulator.node.SimulatedNode;
@@ -46,6 +48,7 @@ public final class Canary {
   private int pauseMicros = 10_000;
   private String padding = "";
   private boolean stopped;
+  private boolean isIdle;
   private long calls;
   private long attempt;
   private String current = "";
@@ -87,6 +90,11 @@ public final class Canary {
     return world.nowMicros() - succeededMicros > micros ? current : null;
   }
 
+  /** Begins no call while it is idle. */
+  public void setIdle(boolean idle) {
+    isIdle = idle;
+  }
+
   /** Begins no further call. */
   public void stop() {
     stopped = true;
@@ -94,6 +102,10 @@ public final class Canary {
 
   private void next() {
     if (stopped) {
+      return;
+    }
+    if (isIdle) {
+      onDone();
       return;
     }
     Kind kind = Kind.values()[(int) (calls++ % Kind.values().length)];
@@ -132,10 +144,19 @@ public final class Canary {
           }
         };
     int asked = world.chance.pick(nodes);
-    ShardMetadata shard = Keys.ownerOf(cluster.member(asked).metadata(), request.firstKey());
-    SimulatedNode node = cluster.node(shard.hasLeader() ? shard.leader() : asked);
+    SimulatedNode node = cluster.node(leaderKnownTo(asked, request.firstKey()));
     world.network.deliver(() -> node.run(process -> process.receive(request, end)));
     world.schedule(timeoutMicros, () -> end.accept(null));
+  }
+
+  /** Returns the asked node itself if it knows no leader. */
+  private int leaderKnownTo(int asked, Key key) {
+    MemberWiring member = cluster.memberOrNull(asked);
+    if (member == null || member.metadata().shards().isEmpty()) {
+      return asked;
+    }
+    ShardMetadata shard = Keys.ownerOf(member.metadata(), key);
+    return shard.hasLeader() ? shard.leader() : asked;
   }
 
   private boolean isPromised(String key) {

@@ -81,7 +81,7 @@ public record Shape(
         chance.perMille(300) ? chance.between(1, replicas) : chance.maybe(1, 1),
         readLeaseMillis(chance, traits),
         traits.contains(Trait.BOUNDED_STALENESS) ? chance.between(100_000, 900_000) : 0,
-        new Timeouts(timeoutTicks, chance.between(2, timeoutTicks), chance.between(1, 4)),
+        new Timeouts(timeoutTicks, chance.between(2, timeoutTicks), planTicks(chance, traits)),
         mergeAfterMillis(chance, traits),
         chance.perMille(330) ? 5_000 : 0,
         Faults.draw(chance, traits),
@@ -110,9 +110,33 @@ public record Shape(
         /* minInsyncReplicas= */ 0,
         readLeaseMillis(chance, traits),
         /* maxStalenessMicros= */ 0,
-        // Only placement is hurried, so that it acts within the run.
-        new Timeouts(20, 4, 2),
+        new Timeouts(20, 4, planTicks(chance, traits)),
         mergeAfterMillis(chance, traits),
+        /* loadScale= */ 0,
+        Faults.none(),
+        scaledDefaults());
+  }
+
+  /** Returns the shape of a cluster that has the product's defaults in everything. */
+  public static Shape ordinary(int nodes, int shards) {
+    return new Shape(
+        EnumSet.of(Trait.LASTING_FAULT, Trait.ORDINARY_LIFE, Trait.TRANSACTIONS),
+        /* replicas= */ 3,
+        nodes,
+        shards,
+        /* clients= */ 0,
+        Keys.REGISTERS.size(),
+        /* readsPerMille= */ 0,
+        /* operations= */ 0,
+        /* faultsMicros= */ 0,
+        /* nemesisMicros= */ 0,
+        List.of(),
+        /* operatorMicros= */ 0,
+        /* minInsyncReplicas= */ 0,
+        /* readLeaseMillis= */ 0,
+        /* maxStalenessMicros= */ 0,
+        Timeouts.of(20),
+        /* mergeAfterMillis= */ 0,
         /* loadScale= */ 0,
         Faults.none(),
         scaledDefaults());
@@ -150,6 +174,11 @@ public record Shape(
         : chance.between(100_000, 2_000_000);
   }
 
+  /** Placement is hurried if it takes part, so that it acts within the seconds of a run. */
+  private static int planTicks(Chance chance, Set<Trait> traits) {
+    return traits.contains(Trait.RESHAPING) ? chance.between(1, 4) : 20;
+  }
+
   private static int mergeAfterMillis(Chance chance, Set<Trait> traits) {
     return chance.between(50, traits.contains(Trait.MERGING) ? 300 : 1_500);
   }
@@ -166,6 +195,11 @@ public record Shape(
       return chance.between(1_000, 7_000);
     }
     return traits.contains(Trait.READ_LEASE) ? chance.between(50, 650) : 0;
+  }
+
+  /** Returns how many nodes are members of the metadata quorum. They have the lowest ids. */
+  public int voters() {
+    return !has(Trait.ORDINARY_LIFE) ? nodes : nodes > 5 ? 5 : 3;
   }
 
   public boolean has(Trait trait) {

@@ -49,6 +49,14 @@ public final class Timeline {
     event.action.run();
   }
 
+  /** Handles the events of this much time. The limit on events applies to each call. */
+  public void pass(long micros, Runnable afterEach) {
+    handled = 0;
+    for (long end = nowMicros + micros; nowMicros < end; afterEach.run()) {
+      handleOne();
+    }
+  }
+
   /**
    * Lets time pass until everything is done and at rest.
    *

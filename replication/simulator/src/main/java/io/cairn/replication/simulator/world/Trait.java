@@ -81,7 +81,9 @@ public enum Trait {
   /** Disks hang or crawl. Never drawn: these runs have a batch of their own. */
   SICK_DISKS(0),
   /** A run of the liveness mode. Never drawn, and no other trait is drawn with it. */
-  LASTING_FAULT(0);
+  LASTING_FAULT(0),
+  /** Days of the liveness mode, in which processes also end. Never drawn. */
+  ORDINARY_LIFE(0);
 
   /** Of each of these sets a run has one trait at most. */
   private static final List<Set<Trait>> EXCLUSIVE =

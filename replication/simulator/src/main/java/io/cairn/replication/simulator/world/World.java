@@ -2,6 +2,7 @@ package io.cairn.replication.simulator.world;
 
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The surroundings of one run: its shape, time, chance and network. */
@@ -17,9 +18,13 @@ public final class World {
   private boolean liveness;
 
   public World(long seed, Bias bias, Transcript transcript) {
+    this(seed, chance -> Shape.draw(chance, bias), transcript);
+  }
+
+  public World(long seed, Function<Chance, Shape> shapes, Transcript transcript) {
     this.transcript = transcript;
     chance = new Chance(seed);
-    shape = Shape.draw(chance, bias);
+    shape = shapes.apply(chance);
     network = new Network(this, shape.nodes() + 1);
     log(() -> "seed " + seed + ", " + shape);
   }

@@ -1,0 +1,182 @@
+package io.cairn.replication.simulator.life;
+
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.placement.Placement;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.simulator.node.Environment;
+import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The service that a cluster stores data for: its zones, its daily cycle of load, and its growth.
+ * The nodes report these figures, although the simulated stores hold only a few keys.
+ */
+final class Service extends Environment {
+  static final int DAY_SECONDS = 86_400;
+
+  /** The operations a second that saturate a node. Following costs half as much as leading. */
+  private static final double CAPACITY = 20_000;
+
+  private static final long DISK_BYTES = 8L << 40;
+  private static final double FIRST_SHARD_BYTES = 5.9 * (1L << 30);
+  private static final double GROWTH_A_DAY = 0.04;
+
+  /** Keys are numbered evenly: a letter of the {@link Keys#REGISTERS}, and three digits. */
+  private static final int PER_LETTER = 1_000;
+
+  private static final int KEYS = PER_LETTER * Keys.REGISTERS.size();
+
+  private final World world;
+  private final boolean hasFarSite;
+  private final boolean isGated;
+  private final double peakLoad;
+
+  /** For each letter, how often its keys are used, compared with the others. */
+  private final int[] heat;
+
+  private ClusterMetadata metadata = ClusterMetadata.empty();
+  private final Map<Integer, Share> shares = new TreeMap<>();
+  private long skippedSeconds;
+
+  /** A shard's fractions of the data and of the load, and the key that halves its data. */
+  private record Share(double data, double load, Key middle) {}
+
+  /**
+   * @param peakLoad the highest load of the first day, as a fraction of what all nodes can serve
+   */
+  Service(World world, double peakLoad, boolean hasFarSite, boolean isGated) {
+    this.world = world;
+    this.peakLoad = peakLoad * world.shape.nodes() * CAPACITY / 2;
+    this.hasFarSite = hasFarSite;
+    this.isGated = isGated;
+    heat = Keys.REGISTERS.stream().mapToInt(letter -> world.chance.between(1, 4)).toArray();
+    for (int from = 1; from <= world.shape.nodes(); from++) {
+      for (int to = 1; to <= world.shape.nodes(); to++) {
+        world.network.route(from, to).setDelay(delayMicros(from, to));
+      }
+    }
+  }
+
+  int delayMicros(int from, int to) {
+    return zone(from).equals(zone(to)) ? 0 : hasFarSite ? 50_000 : 1_000;
+  }
+
+  @Override
+  public String zone(int nodeId) {
+    return hasFarSite ? (nodeId == 3 ? "far" : "near") : "zone " + nodeId % 3;
+  }
+
+  @Override
+  public boolean isGated(int nodeId) {
+    return isGated;
+  }
+
+  @Override
+  public List<Key> firstStarts() {
+    int shards = world.shape.shards();
+    return IntStream.range(0, shards).mapToObj(shard -> key(shard * KEYS / shards)).toList();
+  }
+
+  /** Returns the time since the first midnight. */
+  long seconds() {
+    return skippedSeconds + world.nowMicros() / 1_000_000;
+  }
+
+  void skip(int seconds) {
+    skippedSeconds += seconds;
+  }
+
+  /** Returns the load as a fraction of the day's peak, which is at noon. */
+  double daylight() {
+    return 0.505 - 0.495 * StrictMath.cos(2 * Math.PI * seconds() / DAY_SECONDS);
+  }
+
+  private double growth() {
+    return 1 + GROWTH_A_DAY * seconds() / DAY_SECONDS;
+  }
+
+  void onMetadata(ClusterMetadata newer) {
+    if (newer.keyChanges() != metadata.keyChanges() || shares.isEmpty()) {
+      for (ShardMetadata shard : newer.shards().values()) {
+        int start = number(shard.start(), 0);
+        int end = number(newer.endOf(shard), KEYS);
+        double load = heatBetween(start, end) / heatBetween(0, KEYS);
+        shares.put(
+            shard.shard(), new Share((end - start) / (double) KEYS, load, key((start + end) / 2)));
+      }
+    }
+    metadata = newer;
+  }
+
+  private double heatBetween(int start, int end) {
+    return IntStream.range(start, end).map(number -> heat[number / PER_LETTER]).sum();
+  }
+
+  private static Key key(int number) {
+    String digits = Integer.toString(PER_LETTER + number % PER_LETTER).substring(1);
+    return number == 0 ? Key.EMPTY : Keys.key(Keys.REGISTERS.get(number / PER_LETTER) + digits);
+  }
+
+  private static int number(Key key, int ifEmpty) {
+    String text = Keys.text(key);
+    return text.isEmpty()
+        ? ifEmpty
+        : (text.charAt(0) - 'a') * PER_LETTER + Integer.parseInt(text.substring(1));
+  }
+
+  private Share share(ShardMetadata shard) {
+    return Invariant.checkPresent(shares.get(shard.shard()), "a known shard");
+  }
+
+  private long bytes(ShardMetadata shard) {
+    return (long) (share(shard).data * world.shape.shards() * FIRST_SHARD_BYTES * growth());
+  }
+
+  /** Returns the split of a shard that has outgrown its limit, or null. */
+  SplitChange.@Nullable PlanSplit splitOrNull() {
+    Placement.Disk disk = new Placement.Disk(DISK_BYTES, DISK_BYTES);
+    return metadata.shards().values().stream()
+        .filter(shard -> disk.isTooLarge(shard.shard(), bytes(shard), 0))
+        .map(shard -> new SplitChange.PlanSplit(shard.shard(), share(shard).middle))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Each measurement of a shard's load is off by up to a tenth. */
+  @Override
+  public Usage usage(int nodeId, Usage measured) {
+    double allLoad = peakLoad * growth() * daylight();
+    Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
+    long held = 0;
+    double work = 0;
+    for (ShardMetadata shard : metadata.shards().values()) {
+      if (shard.involves(nodeId)) {
+        Placement.ShardUsage own = measured.shards().get(shard.shard());
+        double load = allLoad * share(shard).load * world.chance.between(90, 110) / 100;
+        held += bytes(shard);
+        work += own == null ? load / 2 : load;
+        if (own != null) {
+          led.put(
+              shard.shard(),
+              new Placement.ShardUsage(bytes(shard), (long) load, null, own.committed(), false));
+        }
+      }
+    }
+    return new Usage(
+        new Placement.Disk(DISK_BYTES, Math.max(0, DISK_BYTES - held)),
+        work > 0.7 * CAPACITY,
+        work > CAPACITY,
+        led,
+        Set.of());
+  }
+}

@@ -1,0 +1,82 @@
+package io.cairn.replication.simulator;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.cairn.replication.core.link.LinkReport;
+import io.cairn.replication.simulator.life.OrdinaryLife;
+import io.cairn.replication.simulator.life.OrdinaryLife.Setup;
+import io.cairn.replication.simulator.node.Parts;
+import io.cairn.replication.simulator.world.Chance;
+import io.cairn.replication.simulator.world.Transcript;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Runs {@link OrdinaryLife}. {@code -Dcairn.first.seed=S} begins with another seed, and {@code
+ * -Dcairn.life.transcript=true} prints the events of each run.
+ */
+class OrdinaryLifeSimulationTest {
+  private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
+
+  @ParameterizedTest
+  @CsvSource({"3, 6, 24", "5, 10, 24", "30, 10, 1"})
+  void aDayPassesQuietly(int nodes, int shards, int hours) {
+    live(new Setup(FIRST_SEED, nodes, shards, 0.8, false, true), hours);
+  }
+
+  @Tag("slow")
+  @Tag("soak")
+  @ParameterizedTest
+  @CsvSource({"3, 24, 12", "5, 40, 6", "30, 90, 1"})
+  void weeksPassQuietly(int nodes, int shards, int seeds) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+      Chance chance = new Chance(~seed);
+      double peakLoad = chance.pick(List.of(0.02, 0.3, 0.6, 0.8));
+      boolean hasFarSite = nodes == 3 && chance.perMille(300);
+      live(new Setup(seed, nodes, shards, peakLoad, hasFarSite, chance.coin()), 14 * 24);
+    }
+  }
+
+  private static void live(Setup setup, int hours) {
+    Transcript transcript =
+        Boolean.getBoolean("cairn.life.transcript") ? Transcript.whole() : Transcript.none();
+    try {
+      OrdinaryLife life = new OrdinaryLife(setup, new Parts(), transcript);
+      life.live(hours);
+      System.out.println(setup + ": " + life.finish());
+    } catch (RuntimeException | AssertionError failure) {
+      throw new AssertionError(setup + ": " + failure, failure);
+    } finally {
+      System.out.print(transcript.text());
+    }
+  }
+
+  @Test
+  void theLeadersOf500ShardsSpreadSoonAfterARestartOfAllNodes() {
+    Setup idle = new Setup(FIRST_SEED, 3, 500, 0, false, false);
+    new OrdinaryLife(idle, new Parts(), Transcript.none()).restartAll(15);
+  }
+
+  /** The closed port keeps the node out of sync, which fails the probe that would open the port. */
+  @Test
+  void aGatedNodeNeverReturnsIfAClosedClientPortCountsAsABrokenLink() {
+    Parts bug =
+        new Parts() {
+          @Override
+          public LinkReport.Link linkToClosedPort(LinkReport.Link link) {
+            return new LinkReport.Link(
+                link.peer(),
+                LinkReport.State.METADATA_UNREACHABLE,
+                link.roundTripMicros(),
+                link.losses(),
+                link.backlogged());
+          }
+        };
+    Setup gated = new Setup(FIRST_SEED, 3, 3, 0, false, true);
+    assertThatThrownBy(() -> new OrdinaryLife(gated, bug, Transcript.none()).restart(2))
+        .hasMessageContaining("stands aside");
+  }
+}
