@@ -63,6 +63,9 @@
 # For a node at another site. True: it stays in sync however slow its links are, so every STRONG write waits for it. False: it replicates asynchronously while they are slow. Empty: it stays in sync if the other in-sync replicas would all be in one other cluster.zone.
 #cluster.distant: ""
 
+# Lets one node lead all shards under load, while it has CPU to spare and every node holds every shard. False keeps the leaders spread. The controller's value counts, so set it on all members.
+#cluster.gather-leaders: true
+
 # How long a node may be silent before it is considered failed and its shards fail over. Extended up to 8 times for nodes with hundreds of shards.
 # 200ms to 10m
 #cluster.failure-timeout: 1s

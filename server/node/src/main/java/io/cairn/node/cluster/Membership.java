@@ -151,7 +151,7 @@ final class Membership {
                 firstStarts,
                 Timeouts.of(timeoutTicks),
                 cluster == null ? LinkReport.Distant.UNSET : cluster.distant(),
-                true),
+                cluster != null && cluster.gathersLeaders()),
             quorum.hearsay(),
             rest,
             new MemberIo(

@@ -74,7 +74,12 @@ final class ClusterReader {
           Settings.PEER_LISTEN, "must have the port that the other nodes find in cluster.members");
     }
     return new NodeConfig.Cluster(
-        name, members, peerListen, reader.text(Settings.ZONE), distant(reader));
+        name,
+        members,
+        peerListen,
+        reader.text(Settings.ZONE),
+        distant(reader),
+        reader.flag(Settings.GATHER_LEADERS));
   }
 
   private static Distant distant(ConfigReader reader) {

@@ -76,7 +76,8 @@ public record NodeConfig(
       List<Member> members,
       Address peerListen,
       String zone,
-      LinkReport.Distant distant) {
+      LinkReport.Distant distant,
+      boolean gathersLeaders) {
     public Cluster {
       members = List.copyOf(members);
     }

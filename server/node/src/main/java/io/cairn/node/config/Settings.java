@@ -154,6 +154,15 @@ public final class Settings {
               + " are slow. Empty: it stays in sync if the other in-sync replicas would all be in"
               + " one other cluster.zone.");
 
+  public static final Setting GATHER_LEADERS =
+      text(
+          "cluster.gather-leaders",
+          Kind.SWITCH,
+          "true",
+          "Lets one node lead all shards under load, while it has CPU to spare and every node holds"
+              + " every shard. False keeps the leaders spread. The controller's value counts, so"
+              + " set it on all members.");
+
   public static final Setting FAILURE_TIMEOUT =
       duration(
           "cluster.failure-timeout",

@@ -40,7 +40,7 @@ final class PlacementRole {
   private final Set<Integer> busy = new TreeSet<>();
   private final Set<Integer> saturated = new TreeSet<>();
   private final Set<Integer> distant = new TreeSet<>();
-  private LeaderGathering gathering = new LeaderGathering();
+  private LeaderGathering gathering;
   private final Set<Integer> full = new TreeSet<>();
   private final Map<Integer, Long> awaySince = new TreeMap<>();
 
@@ -77,6 +77,7 @@ final class PlacementRole {
     this.timeouts = timeouts;
     this.gathersLeaders = gathersLeaders;
     this.log = log;
+    gathering = new LeaderGathering(timeouts);
   }
 
   /** Returns the last plan, for its obstacles; an empty one unless this node is the controller. */
@@ -90,7 +91,7 @@ final class PlacementRole {
     shards.clear();
     busy.clear();
     saturated.clear();
-    gathering = new LeaderGathering();
+    gathering = new LeaderGathering(timeouts);
     planned.clear();
     lastPlan = now;
     full.clear();
@@ -193,8 +194,7 @@ final class PlacementRole {
     LeaderGathering.Aim aim =
         !gathersLeaders || living.stream().anyMatch(distant::contains)
             ? LeaderGathering.Aim.SPREAD
-            : gathering.next(
-                (now - lastPlan) * 1_000 / timeouts.planTicks(), metadata, shards, saturated, busy);
+            : gathering.next(now - lastPlan, metadata, shards, saturated, busy);
     lastPlan = now;
     Placement.Plan plan =
         Placement.next(

@@ -39,7 +39,7 @@ class PlacementRoleTest {
   private int crowded;
   private long capacity = CAPACITY;
 
-  private final PlacementRole role = new PlacementRole(Timeouts.of(SECOND_TICKS), true, line -> {});
+  private PlacementRole role = new PlacementRole(Timeouts.of(SECOND_TICKS), true, line -> {});
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
   /** Each of three nodes has led two quiet shards for a long time. */
@@ -90,15 +90,16 @@ class PlacementRoleTest {
     movesIn(300, load);
     assertThat(leaders()).hasSize(3);
     assertThat(movesIn(7_200, load)).isZero();
-    movesIn(700, 3_000);
+    assertThat(movesIn(3_500, 3_000)).isZero();
+    movesIn(200, 3_000);
     assertThat(leaders()).hasSize(1);
   }
 
   @Test
-  void anHourlyPeakSoonMovesNoLeader() {
+  void anHourlyPeakMovesNoLeader() {
     int[] moves =
         IntStream.range(0, 8).map(hour -> movesIn(300, 30_000) + movesIn(3_300, 3_000)).toArray();
-    assertThat(moves).endsWith(0, 0, 0, 0, 0);
+    assertThat(moves).containsOnly(0);
   }
 
   @Test
@@ -118,13 +119,14 @@ class PlacementRoleTest {
   }
 
   @Test
-  void leadersLeaveAMachineThatOthersKeepBusyAndTryAgainAfterADay() {
+  void leadersLeaveAMachineThatOthersKeepBusyAndTryAgainAfterAQuietHour() {
     movesIn(60, 6_000);
     crowded = leaders().iterator().next();
     movesIn(30, 6_000);
     assertThat(leaders()).hasSize(3);
     crowded = 0;
-    movesIn(87_000, 6_000);
+    assertThat(movesIn(7_200, 6_000) + movesIn(3_600, 0)).isZero();
+    movesIn(60, 6_000);
     assertThat(leaders()).hasSize(1);
   }
 
@@ -142,6 +144,13 @@ class PlacementRoleTest {
   }
 
   @Test
+  void withoutGatheringLeadersStaySpreadAndALostNodeIsStillReplaced() {
+    role = new PlacementRole(Timeouts.of(SECOND_TICKS), false, line -> {});
+    assertThat(movesIn(300, 6_000)).isZero();
+    aNodeThatStandsAsideIsReplacedOnlyIfItFallsBehind(false);
+  }
+
+  @Test
   void leadersStayAtTheirSites() {
     role.onSite(1, true);
     assertThat(movesIn(300, 6_000)).isZero();
@@ -149,7 +158,7 @@ class PlacementRoleTest {
 
   @Test
   void rareBurstsDoNotAddUp() {
-    assertThat(IntStream.range(0, 5).map(burst -> movesIn(20, 6_000) + movesIn(900, 0)).sum())
+    assertThat(IntStream.range(0, 5).map(burst -> movesIn(20, 6_000) + movesIn(3_600, 0)).sum())
         .isZero();
   }
 
